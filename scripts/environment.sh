@@ -43,10 +43,10 @@ make_venv() {
     fi
 }
 
-# run_lab PART [ARGUMENT...]: run a part of scripts/lab in .venv.
-run_lab() {
+# run_module MODULE [ARGUMENT...]: run a Python module in .venv.
+run_module() {
     make_venv dev
-    exec "$PROJECT/.venv/bin/python" -m "scripts.lab.$1" "${@:2}"
+    exec "$PROJECT/.venv/bin/python" -m "$@"
 }
 
 # Read the code for what is often a weak spot. Of answered findings bandit says that there are none.

@@ -1,7 +1,7 @@
 """What holds for every test: it leaves no thread, child process or asyncio task behind.
 
 Tests marked ``long`` run with ``--all`` only. None fails because the machine is slow: they wait for
-`PATIENCE_S`, and what is promised in seconds is measured by ``scripts/lab``.
+`PATIENCE_S`, and what is promised in seconds is measured by ``tests/tools``.
 
 A test is skipped only where a part of the machine is missing. With ``ZMQCHAT_REQUIRE_ALL=1`` that
 is a failure; with ``ZMQCHAT_SKIPPED=FILE`` the reasons are written to that file.
@@ -25,9 +25,9 @@ from typing import Any, TypeVar
 import hypothesis
 import pytest
 
-from scripts.lab import mysql
-from scripts.lab.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
-from scripts.lab.processes import PATIENCE_S, of_threads, shared_pids
+from tests.support import mysql
+from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
+from tests.support.processes import PATIENCE_S, of_threads, shared_pids
 
 T = TypeVar("T")
 

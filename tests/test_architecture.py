@@ -145,11 +145,12 @@ def test_engines_know_no_clock_and_no_io(module: str) -> None:
     assert not CLOCKS_AND_IO & {name.partition(".")[0] for name in imported(MODULES[module])}
 
 
-def test_the_lab_knows_no_tests() -> None:
-    """Tests use what drives real clusters, never the other way round."""
-    for module, file in modules("scripts").items():
-        used = [name for name in imported(file) if name.partition(".")[0] == "tests"]
-        assert not used, f"{module} imports {used}"
+def test_the_test_library_imports_no_tests() -> None:
+    """Tests import `tests.support` and `tests.tools`, never the other way round."""
+    for module, file in (modules("tests/support") | modules("tests/tools")).items():
+        if not file.name.startswith("test_"):
+            used = [name for name in imported(file) if re.match(r"tests\.(?!support|tools)", name)]
+            assert not used, f"{module} imports {used}"
 
 
 TORNADOS_INSIDE = "zmqchat.web.server"  # the one place that may know it

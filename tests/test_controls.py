@@ -14,12 +14,12 @@ import msgspec
 import pytest
 
 import zmqchat.chat.recovery
-from scripts.lab.client import DESK, Event
-from scripts.lab.faults.checker import Verdict, Where, check
-from scripts.lab.faults.databases import rows_of
-from scripts.lab.faults.history import Entry, History
-from scripts.lab.memory_bus import MemoryNetwork
 from tests.chat.two_nodes import Client, Node, two_nodes
+from tests.support.client import DESK, Event
+from tests.support.memory_bus import MemoryNetwork
+from tests.tools.faults.checker import Verdict, Where, check
+from tests.tools.faults.databases import rows_of
+from tests.tools.faults.history import Entry, History
 from zmqchat.chat.reorder import ReorderBuffers
 from zmqchat.store.records import Draft, Outcome
 

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.client import until
-from scripts.lab.processes import PATIENCE_S
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S
 from zmqchat import node
 from zmqchat.config import Config, Node
 from zmqchat.errors import ConfigError, DatabaseDown, StartError

@@ -7,7 +7,7 @@ import logging
 
 import pytest
 
-from scripts.lab.processes import PATIENCE_S
+from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StoreUnavailable
 from zmqchat.tasks import Repeating, Tasks
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import zmqchat.chat.announcements
-from scripts.lab.client import DESK, until
 from tests.chat.two_nodes import Client, two_nodes
+from tests.support.client import DESK, until
 from zmqchat.protocol.client_events import Key, To
 from zmqchat.store import announcements
 

@@ -9,9 +9,9 @@ from typing import Any, Literal
 import pytest
 
 import zmqchat.chat.feeds
-from scripts.lab.client import DESK, until
-from scripts.lab.memory_bus import first
 from tests.chat.two_nodes import two_nodes
+from tests.support.client import DESK, until
+from tests.support.memory_bus import first
 from zmqchat.config import Config, SessionRules
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import MarkRead, Send

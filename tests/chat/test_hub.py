@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from scripts.lab.client import DESK, identity_of
+from tests.support.client import DESK, identity_of
 from zmqchat.chat.hub import Hub, Outbox, Session
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.mesh_frames import Audience

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, Event, until
 from tests.chat.two_nodes import Client, two_nodes
+from tests.support.client import DESK, Event, until
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.client_events import Key, Rate

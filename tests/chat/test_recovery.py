@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 
 import zmqchat.chat.recovery
-from scripts.lab.client import DESK, until
-from scripts.lab.memory_bus import MemoryNetwork, first
 from tests.chat.two_nodes import Node, two_nodes
+from tests.support.client import DESK, until
+from tests.support.memory_bus import MemoryNetwork, first
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store import conversations
 

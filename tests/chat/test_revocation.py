@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 import zmqchat.chat.revocation
-from scripts.lab.client import DESK, until
 from tests.chat.two_nodes import Client, Node, two_nodes
+from tests.support.client import DESK, until
 from zmqchat.errors import CloseCode, ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Message, Role, Send
 from zmqchat.protocol.client_frames import encode_message

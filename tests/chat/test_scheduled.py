@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.client import DESK, identity_of, until
 from tests.chat.two_nodes import Node, two_nodes
+from tests.support.client import DESK, identity_of, until
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Send
 from zmqchat.store import accounts, scheduled

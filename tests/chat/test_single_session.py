@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 import zmqchat.chat.single_session
-from scripts.lab.client import until
-from scripts.lab.memory_bus import MemoryNetwork, first
 from tests.chat.two_nodes import Client, Node, two_nodes
+from tests.support.client import until
+from tests.support.memory_bus import MemoryNetwork, first
 from zmqchat.config import Config, SessionRules
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.mesh_frames import Control, Header, Takeover

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scripts.lab.client import identity_of
+from tests.support.client import identity_of
 from zmqchat.chat.hub import Session
 from zmqchat.chat.single_session import ExclusiveSessions
 from zmqchat.errors import CloseCode

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 import zmqchat.chat.typing_status
-from scripts.lab.client import DESK, Event, until
-from scripts.lab.memory_bus import MemoryNetwork, first
 from tests.chat.two_nodes import Client, Node, two_nodes
+from tests.support.client import DESK, Event, until
+from tests.support.memory_bus import MemoryNetwork, first
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Key, Typing
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Codec, Header

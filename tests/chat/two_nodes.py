@@ -10,8 +10,8 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
-from scripts.lab.client import DESK, identity_of, until
-from scripts.lab.memory_bus import MemoryBus, MemoryNetwork
+from tests.support.client import DESK, identity_of, until
+from tests.support.memory_bus import MemoryBus, MemoryNetwork
 from zmqchat.chat.chat import Chat
 from zmqchat.chat.hub import Session
 from zmqchat.cluster.cluster import Cluster

@@ -20,9 +20,9 @@ import click
 import pytest
 import yaml
 
-from scripts.lab.databases import Server
-from scripts.lab.processes import ANY_PORT, ZMQCHAT, Process
 from tests.store.stores import SqlitePlace
+from tests.support.databases import Server
+from tests.support.processes import ANY_PORT, ZMQCHAT, Process
 from zmqchat import __version__, config
 from zmqchat.cli import main, privacy, progress
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE

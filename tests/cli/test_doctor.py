@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.certificates import make_authority
-from scripts.lab.client import V1Client
-from scripts.lab.processes import ZMQCHAT, ClusterProcesses
+from tests.support.certificates import make_authority
+from tests.support.client import V1Client
+from tests.support.processes import ZMQCHAT, ClusterProcesses
 from zmqchat.config import new_key
 from zmqchat.protocol.client_events import Key
 from zmqchat.web.server.tls import validity_of

@@ -16,9 +16,9 @@ from urllib.request import urlopen
 import pytest
 import yaml
 
-from scripts.lab.client import V1Client
-from scripts.lab.processes import ZMQCHAT, ClusterProcesses, Config, wait_until
 from tests.cli.test_commands import Run, run
+from tests.support.client import V1Client
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Config, wait_until
 from zmqchat.cli.common import ERROR, SUCCESS
 from zmqchat.config import SECRET_VARIABLE
 from zmqchat.errors import CloseCode

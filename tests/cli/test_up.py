@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import PATIENCE_S, ROOT, ZMQCHAT, Process, of_threads, wait_until
+from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, Process, of_threads, wait_until
 from zmqchat.cli.supervisor import Backoff, Times, ending
 from zmqchat.cli.up import stages
 from zmqchat.config import Config, Forwarder, Mesh, Node

@@ -6,7 +6,7 @@ import types
 
 import pytest
 
-from scripts.lab.processes import ROOT
+from tests.support.processes import ROOT
 
 ANSWERS = """\
 Person, human:

@@ -13,8 +13,8 @@ from typing import TypeVar
 import jwt
 import pytest
 
-from scripts.lab.accounts import PASSWORD
-from scripts.lab.client import DESK
+from tests.support.accounts import PASSWORD
+from tests.support.client import DESK
 from tests.web.auth.test_rights import SITE_SECRET, world
 from tests.web.one_node import one_node
 from zmqchat.chat import resume

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import PASSWORD
-from scripts.lab.client import DESK
 from tests.client.test_client import texts
+from tests.support.accounts import PASSWORD
+from tests.support.client import DESK
 from tests.web.auth.test_rights import world
 from tests.web.one_node import one_node
 from zmqchat.client import Account, Client, ErrorCode, Message, Name, Receipt, Refused, Visitor

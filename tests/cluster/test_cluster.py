@@ -7,8 +7,8 @@ import random
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from scripts.lab.client import DESK, until
-from scripts.lab.memory_bus import MemoryNetwork
+from tests.support.client import DESK, until
+from tests.support.memory_bus import MemoryNetwork
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.members import Transition
 from zmqchat.cluster.online import OnlineChange, OnlineStatus

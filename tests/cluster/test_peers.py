@@ -8,7 +8,7 @@ import random
 from collections.abc import AsyncIterator, Iterable
 from pathlib import Path
 
-from scripts.lab.memory_bus import MemoryBus, MemoryNetwork
+from tests.support.memory_bus import MemoryBus, MemoryNetwork
 from zmqchat.cluster.members import FORGET_AFTER_S, Members
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus, Peer

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import ROOT, OwnArgv
+from tests.support.processes import ROOT, OwnArgv
 
 RELEASES = ("819469a", "5e04755")
 LAST = RELEASES[-1]

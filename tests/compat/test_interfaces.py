@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.processes import ROOT
 from tests.compat.releases import LAST, released
+from tests.support.processes import ROOT
 from zmqchat import config
 
 Schema = dict[str, Any]

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import PASSWORD
-from scripts.lab.processes import ROOT
+from tests.support.accounts import PASSWORD
+from tests.support.processes import ROOT
 from tests.web.auth.test_rights import world
 
 PROGRAM = Path(__file__).with_name("program.py")

@@ -11,7 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import (
+from tests.compat.releases import by_release
+from tests.compat.test_interfaces import run
+from tests.support.accounts import (
     ask,
     bearer,
     connected,
@@ -19,14 +21,12 @@ from scripts.lab.accounts import (
     sign_in,
     visitor,
 )
-from scripts.lab.client import DESK, V1Client, fetch, until
-from scripts.lab.clusters import free_ports
-from scripts.lab.processes import ClusterProcesses, Config
-from scripts.lab.restarts.rolling import Crowd
-from scripts.lab.restarts.scenario import SETTINGS
-from tests.compat.releases import by_release
-from tests.compat.test_interfaces import run
+from tests.support.client import DESK, V1Client, fetch, until
+from tests.support.clusters import free_ports
+from tests.support.processes import ClusterProcesses, Config
 from tests.system.test_client import read, write
+from tests.tools.restarts.rolling import Crowd
+from tests.tools.restarts.scenario import SETTINGS
 from tests.web.auth.test_rights import add_people
 from zmqchat.client import Client, Name
 from zmqchat.protocol.client_events import Key

@@ -15,9 +15,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from scripts.lab.databases import MariaServer
 from tests.compat.releases import RELEASES, unpack
 from tests.store.stores import Place, ServerPlace, SqlitePlace
+from tests.support.databases import MariaServer
 
 STORES = Path(__file__).parent / "stores"
 

@@ -15,7 +15,7 @@ import yaml
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from scripts.lab.processes import ANY_PORT, ROOT, Process
+from tests.support.processes import ANY_PORT, ROOT, Process
 from zmqchat import __version__, config
 from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 

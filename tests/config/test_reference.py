@@ -2,7 +2,7 @@
 
 import pytest
 
-from scripts.lab.configuration import EXAMPLE, FILE, VALUES, text
+from scripts.reference.configuration import EXAMPLE, FILE, VALUES, text
 from tests.config.test_config import load_text
 from zmqchat.config.formats import SHIFTS, Form
 from zmqchat.config.opening_hours import parse_shifts

@@ -14,7 +14,7 @@ import hypothesis
 import pytest
 from hypothesis import strategies as st
 
-from scripts.lab.processes import PATIENCE_S
+from tests.support.processes import PATIENCE_S
 
 any_text = st.text(st.characters(exclude_categories=[]), max_size=40)  # with lone surrogates
 odd_texts = st.sampled_from(

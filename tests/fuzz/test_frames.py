@@ -16,7 +16,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scripts.lab.client import DESK, V1Client
 from tests.fuzz.hostile import (
     connection,
     json_values,
@@ -26,6 +25,7 @@ from tests.fuzz.hostile import (
     strangers,
     texts,
 )
+from tests.support.client import DESK, V1Client
 from tests.web.one_node import GENEROUS, one_node
 from tests.web.server.test_frames import frame
 from zmqchat.errors import CloseCode, ErrorCode

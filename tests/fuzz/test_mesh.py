@@ -11,8 +11,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scripts.lab.client import DESK, V1Client, until
 from tests.fuzz.hostile import mistakes, some, strangers
+from tests.support.client import DESK, V1Client, until
 from tests.web.one_node import GENEROUS, config_of
 from zmqchat.config import Node
 from zmqchat.node import running

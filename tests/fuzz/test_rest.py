@@ -15,7 +15,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scripts.lab.accounts import address_for
 from tests.fuzz.hostile import (
     all_of,
     connection,
@@ -26,6 +25,7 @@ from tests.fuzz.hostile import (
     strangers,
     texts,
 )
+from tests.support.accounts import address_for
 from tests.web.auth.test_rights import World, vouched, world
 from tests.web.one_node import GENEROUS
 from zmqchat.web.app import AUTH, PREFIX, REST

@@ -13,9 +13,9 @@ from collections.abc import Callable, Iterator
 
 import zmq
 
-from scripts.lab.client import until
-from scripts.lab.memory_bus import MemoryNetwork
-from scripts.lab.processes import PATIENCE_S
+from tests.support.client import until
+from tests.support.memory_bus import MemoryNetwork
+from tests.support.processes import PATIENCE_S
 from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import Bus, BusCounts, Peer
 from zmqchat.mesh.forwarder import Forwarder

@@ -10,8 +10,6 @@ from collections.abc import Callable, Iterator
 import pytest
 import zmq
 
-from scripts.lab.client import until
-from scripts.lab.processes import PATIENCE_S
 from tests.mesh.buses import (
     ANY_PORT,
     CLUSTER,
@@ -25,6 +23,8 @@ from tests.mesh.buses import (
     running_forwarder,
 )
 from tests.mesh.strangers import raw_socket
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S
 from zmqchat.mesh.authenticator import ZAP_ENDPOINT, Authenticator
 from zmqchat.mesh.bus import NO_KEY, UNFINISHED, WRONG_KEY, BusCounts
 from zmqchat.mesh.keys import KeyPair, Keys

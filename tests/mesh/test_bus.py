@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import until
-from scripts.lab.processes import wait_until
 from tests.mesh.buses import CLUSTER, KINDS, KINDS_WITH_KEYS, Mesh, Node, beat, chat, request
+from tests.support.client import until
+from tests.support.processes import wait_until
 from zmqchat.mesh.bus import DRAIN_LIMIT
 from zmqchat.protocol.mesh_frames import (
     COMPRESS_OVER_BYTES,

@@ -11,10 +11,10 @@ import threading
 import pytest
 import zmq
 
-from scripts.lab.client import until
-from scripts.lab.processes import PATIENCE_S, of_threads, wait_until
 from tests.mesh.buses import ANY_PORT, KEYS, Mesh, Node, Stranger, chat, running_forwarder
 from tests.mesh.strangers import HUGE, bind_anywhere, raw_socket, watching_losses
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S, of_threads, wait_until
 from zmqchat.errors import StartError
 from zmqchat.mesh.forwarder import Forwarder
 from zmqchat.mesh.keys import NO_KEYS, Keys

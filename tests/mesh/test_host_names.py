@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from scripts.lab.client import until
 from tests.mesh.buses import CLUSTER, Mesh, Node, Stranger, beat, running_forwarder
+from tests.support.client import until
 from zmqchat.mesh import host_names
 from zmqchat.mesh.forwarder import Forwarder
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus

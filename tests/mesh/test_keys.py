@@ -7,8 +7,8 @@ import itertools
 
 import pytest
 
-from scripts.lab.client import until
 from tests.mesh.buses import ANY_PORT, CLUSTER, Node, chat, running_forwarder
+from tests.support.client import until
 from zmqchat.mesh.keys import NO_KEYS, PATIENCE, Keys, ServerKeys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_frames import Codec

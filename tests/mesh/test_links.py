@@ -12,8 +12,6 @@ from collections.abc import Iterator
 import pytest
 import zmq
 
-from scripts.lab.client import until
-from scripts.lab.processes import PATIENCE_S
 from tests.mesh.strangers import (
     HUGE,
     bind_anywhere,
@@ -21,6 +19,8 @@ from tests.mesh.strangers import (
     raw_socket,
     wait_for_subscription,
 )
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S
 from zmqchat.mesh import links
 from zmqchat.mesh.bus import BusCounts
 from zmqchat.mesh.host_names import HostNames

@@ -12,7 +12,7 @@ import pytest
 import uvloop
 import zmq
 
-from scripts.lab.client import until
+from tests.support.client import until
 from zmqchat.mesh.bus import DRAIN_LIMIT
 from zmqchat.mesh.receiving import SocketReader
 

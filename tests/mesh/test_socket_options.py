@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 import pytest
 import zmq
 
-from scripts.lab.processes import PATIENCE_S
+from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StartError
 from zmqchat.mesh.socket_options import HIGH_WATER_FRAMES, bind, open_socket
 

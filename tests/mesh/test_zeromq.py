@@ -9,7 +9,6 @@ import pytest
 import uvloop
 import zmq
 
-from scripts.lab.client import until
 from tests.mesh.buses import ANY_PORT, CLUSTER, Kind, Mesh, Node, chat, direct, forwarded
 from tests.mesh.strangers import (
     HUGE,
@@ -18,6 +17,7 @@ from tests.mesh.strangers import (
     wait_for_subscription,
     watching_losses,
 )
+from tests.support.client import until
 from zmqchat.errors import StartError
 from zmqchat.mesh.bus import Peer
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus

@@ -12,10 +12,10 @@ from typing import Any
 
 from aiosmtpd.smtp import SMTP, AuthResult, Envelope, LoginPassword, Session
 
-from scripts.lab.certificates import make_authority
-from scripts.lab.loop_thread import LoopThread
-from scripts.lab.processes import PATIENCE_S
-from scripts.lab.resource import Resource
+from tests.support.certificates import make_authority
+from tests.support.loop_thread import LoopThread
+from tests.support.processes import PATIENCE_S
+from tests.support.resource import Resource
 
 USER, PASSWORD = "chat", "correct horse"
 

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
-from scripts.lab.client import V1Client, until
 from tests.outbound.post_office import PASSWORD, USER, PostOffice
 from tests.store.stores import draft, mark, store_it
+from tests.support.client import V1Client, until
 from tests.web.auth.test_rights import signed, world
 from tests.web.one_node import one_node
 from zmqchat.config import Config

@@ -13,9 +13,9 @@ from typing import Any
 import msgspec
 import pytest
 
-from scripts.lab.client import DESK, V1Client, fetch, until
-from scripts.lab.processes import ClusterProcesses
 from tests.outbound.hooks import DROP, HANG, SECRET, Hook
+from tests.support.client import DESK, V1Client, fetch, until
+from tests.support.processes import ClusterProcesses
 from tests.web.one_node import one_node
 from zmqchat.config import Webhook
 from zmqchat.outbound import webhooks

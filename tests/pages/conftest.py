@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser
 
-from scripts.lab.browser import chromium
-from scripts.lab.browser.pages import Windows
-from scripts.lab.browser.staff import Staff, staffed
-from scripts.lab.processes import ClusterProcesses
 from tests.network import steady_network
+from tests.support.browser import chromium
+from tests.support.browser.pages import Windows
+from tests.support.browser.staff import Staff, staffed
+from tests.support.processes import ClusterProcesses
 
 
 @pytest.fixture(scope="package")

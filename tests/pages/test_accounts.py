@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.accounts import PASSWORD
-from scripts.lab.browser.pages import ChatPage, DeskPage, Windows, steer, unpin
-from scripts.lab.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
 from tests.pages.traffic import Asked
+from tests.support.accounts import PASSWORD
+from tests.support.browser.pages import ChatPage, DeskPage, Windows, steer, unpin
+from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

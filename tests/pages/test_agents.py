@@ -7,11 +7,11 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import CustomerPage, DeskPage, Windows, steer
-from scripts.lab.browser.staff import Staff, fill_in
-from scripts.lab.client import DESK
 from tests.pages.test_look import watch_toasts
 from tests.pages.traffic import CASE, MESSAGE, Asked, Traffic, wait_for
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows, steer
+from tests.support.browser.staff import Staff, fill_in
+from tests.support.client import DESK
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

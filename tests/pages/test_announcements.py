@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import Windows
-from scripts.lab.browser.staff import Staff
 from tests.pages.test_look import is_accessible
+from tests.support.browser.pages import Windows
+from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import To
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -13,12 +13,12 @@ import pytest
 from PIL import ExifTags, Image
 from playwright.sync_api import FilePayload, Locator, Page, Request, Route, expect
 
-from scripts.lab.browser.pages import ChatPage, CustomerPage, Windows
-from scripts.lab.browser.staff import Staff
 from tests.pages.pictures import png
 from tests.pages.test_look import is_accessible
 from tests.pages.test_thread import message, with_history
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
+from tests.support.browser.pages import ChatPage, CustomerPage, Windows
+from tests.support.browser.staff import Staff
 from tests.web.uploads import test_pictures as pictures_of
 from zmqchat.protocol.file_types import FILE_TYPES
 

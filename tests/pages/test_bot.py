@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import CustomerPage, Windows
-from scripts.lab.browser.staff import Staff
-from scripts.lab.processes import ROOT, ZMQCHAT, Process
+from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.staff import Staff
+from tests.support.processes import ROOT, ZMQCHAT, Process
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

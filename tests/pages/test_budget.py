@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import ChatPage, Windows
+from tests.support.browser.pages import ChatPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

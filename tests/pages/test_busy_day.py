@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.accounts import address_for, connected_at, visitor
-from scripts.lab.browser.pages import DeskPage, Windows, steer, unpin
-from scripts.lab.browser.staff import Staff, staffed
-from scripts.lab.loop_thread import LoopThread
-from scripts.lab.processes import PATIENCE_S, wait_until
+from tests.support.accounts import address_for, connected_at, visitor
+from tests.support.browser.pages import DeskPage, Windows, steer, unpin
+from tests.support.browser.staff import Staff, staffed
+from tests.support.loop_thread import LoopThread
+from tests.support.processes import PATIENCE_S, wait_until
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -10,9 +10,9 @@ from urllib.request import Request, urlopen
 import pytest
 from playwright.sync_api import Locator, Route, expect
 
-from scripts.lab.browser.pages import CustomerPage, DeskPage, Windows
-from scripts.lab.browser.staff import Staff, staffed
 from tests.pages.traffic import CASE, Traffic, wait_for
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.browser.staff import Staff, staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

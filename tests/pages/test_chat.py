@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from scripts.lab.client import DESK
-from scripts.lab.processes import ClusterProcesses
+from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.client import DESK
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import PHONE_WIDTH_PX, CustomerPage, Windows
-from scripts.lab.browser.staff import Staff
 from tests.pages.traffic import MESSAGE, Traffic
+from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, Windows
+from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -10,11 +10,11 @@ import jwt
 import pytest
 from playwright.sync_api import Locator, expect
 
-from scripts.lab.browser.pages import DeskPage, Windows
-from scripts.lab.browser.sites import SECRET, Shop, Widget, shop_and_cluster, signed_in_desk, who
-from scripts.lab.browser.staff import Staff
-from scripts.lab.processes import ClusterProcesses
 from tests.pages.traffic import Asked
+from tests.support.browser.pages import DeskPage, Windows
+from tests.support.browser.sites import SECRET, Shop, Widget, shop_and_cluster, signed_in_desk, who
+from tests.support.browser.staff import Staff
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

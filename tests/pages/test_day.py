@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import FilePayload, Page, expect
 
-from scripts.lab.browser.pages import CustomerPage, Windows
-from scripts.lab.browser.staff import Staff, staffed
 from tests.pages.pictures import png
 from tests.pages.test_attachments import choose, is_shown, picture_in, send
 from tests.pages.test_search import SearchBox
+from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.staff import Staff, staffed
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import CustomerPage, Windows
 from tests.pages.test_unsent import DENY
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
+from tests.support.browser.pages import CustomerPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

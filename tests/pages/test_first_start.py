@@ -14,8 +14,8 @@ from typing import NamedTuple
 
 import pytest
 
-from scripts.lab.browser.pages import DeskPage, Windows
-from scripts.lab.processes import ROOT, Process
+from tests.support.browser.pages import DeskPage, Windows
+from tests.support.processes import ROOT, Process
 from zmqchat import __version__
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]

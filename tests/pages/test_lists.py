@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Route, expect
 
-from scripts.lab.browser.pages import CustomerPage, DeskPage, Windows
-from scripts.lab.processes import ClusterProcesses
 from tests.pages.traffic import Traffic
 from tests.pages.work import LONG_TASK_MS, Work
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

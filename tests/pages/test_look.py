@@ -9,10 +9,10 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
 from playwright.sync_api import FilePayload, Page, expect
 
-from scripts.lab.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from scripts.lab.browser.staff import Staff
 from tests.pages.test_chat import write_many
 from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
+from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.browser.staff import Staff
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -10,10 +10,10 @@ from urllib.request import Request, urlopen
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import CustomerPage, Windows
-from scripts.lab.browser.staff import Staff
-from scripts.lab.processes import PATIENCE_S, ClusterProcesses, wait_until
 from tests.outbound.post_office import PASSWORD, USER, PostOffice, text_of
+from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.staff import Staff
+from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
 from zmqchat.store.models import Event
 from zmqchat.store.transactions import open_database
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from scripts.lab.browser.pages import Windows
+from tests.support.browser.pages import Windows
 from zmqchat.protocol.search_text import fold
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

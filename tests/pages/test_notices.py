@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import CustomerPage, DeskPage, Windows
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

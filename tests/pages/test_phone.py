@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 from playwright.sync_api import FilePayload, FrameLocator, Page, Route, expect
 
-from scripts.lab.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from scripts.lab.browser.staff import Staff
 from tests.pages.pictures import png
 from tests.pages.test_cases import press
 from tests.pages.test_look import PHONE, PHONE_WITH_KEYBOARD, fits
 from tests.pages.traffic import wait_for
+from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.browser.staff import Staff
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import DeskPage, Windows
-from scripts.lab.processes import ClusterProcesses
+from tests.support.browser.pages import DeskPage, Windows
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -14,10 +14,10 @@ from urllib.request import urlopen
 import pytest
 from playwright.sync_api import Page, Response, WebSocketRoute, expect
 
-from scripts.lab.browser.pages import Windows, pin, unpin
-from scripts.lab.client import DESK
-from scripts.lab.processes import NO_LIMITS, ClusterProcesses
 from tests.pages.traffic import ACK, MESSAGE, PING, SOCKETS, wait_for
+from tests.support.browser.pages import Windows, pin, unpin
+from tests.support.client import DESK
+from tests.support.processes import NO_LIMITS, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import Windows
-from scripts.lab.browser.sites import Shop, Widget, shop_and_cluster, signed_in_desk, who
-from scripts.lab.processes import ClusterProcesses
 from tests.compat.releases import LAST, RELEASES, by_release, released, unpack
+from tests.support.browser.pages import Windows
+from tests.support.browser.sites import Shop, Widget, shop_and_cluster, signed_in_desk, who
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -7,8 +7,8 @@ import re
 import pytest
 from playwright.sync_api import Request, expect
 
-from scripts.lab.browser.pages import Windows
 from tests.pages.traffic import CASE, MESSAGE, RESUME, Event, Traffic, Wire, wait_for
+from tests.support.browser.pages import Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -7,9 +7,9 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
-from scripts.lab.browser.pages import CustomerPage, DeskPage, Windows
-from scripts.lab.processes import wait_until
 from tests.pages.test_chat import write_many
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -7,8 +7,8 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import DeskPage, Windows
 from tests.pages.test_look import is_accessible
+from tests.support.browser.pages import DeskPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.accounts import PASSWORD
-from scripts.lab.browser.pages import Windows
-from scripts.lab.browser.staff import Staff, fill_in
 from tests.pages.traffic import Asked
+from tests.support.accounts import PASSWORD
+from tests.support.browser.pages import Windows
+from tests.support.browser.staff import Staff, fill_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
-from scripts.lab.browser.pages import Windows
 from tests.pages.traffic import SOCKETS, wait_for
+from tests.support.browser.pages import Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

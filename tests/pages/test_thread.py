@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from scripts.lab.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from scripts.lab.client import DESK
 from tests.pages.test_chat import write_many
 from tests.pages.traffic import MESSAGE, READ, Event, Traffic, wait_for
 from tests.pages.work import LONG_TASK_MS, Work
+from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.client import DESK
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

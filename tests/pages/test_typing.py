@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from scripts.lab.browser.pages import CustomerPage, Windows
-from scripts.lab.browser.staff import Staff
-from scripts.lab.client import DESK
 from tests.pages.traffic import Traffic, wait_for
+from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.staff import Staff
+from tests.support.client import DESK
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from scripts.lab.browser.pages import CustomerPage, Windows, pin
 from tests.pages.traffic import ACK, ERROR, MESSAGE, Event, Traffic, Wire, wait_for
+from tests.support.browser.pages import CustomerPage, Windows, pin
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Page, Response, Route, expect
 
-from scripts.lab.browser.pages import CustomerPage, DeskPage, Windows
-from scripts.lab.clusters import HAPROXY, free_ports
-from scripts.lab.processes import ClusterProcesses, Process
 from tests.compat.releases import LAST, by_release, unpack
+from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.clusters import HAPROXY, free_ports
+from tests.support.processes import ClusterProcesses, Process
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import APIResponse, Page, Route, expect
 
-from scripts.lab.accounts import PASSWORD
-from scripts.lab.browser.pages import ADDRESSES, CustomerPage, Windows, unpin
-from scripts.lab.browser.staff import Staff
-from scripts.lab.processes import NO_LIMITS, ClusterProcesses
 from tests.pages.test_unsent import DENY
 from tests.pages.traffic import MESSAGE, Asked, Event, Traffic, Wire, wait_for
+from tests.support.accounts import PASSWORD
+from tests.support.browser.pages import ADDRESSES, CustomerPage, Windows, unpin
+from tests.support.browser.staff import Staff
+from tests.support.processes import NO_LIMITS, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -13,11 +13,11 @@ import webcolors
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
 from playwright.sync_api import Browser, BrowserContext, Frame, Page, Route, expect
 
-from scripts.lab.browser.pages import ADDRESSES, PHONE_WIDTH_PX, CustomerPage, Windows, unpin
-from scripts.lab.browser.sites import Shop, Widget, shop_and_cluster, signed_in_desk, who
-from scripts.lab.processes import ClusterProcesses
 from tests.pages.test_phone import LARGE_TEXT, TOUCH, ZOOMS, can_write
 from tests.pages.traffic import Traffic
+from tests.support.browser.pages import ADDRESSES, PHONE_WIDTH_PX, CustomerPage, Windows, unpin
+from tests.support.browser.sites import Shop, Widget, shop_and_cluster, signed_in_desk, who
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

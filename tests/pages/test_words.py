@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from scripts.lab.browser.pages import Windows
-from scripts.lab.browser.staff import Staff
 from tests.pages.templates import HTML, PAGES
+from tests.support.browser.pages import Windows
+from tests.support.browser.staff import Staff
 from zmqchat.errors import CloseCode, ErrorCode, may_reconnect
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -8,7 +8,7 @@ from typing import Any
 
 from playwright.sync_api import Page, Request, WebSocketRoute
 
-from scripts.lab.browser.pages import ChatPage
+from tests.support.browser.pages import ChatPage
 
 SOCKETS = "**/websocket/**"
 MESSAGE, ACK, ERROR, READ, RESUME, PING, CASE = 3, 5, 6, 8, 9, 13, 14

@@ -18,9 +18,9 @@ from typing import Any, Protocol
 import peewee
 import pymysql
 
-from scripts.lab.client import until
-from scripts.lab.databases import Server
-from scripts.lab.processes import wait_until
+from tests.support.client import until
+from tests.support.databases import Server
+from tests.support.processes import wait_until
 from zmqchat.store.database import Store
 from zmqchat.store.records import Draft, Login, Outcome, Side, Stored
 

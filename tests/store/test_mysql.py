@@ -17,10 +17,6 @@ import pymysql
 import pytest
 
 import zmqchat.store.database
-from scripts.lab.certificates import make_certificates
-from scripts.lab.client import until
-from scripts.lab.databases import USER, Server
-from scripts.lab.processes import PATIENCE_S, wait_until
 from tests.store.stores import (
     ServerPlace,
     draft,
@@ -31,6 +27,10 @@ from tests.store.stores import (
     send,
     store_it,
 )
+from tests.support.certificates import make_certificates
+from tests.support.client import until
+from tests.support.databases import USER, Server
+from tests.support.processes import PATIENCE_S, wait_until
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StartError, StoreUnavailable
 from zmqchat.store import accounts, audit_log, conversations, nodes, privacy
 from zmqchat.store.batch import Batch

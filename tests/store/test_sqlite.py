@@ -15,7 +15,7 @@ from types import SimpleNamespace
 import peewee
 import pytest
 
-from scripts.lab.processes import PATIENCE_S, ROOT
+from tests.support.processes import PATIENCE_S, ROOT
 from zmqchat.errors import StartError
 from zmqchat.store.dialects import dialect_of, sqlite
 from zmqchat.store.dialects.base import ErrorKind

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.client import until
 from tests.store.stores import Place, draft, in_loop, log_in, mark, opened, send, store_it
+from tests.support.client import until
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import (

@@ -9,8 +9,8 @@ import sys
 from collections import Counter
 from typing import Any
 
-from scripts.lab.processes import PATIENCE_S
 from tests.store.stores import Place, in_loop, opened
+from tests.support.processes import PATIENCE_S
 from zmqchat.store import conversations
 from zmqchat.store.migrate import SCRIPTS, TABLES
 

@@ -8,8 +8,6 @@ import threading
 
 import pytest
 
-from scripts.lab.client import until
-from scripts.lab.processes import PATIENCE_S
 from tests.store.stores import (
     Place,
     draft,
@@ -21,6 +19,8 @@ from tests.store.stores import (
     send,
     store_it,
 )
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import accounts, conversations
 from zmqchat.store.database import Store

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import (
+from tests.support.accounts import (
     PASSWORD,
     Person,
     address_for,
@@ -17,8 +17,8 @@ from scripts.lab.accounts import (
     bearer,
     data_of,
 )
-from scripts.lab.client import V1Client
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import V1Client
+from tests.support.processes import ClusterProcesses
 from zmqchat.client import Account, Client, Message, Visitor
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts

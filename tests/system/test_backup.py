@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.client import V1Client, answer, until
-from scripts.lab.databases import Server
-from scripts.lab.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.client import V1Client, answer, until
+from tests.support.databases import Server
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
 from tests.system.writers import Writer
 from zmqchat.cli.common import ERROR, SUCCESS
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import (
+from tests.support.accounts import (
     PASSWORD,
     ask,
     bearer,
@@ -17,8 +17,8 @@ from scripts.lab.accounts import (
     sign_in,
     visitor,
 )
-from scripts.lab.client import DESK, until
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import DESK, until
+from tests.support.processes import ClusterProcesses
 from tests.system.test_people import banned, operate
 from tests.system.test_team import is_told
 from zmqchat.protocol.client_events import Key, Role

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.accounts import (
+from tests.support.accounts import (
     PASSWORD,
     Person,
     address_for,
@@ -20,8 +20,8 @@ from scripts.lab.accounts import (
     sign_in,
     visitor,
 )
-from scripts.lab.client import OriginalClient, V1Client, until
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import OriginalClient, V1Client, until
+from tests.support.processes import ClusterProcesses
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database

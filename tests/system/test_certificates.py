@@ -14,8 +14,8 @@ from urllib.parse import urlsplit
 import pytest
 import yaml
 
-from scripts.lab.certificates import make_authority
-from scripts.lab.processes import ZMQCHAT, ClusterProcesses, Process, believing, wait_until
+from tests.support.certificates import make_authority
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Process, believing, wait_until
 
 pytestmark = [
     pytest.mark.cluster,

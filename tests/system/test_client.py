@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, until
-from scripts.lab.faults.faults import frozen
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import DESK, until
+from tests.support.processes import ClusterProcesses
+from tests.tools.faults.faults import frozen
 from zmqchat.client import Client, Message, Name
 
 pytestmark = pytest.mark.cluster

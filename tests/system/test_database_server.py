@@ -10,9 +10,9 @@ from urllib.parse import quote
 
 import pytest
 
-from scripts.lab.client import DESK, V1Client, answer, fetch, until
-from scripts.lab.databases import Server
-from scripts.lab.processes import PATIENCE_S, ClusterProcesses
+from tests.support.client import DESK, V1Client, answer, fetch, until
+from tests.support.databases import Server
+from tests.support.processes import PATIENCE_S, ClusterProcesses
 from tests.system.writers import Writer
 from zmqchat.errors import CloseCode
 

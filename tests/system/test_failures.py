@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import ClusterProcesses, Process
-from scripts.lab.restarts.scenario import SETTINGS, Scene
+from tests.support.processes import ClusterProcesses, Process
 from tests.system.meshes import MESHES
+from tests.tools.restarts.scenario import SETTINGS, Scene
 
 pytestmark = pytest.mark.cluster
 
@@ -67,6 +67,6 @@ def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
 @pytest.mark.long
 def test_a_crowd_that_loses_its_node_comes_back_unnoticed(tmp_path: Path) -> None:
     """All of it is connected again before an agent sees one of them offline."""
-    program = (sys.executable, "-m", "scripts.lab.restarts", "storm")
+    program = (sys.executable, "-m", "tests.tools.restarts", "storm")
     with Process(tmp_path / "log", [*program, "--arriving=100", "--returning=100"]) as storm:
         assert storm.wait() == 0, storm.last_words

@@ -7,20 +7,20 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.clusters import HAPROXY, Galera, GroupReplication
-from scripts.lab.databases import MysqlServer, Server
-from scripts.lab.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
-from scripts.lab.faults.faults import (
+from tests.network import changing_network
+from tests.support.clusters import HAPROXY, Galera, GroupReplication
+from tests.support.databases import MysqlServer, Server
+from tests.tools.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
+from tests.tools.faults.faults import (
     CLUSTER_FAULTS,
     FAULTS,
     LINK_FAULTS,
     SERVER_FAULTS,
     possible,
 )
-from scripts.lab.faults.report import complaints
-from scripts.lab.faults.run import Outcome, Plan, Run
-from scripts.lab.faults.site import Site
-from tests.network import changing_network
+from tests.tools.faults.report import complaints
+from tests.tools.faults.run import Outcome, Plan, Run
+from tests.tools.faults.site import Site
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -18,12 +18,12 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from scripts.lab.accounts import PASSWORD, Person, ask, connected, sign_in, visitor
-from scripts.lab.attacks.asks import ASKS
-from scripts.lab.attacks.measure import cost, furnished, watched_node
-from scripts.lab.certificates import make_authority
-from scripts.lab.client import DESK, V1Client, until
-from scripts.lab.processes import ClusterProcesses, Process, believing
+from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, visitor
+from tests.support.certificates import make_authority
+from tests.support.client import DESK, V1Client, until
+from tests.support.processes import ClusterProcesses, Process, believing
+from tests.tools.attacks.asks import ASKS
+from tests.tools.attacks.measure import cost, furnished, watched_node
 from tests.web.server.test_frames import frame
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import Role

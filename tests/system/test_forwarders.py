@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import ClusterProcesses
-from scripts.lab.restarts.forwarder import all_connected, take_away
-from scripts.lab.restarts.scenario import SETTINGS, Scene
+from tests.support.processes import ClusterProcesses
+from tests.tools.restarts.forwarder import all_connected, take_away
+from tests.tools.restarts.scenario import SETTINGS, Scene
 
 pytestmark = pytest.mark.cluster
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import ClusterProcesses, wait_until
+from tests.support.processes import ClusterProcesses, wait_until
 
 pytestmark = pytest.mark.cluster
 

@@ -16,8 +16,8 @@ from pathlib import Path
 import pytest
 import zmq
 
-from scripts.lab.client import DESK, V1Client
-from scripts.lab.processes import PATIENCE_S, ClusterProcesses, wait_until
+from tests.support.client import DESK, V1Client
+from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
 from zmqchat.mesh.socket_options import bind
 from zmqchat.protocol.mesh_frames import (
     DROP_REASONS,

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, V1Client, answer, fetch, until
-from scripts.lab.processes import PATIENCE_S, ClusterProcesses, wait_until
+from tests.support.client import DESK, V1Client, answer, fetch, until
+from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
 from tests.system.meshes import MESHES
 
 pytestmark = pytest.mark.cluster

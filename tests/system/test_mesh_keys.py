@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 import zmq
 
-from scripts.lab.client import DESK, V1Client, answer, fetch, until
-from scripts.lab.processes import ClusterProcesses
-from scripts.lab.restarts.rolling import Crowd
-from scripts.lab.restarts.scenario import SETTINGS
+from tests.support.client import DESK, V1Client, answer, fetch, until
+from tests.support.processes import ClusterProcesses
 from tests.system.meshes import MESHES
+from tests.tools.restarts.rolling import Crowd
+from tests.tools.restarts.scenario import SETTINGS
 from zmqchat.config import new_key
 
 pytestmark = pytest.mark.cluster

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, V1Client, answer, until
-from scripts.lab.processes import PATIENCE_S, ClusterProcesses
+from tests.support.client import DESK, V1Client, answer, until
+from tests.support.processes import PATIENCE_S, ClusterProcesses
 
 pytestmark = pytest.mark.cluster
 

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.client import DESK, V1Client, answer, fetch
-from scripts.lab.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
+from tests.support.client import DESK, V1Client, answer, fetch
+from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
 
 pytestmark = pytest.mark.cluster
 

@@ -16,9 +16,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from scripts.lab.client import Event, answer, until
-from scripts.lab.faults.databases import SqliteFile
-from scripts.lab.faults.promises import (
+from tests.support.client import Event, answer, until
+from tests.support.processes import ZMQCHAT
+from tests.tools.faults.databases import SqliteFile
+from tests.tools.faults.promises import (
     Measure,
     Timed,
     lost_at_the_end,
@@ -28,8 +29,7 @@ from scripts.lab.faults.promises import (
     pair,
     without_forwarders,
 )
-from scripts.lab.faults.site import Site
-from scripts.lab.processes import ZMQCHAT
+from tests.tools.faults.site import Site
 from zmqchat.protocol.client_events import Key
 
 pytestmark = pytest.mark.cluster

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, Connection, OriginalClient, V1Client, until
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import DESK, Connection, OriginalClient, V1Client, until
+from tests.support.processes import ClusterProcesses
 
 pytestmark = pytest.mark.cluster
 

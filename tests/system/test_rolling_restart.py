@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import ClusterProcesses
-from scripts.lab.restarts.rolling import Crowd
-from scripts.lab.restarts.scenario import SETTINGS
+from tests.support.processes import ClusterProcesses
 from tests.system.meshes import MESHES
+from tests.tools.restarts.rolling import Crowd
+from tests.tools.restarts.scenario import SETTINGS
 
 pytestmark = pytest.mark.cluster
 

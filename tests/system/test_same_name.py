@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from scripts.lab.client import DESK, V1Client
-from scripts.lab.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.support.client import DESK, V1Client
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
 from zmqchat.process import EXIT_REPLACED
 
 pytestmark = pytest.mark.cluster

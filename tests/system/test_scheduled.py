@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.accounts import ask, data_of
-from scripts.lab.client import answer
-from scripts.lab.processes import ClusterProcesses, wait_until
+from tests.support.accounts import ask, data_of
+from tests.support.client import answer
+from tests.support.processes import ClusterProcesses, wait_until
 
 pytestmark = pytest.mark.cluster
 

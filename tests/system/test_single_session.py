@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, OriginalClient, V1Client, answer, until
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import DESK, OriginalClient, V1Client, answer, until
+from tests.support.processes import ClusterProcesses
 from tests.system.meshes import MESHES
 
 pytestmark = pytest.mark.cluster

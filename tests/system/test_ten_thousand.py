@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import DESK, Event, V1Client, until
-from scripts.lab.processes import ClusterProcesses
+from tests.support.client import DESK, Event, V1Client, until
+from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

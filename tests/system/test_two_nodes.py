@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.processes import ClusterProcesses, wait_until
-from scripts.lab.restarts.scenario import SETTINGS, Desk, Scene
+from tests.support.processes import ClusterProcesses, wait_until
+from tests.tools.restarts.scenario import SETTINGS, Desk, Scene
 from zmqchat.cluster.online import LINGER_S
 
 pytestmark = pytest.mark.cluster

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from scripts.lab.client import V1Client
+from tests.support.client import V1Client
 
 
 class Writer:

@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from scripts.lab.processes import NO_LIMITS
+from tests.support.processes import NO_LIMITS
 from zmqchat.config import Auth, Config, Limits, Node
 from zmqchat.node import RunningNode, running
 from zmqchat.web.server.tls import certificate_of

@@ -14,7 +14,7 @@ import pytest
 from tornado.httpclient import AsyncHTTPClient, HTTPClientError, HTTPRequest
 from tornado.websocket import websocket_connect
 
-from scripts.lab.client import DESK, V1Client, answer, fetch, socket_address
+from tests.support.client import DESK, V1Client, answer, fetch, socket_address
 from tests.web.one_node import one_node
 from zmqchat.errors import QueryTimeout, StoreUnavailable
 from zmqchat.log import RateLimitedLog

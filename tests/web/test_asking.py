@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.certificates import make_certificates
+from tests.support.certificates import make_certificates
 from zmqchat.config import Tls
 from zmqchat.store.records import NodeRecord
 from zmqchat.web.node_client import Answer, ask_all

@@ -14,9 +14,9 @@ import pytest
 from tornado.httpclient import HTTPClientError, HTTPRequest
 from tornado.websocket import websocket_connect
 
-from scripts.lab.client import DESK, V1Client, fetch, until
-from scripts.lab.processes import PATIENCE_S
 from tests.store.stores import SqlitePlace
+from tests.support.client import DESK, V1Client, fetch, until
+from tests.support.processes import PATIENCE_S
 from tests.web.one_node import config_of, one_node
 from tests.web.server.test_frames import frame
 from zmqchat.config import Node, SessionRules

@@ -10,7 +10,7 @@ from typing import Any
 import jwt
 import pytest
 
-from scripts.lab.accounts import ask, bearer, connected, data_of, error_of
+from tests.support.accounts import ask, bearer, connected, data_of, error_of
 from tests.web.auth.test_rights import SITE_SECRET, world
 from zmqchat.config.schema import Support
 from zmqchat.protocol.client_events import Key

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from scripts.lab.client import fetch, until
+from tests.support.client import fetch, until
 from tests.web.one_node import config_of, one_node
 from zmqchat.config import Node
 from zmqchat.node import running

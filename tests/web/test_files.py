@@ -13,9 +13,9 @@ from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
 from tornado.iostream import IOStream
 from tornado.tcpclient import TCPClient
 
-from scripts.lab.accounts import NOBODY, Person, ask, connected, data_of, error_of, visitor
-from scripts.lab.client import DESK, OriginalClient, V1Client, answer, fetch
-from scripts.lab.processes import PATIENCE_S
+from tests.support.accounts import NOBODY, Person, ask, connected, data_of, error_of, visitor
+from tests.support.client import DESK, OriginalClient, V1Client, answer, fetch
+from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
 from tests.web.uploads.test_files import JPEG, PNG
 from zmqchat.config import Auth, Files, Limits

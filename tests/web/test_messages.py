@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from scripts.lab.accounts import ask, connected, data_of, error_of
-from scripts.lab.client import DESK, V1Client, until
+from tests.support.accounts import ask, connected, data_of, error_of
+from tests.support.client import DESK, V1Client, until
 from tests.web.auth.test_rights import world
 from tests.web.limits.test_limits import limited, limits
 from tests.web.one_node import one_node

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import ask, bearer, connected, data_of, error_of
-from scripts.lab.client import DESK
+from tests.support.accounts import ask, bearer, connected, data_of, error_of
+from tests.support.client import DESK
 from tests.web.auth.test_rights import world
 from zmqchat.store import accounts
 from zmqchat.store.transactions import Transactions

@@ -13,8 +13,8 @@ from typing import Any
 import msgspec
 from openapi_spec_validator import validate
 
-from scripts.lab.accounts import ask, connected
-from scripts.lab.openapi import FILE, OPERATIONS, methods_of, path_of, text
+from scripts.reference.openapi import FILE, OPERATIONS, methods_of, path_of, text
+from tests.support.accounts import ask, connected
 from tests.web.auth.test_rights import ROUTES, world
 from zmqchat.web.app import AUTH, REST
 

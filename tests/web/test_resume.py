@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 import msgspec
 import pytest
 
-from scripts.lab.client import DESK, V1Client, fetch, until
+from tests.support.client import DESK, V1Client, fetch, until
 from tests.web.one_node import GENEROUS, config_of, one_node
 from tests.web.server.test_frames import frame
 from zmqchat.chat import resume

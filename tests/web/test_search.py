@@ -6,8 +6,8 @@ import asyncio
 import json
 from pathlib import Path
 
-from scripts.lab.accounts import ask, error_of, visitor
-from scripts.lab.client import DESK, V1Client, answer, fetch
+from tests.support.accounts import ask, error_of, visitor
+from tests.support.client import DESK, V1Client, answer, fetch
 from tests.web.one_node import one_node
 from zmqchat.config import Auth
 from zmqchat.store import accounts, customer_profile

@@ -12,7 +12,7 @@ from urllib.parse import quote
 import pytest
 from tornado.httpclient import HTTPResponse
 
-from scripts.lab.client import DESK, V1Client, answer, fetch
+from tests.support.client import DESK, V1Client, answer, fetch
 from tests.web.one_node import one_node
 from zmqchat.config import Auth, Site
 from zmqchat.web.handler import EVERY_ANSWER, EVERY_FILE

@@ -8,8 +8,8 @@ from typing import Any
 
 from tornado.httpclient import HTTPResponse
 
-from scripts.lab.accounts import Person, ask, cookie_of, data_of, error_of, sign_in
-from scripts.lab.client import DESK
+from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, sign_in
+from tests.support.client import DESK
 from tests.web.auth.test_rights import World, noted, world
 
 ACCOUNTS = "/api/team/accounts"

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.accounts import ask, bearer, data_of, error_of
+from tests.support.accounts import ask, bearer, data_of, error_of
 from tests.web.auth.test_rights import close_code, noted, signed, vouched, world
 from tests.web.one_node import GENEROUS
 from zmqchat.protocol.tokens import Purpose, Ticket

@@ -19,7 +19,7 @@ import msgspec
 import pytest
 from tornado.httpclient import AsyncHTTPClient, HTTPResponse
 
-from scripts.lab.accounts import (
+from tests.support.accounts import (
     NOBODY,
     PASSWORD,
     Person,
@@ -34,7 +34,7 @@ from scripts.lab.accounts import (
     sign_in,
     visitor,
 )
-from scripts.lab.client import DESK, V1, V1Client, until
+from tests.support.client import DESK, V1, V1Client, until
 from tests.web.one_node import one_node
 from tests.web.server.test_proxies import request
 from zmqchat.config import Auth, Limits, SessionRules, Site

@@ -6,7 +6,7 @@ import asyncio
 import unicodedata
 from pathlib import Path
 
-from scripts.lab.accounts import PASSWORD, ask, data_of, error_of, sign_in
+from tests.support.accounts import PASSWORD, ask, data_of, error_of, sign_in
 from tests.web.auth.test_rights import world
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts

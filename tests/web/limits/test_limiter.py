@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from scripts.lab.client import fetch
+from tests.support.client import fetch
 from tests.web.one_node import one_node
 from tests.web.server.test_proxies import PROXY, request
 from zmqchat.config import Limits

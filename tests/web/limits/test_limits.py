@@ -19,8 +19,8 @@ import pytest
 from tornado.httpclient import HTTPClientError, HTTPRequest, HTTPResponse
 from tornado.websocket import WebSocketClientConnection, websocket_connect
 
-from scripts.lab.client import DESK, V1Client, fetch, until
-from scripts.lab.processes import PATIENCE_S
+from tests.support.client import DESK, V1Client, fetch, until
+from tests.support.processes import PATIENCE_S
 from tests.web.one_node import GENEROUS, one_node
 from tests.web.server.test_frames import frame
 from zmqchat.chat.hub import PAGE_EVENTS

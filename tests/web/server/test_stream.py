@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
 
-from scripts.lab.certificates import make_authority
-from scripts.lab.client import until
-from scripts.lab.processes import believing
+from tests.support.certificates import make_authority
+from tests.support.client import until
+from tests.support.processes import believing
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream, CallbackTlsStream
 
 MUCH = bytes(range(256)) * 8000  # 2 MB, more than sockets hold

@@ -17,9 +17,9 @@ import pytest
 from tornado.httpclient import AsyncHTTPClient, HTTPRequest
 from tornado.websocket import websocket_connect
 
-from scripts.lab.certificates import make_authority, openssl
-from scripts.lab.client import until
-from scripts.lab.processes import believing
+from tests.support.certificates import make_authority, openssl
+from tests.support.client import until
+from tests.support.processes import believing
 from tests.web.one_node import one_node
 from zmqchat.client import Client, Name
 from zmqchat.config import Limits, Tls

@@ -1,1 +1,0 @@
-"""Drives real clusters: benchmarks, faults, restarts, simulation, pictures."""

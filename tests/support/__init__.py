@@ -1,0 +1,1 @@
+"""The test library: clusters, processes, databases, protocol clients and browsers."""

@@ -1,0 +1,93 @@
+"""Users of nodes that keep accounts: signing in, and requests with their proof."""
+
+from __future__ import annotations
+
+import json
+from http.cookies import SimpleCookie
+from typing import Any, NamedTuple
+
+from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
+
+from tests.support.client import V1, V1Client, ask_address
+from tests.support.processes import PATIENCE_S
+
+PASSWORD = "correct horse battery"
+
+
+class Person(NamedTuple):
+    """A user, and the headers that prove who it is."""
+
+    user: str
+    headers: dict[str, str]
+    xsrf: str = ""
+
+
+NOBODY = Person("nobody", {})
+
+
+async def ask(
+    url: str, person: Person = NOBODY, body: object = None, **headers: str
+) -> HTTPResponse:
+    """GET an address, or with a body POST to it; refusals are answers, too."""
+    request = HTTPRequest(
+        url,
+        method="GET" if body is None else "POST",
+        body=None if body is None else json.dumps(body),
+        headers={**person.headers, **headers},
+        request_timeout=PATIENCE_S,
+        follow_redirects=False,
+    )
+    return await AsyncHTTPClient().fetch(request, raise_error=False)
+
+
+def data_of(response: HTTPResponse) -> Any:
+    """The data of an answer that must be a good one."""
+    decoded = json.loads(response.body)
+    assert response.code == 200, decoded
+    return decoded["data"]
+
+
+def error_of(response: HTTPResponse) -> tuple[int, str]:
+    """The status and the stable word of a refusal."""
+    return response.code, json.loads(response.body)["error"]
+
+
+def bearer(user: str, token: str) -> Person:
+    return Person(user, {"Authorization": f"Bearer {token}"})
+
+
+async def visitor(url: str, display_name: str = "Ann") -> Person:
+    granted = data_of(await ask(f"{url}/api/identity", body={"displayName": display_name}))
+    return bearer(granted["user"], granted["token"])
+
+
+async def sign_in(url: str, name: str, password: str = PASSWORD) -> Person:
+    body = {"name": name, "password": password}
+    response = await ask(f"{url}/api/sign-in", body=body)
+    me = data_of(response)
+    return Person(me["user"], {"Cookie": cookie_of(response)}, me["xsrf"])
+
+
+def cookie_of(response: HTTPResponse) -> str:
+    """The cookies that an answer sets, as a browser sends them back."""
+    jar = SimpleCookie()
+    for cookie in response.headers.get_list("Set-Cookie"):
+        jar.load(cookie)
+    return "; ".join(f"{name}={morsel.value}" for name, morsel in jar.items())
+
+
+async def address_for(url: str, person: Person) -> str:
+    return await ask_address(url, person.user, **person.headers)
+
+
+async def connected(url: str, person: Person) -> V1Client:
+    """Connect somebody, on whatever node, and wait until it is welcome."""
+    return await connected_at(await address_for(url, person), person)
+
+
+async def connected_at(address: str, person: Person) -> V1Client:
+    """Connect somebody there, and wait until it is welcome."""
+    client = V1Client(person.user)
+    await client.open(address, V1)
+    await client.wait_for(0)
+    return client

@@ -1,0 +1,233 @@
+"""Page objects of the customer's page and the desk."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable
+from typing import Any
+
+from playwright.sync_api import (
+    Browser,
+    BrowserContext,
+    ConsoleMessage,
+    FrameLocator,
+    Locator,
+    Page,
+    Route,
+    expect,
+)
+
+from tests.support.processes import PATIENCE_S
+
+Prepare = Callable[[Page], None]
+
+PHONE_WIDTH_PX = 390
+# What a browser says by itself about a node that is gone, or refuses.
+OUTAGE = re.compile(r"net::ERR_|WebSocket connection to .* failed|status of [45]")
+SEND_ALL = """(box, texts) => {
+    for (const text of texts) {
+        box.value = text;
+        box.form.requestSubmit();
+    }
+}"""
+
+
+class ChatPage:
+    """What both pages have: a connection, messages, a text box."""
+
+    def __init__(self, page: Page) -> None:
+        self.page = page
+        self.status = page.locator("#status")
+        self.log = page.get_by_role("log")
+        self.box = page.get_by_role("textbox", name="Message")
+
+    def say(self, text: str) -> None:
+        self.box.fill(text)
+        self.box.press("Enter")
+
+    def say_at_once(self, *texts: str) -> None:
+        """Send several messages in a moment, however slow the machine is."""
+        self.box.evaluate(SEND_ALL, texts)
+
+    def bubble(self, text: str) -> Locator:
+        """Find the messages with exactly this text."""
+        exactly = re.compile(rf"^{re.escape(text)}$")
+        return self.page.locator(".message").filter(
+            has=self.page.locator(".text", has_text=exactly)
+        )
+
+    def sees(self, text: str) -> None:
+        expect(self.bubble(text)).to_have_count(1)
+        expect(self.bubble(text)).to_have_attribute("data-state", "stored")
+
+    def texts(self) -> list[str]:
+        return self.page.locator(".message > .text").all_inner_texts()
+
+    def is_connected(self, node: str) -> None:
+        expect(self.status).to_have_attribute("data-node", node)
+
+
+class CustomerPage(ChatPage):
+    """The page of a customer."""
+
+    def __init__(self, page: Page) -> None:
+        super().__init__(page)
+        self.name = page.get_by_role("textbox", name="Your name")
+
+    def enter(self, name: str) -> None:
+        """Give a name: before anything else, or, where one may write at once, by the settings."""
+        expect(self.name.or_(self.box).first).to_be_visible()
+        is_in = self.box.is_visible()
+        if is_in:
+            self.open_reach()
+        self.name.fill(name)
+        self.name.press("Enter")
+        if is_in:
+            expect(self.name).to_be_hidden()
+
+    def open_reach(self) -> None:
+        """Ask in the settings to change name and e-mail address."""
+        open_reach(self.page)
+
+    def forget(self, answer: str = "Forget it") -> None:
+        """Ask in the settings to forget the conversation, and answer the question that follows."""
+        forget = self.page.get_by_role("button", name="Forget this conversation on this device")
+        if not forget.is_visible():
+            self.page.get_by_role("button", name="Settings").click()
+        forget.click()
+        self.page.get_by_role("button", name=answer).click()
+
+    @property
+    def identity(self) -> dict[str, Any]:
+        """What the browser keeps of a visitor."""
+        kept: dict[str, Any] = json.loads(self.page.evaluate("localStorage['zmqchat-identity']"))
+        return kept
+
+
+def open_reach(place: Page | FrameLocator) -> None:
+    """Ask in the settings of a customer's page to change name and e-mail, in any language."""
+    place.locator("#settings-button").click()
+    place.locator("#reach-open").click()
+
+
+class DeskPage(ChatPage):
+    """The page of the desk."""
+
+    def __init__(self, page: Page) -> None:
+        super().__init__(page)
+        self.agent = page.locator("#agent")  # who is signed in
+        self.total = page.locator("#online-total")
+        self.selected = page.locator("#selected")
+        self._chosen = False  # whether a test has opened a list
+
+    def open_tab(self, name: str) -> None:
+        """Show "Waiting", "Mine", "Online" or "All"."""
+        self._chosen = True
+        self.page.locator(f"#{name.lower()}-tab").click()
+
+    def person(self, name: str) -> Locator:
+        """Somebody's row in the open list: that of who is online, unless another was opened."""
+        if not self._chosen:
+            self.open_tab("Online")
+        rows = self.page.get_by_role("tabpanel").get_by_role("button")
+        return rows.filter(has=self.page.get_by_text(name, exact=True))
+
+    def select(self, name: str) -> None:
+        self.person(name).click()
+        expect(self.selected).to_have_text(name)
+
+
+class Windows:
+    """Opens pages and collects the errors of their consoles."""
+
+    def __init__(self, browser: Browser) -> None:
+        self._browser = browser
+        self._contexts: list[BrowserContext] = []
+        self._outage_expected = False
+        self.context: dict[str, Any] = {}  # what else a browser is told, as its locale
+        self.complaints: list[str] = []
+
+    def customer(
+        self, url: str, *, node: str | None = None, prepare: Prepare | None = None
+    ) -> CustomerPage:
+        """Open the customer's page of a node.
+
+        ``node`` is the url of the node to connect to: nodes would choose at random, and most
+        tests want to know. ``prepare`` gets the page before anything is loaded.
+        """
+        return CustomerPage(self._open(f"{url}/", node, prepare))
+
+    def desk(
+        self, url: str, *, node: str | None = None, prepare: Prepare | None = None
+    ) -> DeskPage:
+        return DeskPage(self._open(f"{url}/desk", node, prepare))
+
+    def page(self, address: str, *, prepare: Prepare | None = None) -> Page:
+        return self._open(address, None, prepare)
+
+    def expect_outage(self) -> None:
+        self._outage_expected = True
+
+    def close(self) -> None:
+        while self._contexts:
+            context = self._contexts.pop()
+            for page in context.pages:
+                page.unroute_all(behavior="ignoreErrors")  # what is under way ends with the page
+            context.close()
+
+    def _open(self, address: str, node: str | None, prepare: Prepare | None) -> Page:
+        context = self._browser.new_context(**self.context)
+        self._contexts.append(context)
+        context.set_default_timeout(PATIENCE_S * 1000)
+        page = context.new_page()
+        page.on("console", self._on_console)
+        page.on("pageerror", lambda error: self.complaints.append(str(error)))
+        if node is not None:
+            pin(page, node)
+        if prepare is not None:
+            prepare(page)
+        page.goto(address)
+        return page
+
+    def _on_console(self, message: ConsoleMessage) -> None:
+        if message.type not in {"error", "warning"}:
+            return
+        if not (self._outage_expected and OUTAGE.search(message.text)):
+            self.complaints.append(message.text)
+
+
+ADDRESSES = "**/chatMsg/getWebSocketAddress/**"
+
+
+def pin(page: Page, node: str) -> None:
+    """Answer the page's question for an address with this node, until `unpin`."""
+
+    def answer(route: Route) -> None:
+        user = route.request.url.rsplit("/", 1)[1]
+        address = node.replace("http", "ws", 1) + f"/websocket/mq/chat/{user}"
+        route.fulfill(json={"code": 1, "msg": "ok", "data": address})
+
+    page.route(ADDRESSES, answer)
+
+
+def steer(page: Page, node: str) -> None:
+    """Let the page ask until the address is one of this node, until `unpin`.
+
+    Where accounts are kept only a node can make an address, and it chooses by chance.
+    """
+    wanted = node.replace("http", "ws", 1)
+
+    def ask(route: Route) -> None:
+        while True:
+            response = route.fetch()
+            address = response.json()["data"]
+            if address is None or address.startswith(wanted):
+                return route.fulfill(response=response)
+
+    page.route(ADDRESSES, ask)
+
+
+def unpin(page: Page) -> None:
+    """Let the nodes choose from now on."""
+    page.unroute(ADDRESSES)

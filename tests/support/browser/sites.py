@@ -1,0 +1,196 @@
+"""A site that shows the chat on its pages: another origin, its own users, its own server."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import jwt
+from playwright.sync_api import FrameLocator, Locator, Page, expect
+
+from tests.support.accounts import PASSWORD
+from tests.support.browser.pages import DeskPage, Windows, open_reach
+from tests.support.browser.staff import fill_in
+from tests.support.processes import ClusterProcesses, OwnArgv, Process
+from zmqchat.protocol.client_events import Role
+from zmqchat.store import accounts
+from zmqchat.store.transactions import open_database
+
+SECRET = "s" * 32
+AGENT = "anna"
+EVENTS = ("ready", "open", "close", "message", "unread", "status", "error")
+
+# Nothing but what the documentation asks for, so that the tests show that it is enough.
+POLICY = "default-src 'none'; script-src 'nonce-n' {chat}; frame-src {nodes}; img-src data:"
+STUB = """window.zmqchat = window.zmqchat || function () {
+      (zmqchat.q = zmqchat.q || []).push(arguments);
+    };"""
+PAGE = """<!doctype html>
+<html lang="{lang}">
+<head>
+  <meta charset="utf-8">
+  <meta name="viewport" content="width=device-width, initial-scale=1">
+  <meta http-equiv="Content-Security-Policy" content="{policy}">
+  <title>The shop</title>
+  <link rel="icon" href="data:,">
+  <script nonce="n">
+    {stub}
+    window.said = [];
+    for (const event of {events}) zmqchat("on", event, (detail) => said.push([event, detail]));
+    {calls}
+  </script>
+  <script async src="{chat}/widget.js" {data}></script>
+</head>
+<body><main><h1>The shop</h1><button id="own">A button of the shop</button></main></body>
+</html>
+"""
+
+
+class Shop:
+    """Pages of one origin, served by a real server, and the cluster that they show the chat of."""
+
+    def __init__(self, folder: Path, port: int) -> None:
+        self.origin = f"http://localhost:{port}"
+        self.foreign_origin = f"http://127.0.0.1:{port}"  # the same pages, which nobody listed
+        self.chat = ""
+        self.nodes: list[str] = []
+        self._folder = folder
+        self._pages = 0
+
+    def settings(self, **auth: Any) -> dict[str, Any]:
+        """What stands of this site in a nodes.yaml in whose folder its secret is."""
+        site = {"name": "shop", "secret_file": "shop.secret", "origins": [self.origin]}
+        return {"mode": "accounts", "sites": [site], **auth}
+
+    def put(self, text: str) -> str:
+        self._pages += 1
+        path = f"/page{self._pages}.html"
+        (self._folder / path[1:]).write_text(text, encoding="utf-8")
+        return path
+
+    def page(self, calls: str = "", *, data: str = 'data-site="shop"', lang: str = "en") -> str:
+        """Make a page with calls that are made before the widget is there; return its path."""
+        policy = POLICY.format(chat=self.chat, nodes=" ".join(self.nodes))
+        filled = {"policy": policy, "stub": STUB, "chat": self.chat}
+        events = json.dumps(EVENTS)
+        return self.put(PAGE.format(**filled, events=events, calls=calls, data=data, lang=lang))
+
+
+@contextlib.contextmanager
+def shop_server(folder: Path) -> Iterator[Shop]:
+    """Serve a folder as a site's server would."""
+    pages = folder / "pages"
+    pages.mkdir()
+    argv = (sys.executable, "-u", "-m", "http.server", "0", "--bind", "127.0.0.1")
+    with Process(folder / "shop.log", (*argv, "--directory", str(pages))) as process:
+        yield Shop(pages, int(process.expect(r"Serving HTTP on 127\.0\.0\.1 port (\d+) .*")[1]))
+
+
+@contextlib.contextmanager
+def shop_and_cluster(
+    folder: Path, *, shared: bool = False, own_argv: OwnArgv | None = None
+) -> Iterator[tuple[Shop, ClusterProcesses]]:
+    """Run a site's server and two nodes in accounts mode, with an agent."""
+    (folder / "shop.secret").write_text(SECRET)
+    with (
+        shop_server(folder) as shop,
+        ClusterProcesses(
+            folder, nodes=2, shared=shared, own_argv=own_argv, auth=shop.settings()
+        ) as cluster,
+    ):
+        with open_database(f"sqlite:///{cluster.database}") as transactions:
+            accounts.add_user(
+                transactions, AGENT, role=Role.AGENT, display_name="Anna", password=PASSWORD
+            )
+        shop.nodes = cluster.urls
+        shop.chat = shop.nodes[0]
+        yield shop, cluster
+
+
+def token_of(user: str, name: str, *, secret: str = SECRET) -> str:
+    claims = {"iss": "shop", "sub": user, "name": name, "exp": int(time.time()) + 120}
+    return jwt.encode(claims, secret, algorithm="HS256")
+
+
+def who(user: str, name: str, **options: str) -> str:
+    """Write what a page of the site hands to ``identify``."""
+    return json.dumps({"id": user, "name": name, "token": token_of(user, name, **options)})
+
+
+def signed_in_desk(windows: Windows, url: str) -> DeskPage:
+    page = windows.page(f"{url}/sign-in")
+    fill_in(page, AGENT)
+    desk = DeskPage(page)
+    expect(desk.total).to_contain_text("online")
+    return desk
+
+
+class Widget:
+    """The widget on a page of the site."""
+
+    def __init__(self, page: Page) -> None:
+        self.page = page
+        self.launcher = page.locator("zmqchat-widget button[aria-expanded]")
+        self.cover = page.locator("zmqchat-widget section")  # until the chat is there
+        self.iframe = page.locator("zmqchat-widget iframe")
+        self.frame: FrameLocator = page.frame_locator("zmqchat-widget iframe")
+        self.name = self.frame.locator("#reach-name")
+        self.box = self.frame.locator("#text")
+        self.status = self.frame.locator("#status")
+
+    def call(self, *call: object) -> None:
+        """Call the widget, as a script of the page does."""
+        self.page.evaluate("(call) => zmqchat(...call)", list(call))
+
+    def enter(self, name: str) -> None:
+        """Open the chat, and give a name."""
+        self.launcher.click()
+        open_reach(self.frame)
+        self.name.fill(name)
+        self.name.press("Enter")
+        expect(self.name).to_be_hidden()
+
+    def is_new(self) -> None:
+        """Wait for the chat of somebody who has not written yet."""
+        expect(self.box).to_be_visible()
+        expect(self.frame.locator(".message")).to_have_count(0)
+
+    def say(self, text: str) -> None:
+        """Write a message, and wait until it is stored."""
+        self.box.fill(text)
+        self.box.press("Enter")
+        self.sees(text)
+
+    def bubble(self, text: str) -> Locator:
+        return self.frame.locator(".message", has_text=text)
+
+    def sees(self, text: str) -> None:
+        expect(self.bubble(text)).to_have_count(1)
+        expect(self.bubble(text)).to_have_attribute("data-state", "stored")
+
+    def said(self, event: str) -> list[Any]:
+        found: list[Any] = self.page.evaluate(
+            "(event) => said.filter(([name]) => name === event).map(([, detail]) => detail)", event
+        )
+        return found
+
+    def wait_for(self, event: str, count: int = 1) -> list[Any]:
+        """Wait until the page was told so many; the time limit of every test is the deadline."""
+        while len(found := self.said(event)) < count:
+            self.page.wait_for_timeout(20)
+        return found
+
+    def is_labelled(self, label: str) -> None:
+        expect(self.launcher).to_have_attribute("aria-label", label)
+
+    def kept(self) -> list[str]:
+        keys: list[str] = self.page.evaluate(
+            "() => [...Object.keys(localStorage), ...Object.keys(sessionStorage)]"
+            ".filter((key) => key.startsWith('zmqchat'))"
+        )
+        return keys

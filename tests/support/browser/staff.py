@@ -1,0 +1,88 @@
+"""Agents with accounts of their own, on nodes that keep accounts."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from playwright.sync_api import Page
+
+from tests.support.accounts import PASSWORD
+from tests.support.browser.pages import DeskPage, Prepare, Windows
+from tests.support.client import DESK
+from tests.support.processes import ClusterProcesses
+from zmqchat.protocol.client_events import Role, To
+from zmqchat.store import accounts, announcements, privacy
+from zmqchat.store.transactions import Transactions, open_database
+
+
+class Staff:
+    """The agents of a cluster; each test adds its own."""
+
+    def __init__(self, cluster: ClusterProcesses) -> None:
+        self.cluster = cluster
+        self._numbers = itertools.count(1)
+
+    @property
+    def urls(self) -> list[str]:
+        return self.cluster.urls
+
+    def hire(
+        self, display_name: str, password: str | None = PASSWORD, role: Role = Role.AGENT
+    ) -> str:
+        """Give somebody an account; return its name."""
+        name = f"{display_name.lower()}-{next(self._numbers)}"
+        with self._opened() as transactions:
+            accounts.add_user(
+                transactions, name, role=role, display_name=display_name, password=password
+            )
+        return name
+
+    def link(self, name: str) -> str:
+        with self._opened() as transactions:
+            return accounts.make_link(transactions, name)
+
+    def desk(
+        self, windows: Windows, name: str, *, node: int = 0, prepare: Prepare | None = None
+    ) -> DeskPage:
+        """Let somebody sign in at a node and come to the desk."""
+        address = f"{self.urls[node]}/sign-in?next=%2Fdesk#link={self.link(name)}"
+        page = windows.page(address, prepare=prepare)
+        page.wait_for_url("**/desk")
+        return DeskPage(page)
+
+    def set_password(self, name: str, password: str) -> None:
+        with self._opened() as transactions:
+            accounts.set_password(transactions, name, password)
+
+    def disable(self, name: str) -> None:
+        with self._opened() as transactions:
+            accounts.disable_user(transactions, name)
+
+    def announce(self, text: str, to: To) -> None:
+        with self._opened() as transactions:
+            announcements.add(transactions, text, to)
+
+    def erase(self, name: str) -> None:
+        with self._opened() as transactions:
+            privacy.erase(transactions, name, desk=DESK)
+
+    @contextmanager
+    def _opened(self) -> Iterator[Transactions]:
+        with open_database(f"sqlite:///{self.cluster.database}") as transactions:
+            yield transactions
+
+
+@contextmanager
+def staffed(folder: Path, *, nodes: int = 2) -> Iterator[Staff]:
+    auth = {"mode": "accounts", "identity": "optional"}
+    with ClusterProcesses(folder, nodes=nodes, auth=auth) as cluster:
+        yield Staff(cluster)
+
+
+def fill_in(page: Page, name: str, password: str = PASSWORD) -> None:
+    page.get_by_label("Account", exact=True).fill(name)
+    page.get_by_label("Password", exact=True).fill(password)
+    page.keyboard.press("Enter")

@@ -1,0 +1,308 @@
+"""Private clusters of three database servers, of which one takes writes, behind a proxy.
+
+They are set up by the files that docs/databases.md gives to users, with other ports.
+"""
+
+from __future__ import annotations
+
+import abc
+import os
+import random
+import shutil
+import socket
+import subprocess
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, closing
+from pathlib import Path
+from typing import Any
+
+import pymysql
+
+from tests.support import mysql
+from tests.support.databases import (
+    PORTS,
+    USER,
+    MariaServer,
+    MysqlServer,
+    Server,
+    dying_with_us,
+)
+from tests.support.processes import ROOT, Process, wait_until
+from tests.support.resource import Resource
+
+DOCUMENTED = ROOT / "docs" / "databases"
+HOST = "127.0.0.1"
+MEMBERS = 3
+ROUTER_PORTS = 5  # MySQL Router offers more than the one for writing
+GALERA_PORTS = 4  # of a member: for clients, the group, and two ways to catch up
+HAPROXY = shutil.which("haproxy") or shutil.which("/usr/sbin/haproxy")
+ANSWER_S = 5  # of a proxy that may lead to a server that does not answer
+
+# Root cannot copy one member's data to another; under another name it can.
+NOT_ROOT = ("unshare", "--user", "--map-user=1", "--map-group=1") if os.geteuid() == 0 else ()
+RECOVERING = """
+position=$("$@" --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
+exec "$@" ${position:+--wsrep-start-position=$position}
+"""
+
+
+class DatabaseCluster(Resource):
+    """Servers that replicate each other; the proxy at ``port`` leads to the one that writes."""
+
+    state_query: str  # answers `well` when a member takes part, and all others do in its eyes
+    well: str
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.members: list[Server] = []
+        self.port = 0
+        self.proxy: Process | None = None
+
+    def held(self) -> Iterator[None]:
+        self.folder.mkdir()
+        self.members = self._make_members()
+        with ExitStack() as cleaning:
+            for member in self.members:
+                cleaning.push(member)
+            self._form()
+            self.members[0].add_user()
+            self._set_up_proxy()
+            self.start_proxy()
+            cleaning.callback(self.kill_proxy)
+            self.await_whole()
+            yield
+
+    def fresh(self) -> str:
+        """Make an empty database and return its address, by the proxy."""
+        writer = self.writer()
+        return writer.fresh().replace(f":{writer.port}/", f":{self.port}/")
+
+    def run(self, sql: str, database: str | None = None) -> list[tuple[Any, ...]]:
+        """Ask by the proxy, again until there is an answer."""
+        rows: list[tuple[Any, ...]] = []
+        errors: list[pymysql.Error] = []
+
+        def is_answered() -> bool:
+            try:
+                rows.extend(self._ask(sql, database))
+            except pymysql.Error as error:
+                errors.append(error)
+                return False
+            return True
+
+        wait_until(is_answered, "an answer by the proxy", state=lambda: errors[-1])
+        return rows
+
+    def _ask(self, sql: str, database: str | None) -> list[tuple[Any, ...]]:
+        connection = pymysql.connect(
+            host=HOST,
+            port=self.port,
+            user=USER,
+            database=database,
+            connect_timeout=ANSWER_S,
+            read_timeout=ANSWER_S,
+        )
+        with closing(connection), connection.cursor() as cursor:
+            cursor.execute(sql)
+            return list(cursor.fetchall())
+
+    # -- its members -----------------------------------------------------------------------------
+
+    @abc.abstractmethod
+    def _make_members(self) -> list[Server]: ...
+
+    @abc.abstractmethod
+    def _form(self) -> None:
+        """Install and start the members as one cluster."""
+
+    def writer(self) -> Server:
+        """Find the member that the proxy leads to; wait for one if there is none."""
+        ((port,),) = self.run("SELECT @@port")
+        return next(member for member in self.members if member.port == port)
+
+    def await_whole(self) -> None:
+        """Wait until every member takes part."""
+        wait_until(
+            lambda: self._states() == [self.well] * MEMBERS,
+            f"all members to be {self.well}",
+            state=self._states,
+        )
+
+    def _states(self) -> list[str]:
+        return [self._state_of(member) for member in self.members]
+
+    def _state_of(self, member: Server) -> str:
+        try:
+            return str(member.run(self.state_query)[0][0])
+        except pymysql.Error as error:
+            return repr(error)
+
+    # -- its proxy -------------------------------------------------------------------------------
+
+    @abc.abstractmethod
+    def _set_up_proxy(self) -> None:
+        """Write the configuration of the proxy, which has a port from now on."""
+
+    @abc.abstractmethod
+    def _proxy_command(self) -> Sequence[str]: ...
+
+    def start_proxy(self) -> None:
+        """Start the proxy, again or for the first time; in the main thread."""
+        argv = (*dying_with_us(), *self._proxy_command())
+        self.proxy = Process(self.folder / "proxy.log", argv)
+
+    def kill_proxy(self) -> None:
+        assert self.proxy is not None
+        self.proxy.kill()
+
+
+class GroupReplication(DatabaseCluster):
+    """MySQL servers and MySQL Router."""
+
+    state_query = (
+        "SELECT GROUP_CONCAT(member_state) FROM performance_schema.replication_group_members"
+    )
+    well = ",".join(["ONLINE"] * MEMBERS)
+
+    def _make_members(self) -> list[Server]:
+        ports = free_ports(MEMBERS)
+        return [
+            MysqlServer(
+                self.folder / f"member{number}",
+                "--log-bin=binlog",
+                f"--server-id={number}",
+                f"--report-host={HOST}",
+                f"--group-replication-local-address={HOST}:{port}",
+                f"--group-replication-group-seeds={_addresses(ports)}",
+                config=DOCUMENTED / "group-replication.cnf",
+                port=port,
+            )
+            for number, port in enumerate(ports, 1)
+        ]
+
+    def _form(self) -> None:
+        for member in self.members:
+            member.install()
+            member.launch()
+        for member in self.members:
+            member.await_ready()
+            _run_file(member, "group-replication.sql")
+        first, *joining = self.members
+        first.run("SET GLOBAL group_replication_bootstrap_group = ON")
+        first.run("START GROUP_REPLICATION")
+        first.run("SET GLOBAL group_replication_bootstrap_group = OFF")
+        for member in joining:
+            member.run("START GROUP_REPLICATION")
+        self.await_whole()
+        _run_file(first, "router-metadata.sql")
+
+    def _set_up_proxy(self) -> None:
+        self.port = free_ports(ROUTER_PORTS)[0]
+        plugins = mysql.FOLDER / "usr/lib/mysqlrouter/plugin"
+        _check(
+            *mysql.command("mysqlrouter"),
+            f"--bootstrap=router@{HOST}:{self.members[0].port}",
+            "--account=router",
+            "--account-create=never",
+            f"--directory={self.folder / 'router'}",
+            f"--conf-base-port={self.port}",
+            f"--conf-bind-address={HOST}",
+            "--conf-set-option=DEFAULT.connect_timeout=2",
+            "--conf-set-option=DEFAULT.read_timeout=2",
+            f"--conf-set-option=DEFAULT.plugin_folder={plugins}",
+            f"--report-host={HOST}",
+            "--disable-rest",
+            *mysql.AS_ROOT,
+            text="another password\n" * 2,  # in router-metadata.sql
+        )
+
+    def _proxy_command(self) -> Sequence[str]:
+        config = self.folder / "router" / "mysqlrouter.conf"
+        return (*mysql.command("mysqlrouter"), f"--config={config}", *mysql.AS_ROOT)
+
+
+class GaleraMember(MariaServer):
+    """A server that finds out how far it had come before it starts, as Debian's service does."""
+
+    def _argv(self, port: int) -> Sequence[str]:
+        return (*NOT_ROOT, "sh", "-c", RECOVERING, "sh", *super()._argv(port))
+
+
+class Galera(DatabaseCluster):
+    """MariaDB servers and HAProxy, which leads to one of them at a time."""
+
+    state_query = (
+        "SELECT GROUP_CONCAT(variable_value ORDER BY variable_name) "
+        "FROM information_schema.global_status "
+        "WHERE variable_name IN ('wsrep_cluster_size', 'wsrep_local_state_comment')"
+    )
+    well = f"{MEMBERS},Synced"
+
+    def _make_members(self) -> list[Server]:
+        ports = free_ports(GALERA_PORTS * MEMBERS)
+        group_ports = ports[1::GALERA_PORTS]
+        return [
+            GaleraMember(
+                self.folder / f"member{number}",
+                f"--wsrep-node-address={HOST}",
+                f"--wsrep-cluster-address=gcomm://{_addresses(group_ports)}",
+                f"--wsrep-provider-options=gmcast.listen_addr=tcp://{HOST}:{group_port};"
+                f"ist.recv_addr={HOST}:{group_port + 1}",
+                f"--wsrep-sst-receive-address={HOST}:{group_port + 2}",
+                config=DOCUMENTED / "galera.cnf",
+                port=group_port - 1,
+            )
+            for number, group_port in enumerate(group_ports, 1)
+        ]
+
+    def _form(self) -> None:
+        first, *joining = self.members
+        first.install()
+        for member in joining:
+            shutil.copytree(first.folder, member.folder)  # sooner than to install it again
+        first.launch("--wsrep-new-cluster")
+        first.await_ready()
+        for member in joining:
+            member.start()
+        self.await_whole()
+        first.run("CREATE USER haproxy")
+
+    def _set_up_proxy(self) -> None:
+        (self.port,) = free_ports(1)
+        text = (DOCUMENTED / "haproxy.cfg").read_text()
+        text = text.replace("0.0.0.0:3306", f"{HOST}:{self.port}")
+        for number, member in enumerate(self.members, 1):
+            text = text.replace(f"db{number}.example.org:3306", f"{HOST}:{member.port}")
+        (self.folder / "haproxy.cfg").write_text(text)
+
+    def _proxy_command(self) -> Sequence[str]:
+        assert HAPROXY is not None, "haproxy is missing"
+        return (HAPROXY, "-db", "-f", str(self.folder / "haproxy.cfg"))
+
+
+def _addresses(ports: Sequence[int]) -> str:
+    return ",".join(f"{HOST}:{port}" for port in ports)
+
+
+def _run_file(member: Server, name: str) -> None:
+    client = (*mysql.command("mysql"), "--no-defaults", "--user=root", f"--socket={member.socket}")
+    _check(*client, text=(DOCUMENTED / name).read_text())
+
+
+def _check(*argv: str, text: str = "") -> None:
+    done = subprocess.run(argv, input=text, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def free_ports(count: int) -> list[int]:
+    """Find ports in a row that nobody uses: members know each other's before they start."""
+    while True:
+        first = random.choice(PORTS[:-count])
+        ports = list(range(first, first + count))
+        with ExitStack() as held:
+            try:
+                for port in ports:
+                    held.enter_context(closing(socket.create_server((HOST, port))))
+            except OSError:
+                continue
+            return ports

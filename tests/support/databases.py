@@ -1,0 +1,244 @@
+"""A private MariaDB or MySQL server for tests and scripts, started and killed at will.
+
+with MariaServer(folder) as server:
+    url = server.fresh()     # of an empty database
+    server.kill()            # as a crash would
+    server.start()           # on the same port, with what was committed
+"""
+
+from __future__ import annotations
+
+import abc
+import contextlib
+import itertools
+import os
+import random
+import shutil
+import signal
+import subprocess
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any, Self
+
+import pymysql
+
+from tests.support import mysql
+from tests.support.processes import Process, of_threads, wait_until
+
+PROGRAM = "/usr/sbin/mariadbd"  # not in everybody's PATH
+INSTALLER = "mariadb-install-db"
+USER = "zmqchat"
+PORTS = range(20_000, 32_000)  # below those that the system gives out by itself
+MISSING = "mariadbd is missing"
+
+_TAKEN = "Address already in use"
+_SETTINGS = (
+    "--bind-address=127.0.0.1",
+    "--skip-name-resolve",
+    "--skip-log-bin",
+    "--innodb-flush-log-at-trx-commit=1",
+    "--innodb-buffer-pool-size=64M",
+)
+
+
+def is_installed() -> bool:
+    """Whether this machine has a MariaDB server."""
+    return _program() is not None and shutil.which(INSTALLER) is not None
+
+
+def _program() -> str | None:
+    return shutil.which("mariadbd") or shutil.which(PROGRAM)
+
+
+def dying_with_us() -> Sequence[str]:
+    """What stands before a command that is killed when the thread ends that started it."""
+    setpriv = shutil.which("setpriv")
+    return (setpriv, "--pdeathsig", "KILL") if setpriv else ()
+
+
+class Server(abc.ABC):
+    """A server with its data in ``folder``, on a port of its choice if it is given none.
+
+    ``options`` are further ones of its program, beyond those in ``config``.
+
+    `start` and `launch` belong into the main thread: the server is killed when the thread that
+    started it ends.
+    """
+
+    def __init__(
+        self, folder: Path, *options: str, config: Path | None = None, port: int = 0
+    ) -> None:
+        self.folder = folder
+        self.port = port
+        self.process: Process | None = None
+        self._options = options
+        self._defaults = "--no-defaults" if config is None else f"--defaults-file={config}"
+        self._numbers = itertools.count(1)
+        # The path of a socket has little room, less than that of a test's folder may take.
+        self.socket = Path(f"/tmp/zmqchat-{os.getpid()}-{id(self):x}.sock")
+
+    def __enter__(self) -> Self:
+        self.install()
+        try:
+            self.start()
+            self.add_user()
+        except BaseException:
+            self.kill()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.kill()
+        self.socket.unlink(missing_ok=True)
+        shutil.rmtree(self.folder / "data", ignore_errors=True)
+
+    # -- its life --------------------------------------------------------------------------------
+
+    def start(self) -> None:
+        """Start the server, again or for the first time, and wait until it answers."""
+        self.launch()
+        self.await_ready()
+
+    def launch(self, *options: str) -> None:
+        """Start the server without waiting, on a port that nobody uses if it has none yet."""
+        if self.port:
+            self._run(self.port, *options)
+            return
+        while not self.port:
+            port = random.choice(PORTS)
+            process = self._run(port)
+            if process.expect(rf".*({_TAKEN}|ready for connections).*")[1] != _TAKEN:
+                self.port = port
+            else:
+                process.kill()
+
+    def await_ready(self) -> None:
+        """Wait until the server answers; in any thread."""
+        assert self.process is not None
+        self.process.expect(".*: ready for connections.*")
+
+    def stop(self) -> None:
+        assert self.process is not None
+        assert self.process.stop() == 0, self.process.last_words
+
+    def kill(self) -> None:
+        """Kill the server without warning, if it runs."""
+        if self.process is not None:
+            self.process.kill()
+
+    def cpu_s(self) -> float:
+        assert self.process is not None
+        return self.process.cpu_s()
+
+    def send(self, number: signal.Signals) -> None:
+        """Send a signal, such as SIGSTOP and SIGCONT; what is stopped answers nobody any more."""
+        assert self.process is not None
+        self.process.send(number)
+        if number is signal.SIGSTOP:
+            wait_until(lambda: set(self._states()) == {"T"}, "a stop", state=self._states)
+
+    def _states(self) -> list[str]:
+        """The states of all threads: on a busy machine each stops when it has its turn."""
+        assert self.process is not None
+        return [stat.rpartition(") ")[2][0] for stat in of_threads(self.process.pid, "stat")]
+
+    def _run(self, port: int, *options: str) -> Process:
+        self.process = Process(self.folder / "server.log", (*self._argv(port), *options))
+        return self.process
+
+    def _argv(self, port: int) -> Sequence[str]:
+        return (
+            *dying_with_us(),
+            *self._command(),
+            *_SETTINGS,
+            f"--datadir={self.folder / 'data'}",
+            f"--socket={self.socket}",
+            f"--pid-file={self.folder / 'pid'}",
+            f"--port={port}",
+            *self._options,
+        )
+
+    @abc.abstractmethod
+    def _command(self) -> Sequence[str]:
+        """The program with what only it understands."""
+
+    @abc.abstractmethod
+    def install(self) -> None:
+        """Make an empty data folder."""
+
+    def add_user(self) -> None:
+        for host in ("127.0.0.1", "localhost"):
+            self.run(f"CREATE USER '{USER}'@'{host}'")
+            self.run(f"GRANT ALL ON `chat\\_%`.* TO '{USER}'@'{host}'")
+
+    # -- its content -----------------------------------------------------------------------------
+
+    def fresh(self) -> str:
+        """Make an empty database and return its address."""
+        name = f"chat_{next(self._numbers)}"
+        # What an operator may have chosen, or not: the store must not depend on it.
+        self.run(f"CREATE DATABASE {name} CHARACTER SET latin1")
+        return self.url(name)
+
+    def url(self, name: str) -> str:
+        return f"mysql://{USER}@127.0.0.1:{self.port}/{name}"
+
+    def socket_url(self, name: str) -> str:
+        """The address of a database by the socket of this machine."""
+        return f"mysql://{USER}@localhost/{name}?socket={self.socket}"
+
+    @contextlib.contextmanager
+    def connection(self, database: str | None = None) -> Iterator[pymysql.Connection[Any]]:
+        connection = pymysql.connect(
+            user="root", unix_socket=str(self.socket), database=database, autocommit=True
+        )
+        try:
+            yield connection
+        finally:
+            connection.close()
+
+    def run(self, sql: str, database: str | None = None) -> list[tuple[Any, ...]]:
+        with self.connection(database) as connection, connection.cursor() as cursor:
+            cursor.execute(sql)
+            return list(cursor.fetchall())
+
+
+class MariaServer(Server):
+    """A server of the MariaDB that is installed."""
+
+    def _command(self) -> Sequence[str]:
+        program = _program()
+        assert program is not None, MISSING
+        return (program, self._defaults, "--innodb-log-file-size=64M", *mysql.AS_ROOT)
+
+    def install(self) -> None:
+        self.folder.mkdir(parents=True, exist_ok=True)
+        installed = subprocess.run(
+            [
+                INSTALLER,
+                "--no-defaults",
+                f"--datadir={self.folder / 'data'}",
+                "--auth-root-authentication-method=normal",
+                "--skip-test-db",
+                *mysql.AS_ROOT,
+            ],
+            check=False,
+            capture_output=True,
+            text=True,
+        )
+        assert installed.returncode == 0, installed.stdout + installed.stderr
+
+
+class MysqlServer(Server):
+    """A server of the MySQL that `mysql.fetch` has fetched."""
+
+    def _command(self) -> Sequence[str]:
+        return (
+            *mysql.server_command(self._defaults),
+            "--innodb-redo-log-capacity=64M",
+            "--mysqlx=OFF",
+        )
+
+    def install(self) -> None:
+        assert mysql.is_fetched(), mysql.MISSING
+        shutil.copytree(mysql.DATA, self.folder / "data")

@@ -1,0 +1,165 @@
+"""Starts processes of zmqchat in a tenth of the time, for tests that need hundreds.
+
+Half a second of a node's start goes into importing its modules. So one process has imported them
+all, and forks itself on request. The new process is a child of the tests', with a session, an
+environment, a working directory and a log of its own.
+
+Run as a program this module is that server: it takes a request a line, and answers with a pid.
+"""
+
+from __future__ import annotations
+
+import atexit
+import ctypes
+import importlib
+import json
+import os
+import subprocess
+import sys
+import time
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).parents[2]
+MODULES = ("zmqchat.cli.main", "zmqchat.node", "zmqchat.mesh.forwarder")
+POLL_S = 0.002
+REPARENTED_S = 10.0
+_PR_SET_CHILD_SUBREAPER = 36  # prctl(2)
+
+
+class Request(NamedTuple):
+    """A process to start."""
+
+    args: Sequence[str]  # of the command line, after "zmqchat"
+    env: Mapping[str, str]
+    cwd: str
+    log: str
+    parent: int
+
+
+class ForkServer:
+    """The process that forks itself, started when it is first needed; on Linux only."""
+
+    def __init__(self) -> None:
+        self._process: subprocess.Popen[str] | None = None
+
+    @property
+    def pids(self) -> set[int]:
+        """It stays until the tests have ended."""
+        return set() if self._process is None else {self._process.pid}
+
+    def start(
+        self, args: Sequence[str], *, env: Mapping[str, str], cwd: Path | None, log: Path
+    ) -> Child:
+        """Start ``zmqchat`` with these arguments; its output is added to a file."""
+        if self._process is None:
+            self._process = subprocess.Popen(
+                [sys.executable, "-m", "tests.support.forkserver"],
+                cwd=ROOT,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                text=True,
+                start_new_session=True,
+            )
+            atexit.register(self._stop)
+        assert self._process.stdin is not None
+        assert self._process.stdout is not None
+        log.touch()
+        request = Request(args, env, str(cwd or Path.cwd()), str(log), os.getpid())
+        _set_subreaper(on=True)  # for this moment, in which the new process is orphaned
+        try:
+            print(json.dumps(request), file=self._process.stdin, flush=True)
+            return Child(int(self._process.stdout.readline()))
+        finally:
+            _set_subreaper(on=False)
+
+    def _stop(self) -> None:
+        if self._process is not None:
+            self._process.communicate()  # the end of its input is its own
+
+
+class Child:
+    """What `subprocess.Popen` is for a process that it has started."""
+
+    def __init__(self, pid: int) -> None:
+        self.pid = pid
+        self.returncode: int | None = None
+
+    def poll(self) -> int | None:
+        """Return the exit code, minus the signal that killed it, None while it runs."""
+        if self.returncode is None:
+            pid, status = os.waitpid(self.pid, os.WNOHANG)
+            if pid:
+                self.returncode = os.waitstatus_to_exitcode(status)
+        return self.returncode
+
+    def wait(self, timeout: float | None = None) -> int:
+        """Wait for its end, or raise `subprocess.TimeoutExpired`."""
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while (code := self.poll()) is None:
+            if deadline is not None and time.monotonic() > deadline:
+                raise subprocess.TimeoutExpired(f"process {self.pid}", timeout or 0.0)
+            time.sleep(POLL_S)
+        return code
+
+    def send_signal(self, number: int) -> None:
+        if self.poll() is None:
+            os.kill(self.pid, number)
+
+    def kill(self) -> None:
+        self.send_signal(9)
+
+
+def _set_subreaper(*, on: bool) -> None:
+    """Whether this process becomes the parent of orphans of its children."""
+    ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, int(on), 0, 0, 0)
+
+
+# -- the process that forks itself -----------------------------------------------------------------
+
+
+def _serve() -> None:
+    for module in MODULES:
+        importlib.import_module(module)
+    for line in sys.stdin:
+        request = Request(*json.loads(line))
+        told, tells = os.pipe()
+        between = os.fork()
+        if between == 0:
+            child = os.fork()
+            if child == 0:
+                _run(request)
+            os.write(tells, b"%d\n" % child)
+            os._exit(0)
+        # The child belongs to whoever asked once its parent has ended, and only then is it told of.
+        os.waitpid(between, 0)
+        sys.stdout.buffer.write(os.read(told, 20))
+        sys.stdout.flush()
+        os.close(told)
+        os.close(tells)
+
+
+def _run(request: Request) -> None:
+    """Run a command line in this process, as if it had been started for that."""
+    deadline = time.monotonic() + REPARENTED_S
+    while os.getppid() != request.parent:
+        if time.monotonic() > deadline:
+            os._exit(1)
+        time.sleep(POLL_S / 10)
+    os.setsid()
+    nothing = os.open(os.devnull, os.O_RDONLY)
+    log = os.open(request.log, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
+    for source, target in ((nothing, 0), (log, 1), (log, 2)):
+        os.dup2(source, target)
+    os.closerange(3, max(nothing, log) + 1)
+    os.chdir(request.cwd)
+    os.environ.clear()
+    os.environ.update(request.env)
+    sys.argv = ["zmqchat", *request.args]
+    cli = importlib.import_module("zmqchat.cli.main")
+    cli.main()
+
+
+if __name__ == "__main__":
+    _serve()

@@ -1,0 +1,122 @@
+"""MySQL's programs from Debian's unstable suite, unpacked into a cache folder, not installed.
+
+`python -m tests.support.mysql` fetches them once, some 70 MB. They come with the libraries and the
+loader that they were built for, so any Debian will do.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+
+SUITE = "sid"  # the only one that has MySQL
+PACKAGES = ("mysql-server-core", "mysql-client-core", "mysql-router")
+FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat" / "mysql"
+DATA = FOLDER / "data"  # a new data folder, to be copied
+AS_ROOT = ("--user=root",) if os.geteuid() == 0 else ()  # servers refuse to be root otherwise
+MISSING = "MySQL is missing; fetch it with: python -m tests.support.mysql"
+
+
+class FetchError(Exception):
+    """Tells why MySQL cannot be had here."""
+
+
+def is_fetched() -> bool:
+    return DATA.is_dir()
+
+
+def command(program: str, folder: Path = FOLDER) -> Sequence[str]:
+    """How to start ``mysqld``, ``mysql`` or ``mysqlrouter``, by the loader of its own Debian."""
+    (loader,) = folder.glob("usr/lib/*/ld-linux*")
+    (path,) = folder.glob(f"usr/*bin/{program}")
+    private = (folder / "usr/lib" / name for name in ("mysql/private", "mysql-router"))
+    return (str(loader), "--library-path", ":".join(map(str, (loader.parent, *private))), str(path))
+
+
+def server_command(defaults: str = "--no-defaults", folder: Path = FOLDER) -> Sequence[str]:
+    """How to start a server that finds its own files."""
+    return (
+        *command("mysqld", folder),
+        defaults,
+        f"--basedir={folder / 'usr'}",
+        f"--plugin-dir={folder / 'usr/lib/mysql/plugin'}",
+        f"--lc-messages-dir={folder / 'usr/share/mysql'}",
+        "--secure-file-priv=NULL",
+        *AS_ROOT,
+    )
+
+
+def fetch() -> None:
+    """Have MySQL in `FOLDER`; raise `FetchError` if that is not possible."""
+    if is_fetched():
+        return
+    for program in ("apt-get", "dpkg-deb"):
+        if shutil.which(program) is None:
+            raise FetchError(f"{program} is missing: MySQL can only be fetched on Debian")
+    FOLDER.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="mysql-", dir=FOLDER.parent) as name:
+        new = Path(name) / "mysql"
+        new.mkdir()
+        for package in _download(Path(name) / "apt"):
+            _run("dpkg-deb", "--extract", str(package), str(new))
+        data = new / "data"
+        small = "--innodb-redo-log-capacity=8M"
+        _run(*server_command(folder=new), "--initialize-insecure", f"--datadir={data}", small)
+        (data / "auto.cnf").unlink()  # each copy makes an identity of its own
+        shutil.rmtree(FOLDER, ignore_errors=True)
+        new.rename(FOLDER)
+
+
+def _download(folder: Path) -> list[Path]:
+    """Download the packages with all that they depend on, as if nothing was installed."""
+    for name in ("lists/partial", "archives/partial"):
+        (folder / name).mkdir(parents=True)
+    (folder / "status").touch()
+    (folder / "sources.list").write_text(f"deb {_mirror()} {SUITE} main\n")
+    options = {
+        "Dir::Etc::SourceList": folder / "sources.list",
+        "Dir::Etc::SourceParts": "/dev/null",
+        "Dir::Etc::PreferencesParts": "/dev/null",
+        "Dir::State::Lists": folder / "lists",
+        "Dir::State::Status": folder / "status",
+        "Dir::Cache": folder,
+        "Dir::Cache::Archives": folder / "archives",
+        "Acquire::Languages": "none",
+        "APT::Sandbox::User": "root",  # another user could not write here
+    }
+    apt = ("apt-get", "--quiet", *(f"--option={name}={value}" for name, value in options.items()))
+    _run(*apt, "update")
+    _run(*apt, "install", "--yes", "--download-only", "--no-install-recommends", *PACKAGES)
+    return sorted((folder / "archives").glob("*.deb"))
+
+
+def _mirror() -> str:
+    """The Debian mirror that this machine's apt uses."""
+    known = _run(
+        "apt-get", "indextargets", "--format", "$(CODENAME) $(SITE)",
+        "Created-By: Packages", "Origin: Debian", "Component: main",
+    )  # fmt: skip
+    for line in known.splitlines():
+        suite, _, site = line.partition(" ")
+        if "-" not in suite:  # updates and security may have other mirrors
+            return site
+    raise FetchError("apt knows no mirror of Debian; is this Debian, and did apt-get update run?")
+
+
+def _run(*argv: str) -> str:
+    done = subprocess.run(argv, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise FetchError(f"{' '.join(argv)}\nended with {done.returncode}:\n{done.stderr[-2000:]}")
+    return done.stdout
+
+
+if __name__ == "__main__":
+    try:
+        fetch()
+    except FetchError as error:
+        raise SystemExit(f"mysql: {error}") from None
+    print(FOLDER)

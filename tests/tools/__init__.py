@@ -1,0 +1,1 @@
+"""Benchmarks, fault injection and simulation. The wrappers in ``scripts/`` run them."""

@@ -1,0 +1,231 @@
+"""Measures what an ask costs a node, and how others fare while somebody repeats it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import math
+import sqlite3
+import statistics
+import sys
+import time
+from collections.abc import Awaitable, Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from tornado.httpclient import AsyncHTTPClient
+
+from tests.support.accounts import PASSWORD, address_for, data_of, sign_in, visitor
+from tests.support.client import DESK, V1, Event, V1Client, until
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
+from tests.tools.attacks.asks import ASKS, CONTROL, FILE, MESSAGE, WORD, Ask, World
+from tests.tools.attacks.line import Line
+from tests.tools.attacks.watched import LoopTimes
+from zmqchat.protocol.client_events import Key, Role
+from zmqchat.store import accounts
+from zmqchat.store.transactions import open_database
+
+LONG_MESSAGES = 100
+CONVERSATIONS = 10_000
+ASKED = 5  # times; the median counts
+SETTLE_S = 0.01  # for what is done behind an answer
+AGAIN_S = 0.5  # until a session may send more
+BYSTANDERS = 3
+PACE_S = 0.055  # of each: a customer may write 20 times a second
+_addresses = (f"127.0.{n // 250 + 1}.{n % 250 + 1}" for n in itertools.count())
+
+
+class Cost(NamedTuple):
+    """Milliseconds that one ask takes of an event loop: in all, and without a break."""
+
+    total_ms: float
+    longest_ms: float
+
+
+class Felt(NamedTuple):
+    """How others fared for a while: how long their messages took until the ACK."""
+
+    asked: int  # how often somebody asked meanwhile
+    busy: float  # the part of the time that the event loop worked
+    p50_ms: float
+    p99_ms: float
+    grown_mib: float  # the node's memory
+
+
+@contextlib.contextmanager
+def watched_node(folder: Path) -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
+    """Run a node with the limits that it has by default, in accounts mode."""
+    file = folder / "times"
+    times = LoopTimes(file)
+    watched = (sys.executable, "-m", "tests.tools.attacks.watched", str(file))
+    with (
+        ClusterProcesses(
+            folder,
+            nodes=1,
+            auth={"mode": "accounts"},
+            limits={"files_per_min": 1000},  # so an address uploads as much as by many visitors
+            own_argv=lambda _, argv: (*watched, *argv[len(ZMQCHAT) :]),
+        ) as cluster
+    ):
+        yield cluster, times
+
+
+async def furnished(cluster: ClusterProcesses) -> World:
+    """Fill a new node with as much as strangers can leave there."""
+    (url,), database = cluster.urls, cluster.database
+    with open_database(f"sqlite:///{database}") as transactions:
+        accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
+    someone, agent = await visitor(url), await sign_in(url, "anna")
+    _fill(database, someone.user)
+    file = await AsyncHTTPClient().fetch(
+        f"{url}/api/files/{someone.user}",
+        method="POST",
+        body=b"a text " * (FILE // 7),
+        headers={**someone.headers, "Content-Type": "text/plain", "X-File-Name": "a"},
+    )
+    return World(url, someone, agent, f"/api/files/{someone.user}/{data_of(file)['id']}")
+
+
+def _fill(database: Path, user: str) -> None:
+    """Store long messages of one user, and many users with a message and a long name."""
+    now_ms = int(time.time() * 1000)
+    text = WORD + CONTROL * (MESSAGE - len(WORD))
+    names = [f"{n:064}" for n in range(CONVERSATIONS)]
+    heads = [(1, user, LONG_MESSAGES, 0, 0, now_ms)]
+    heads += [(n, name, 1, 0, 0, now_ms - n) for n, name in enumerate(names, 2)]
+    messages = [(n, 1, n, user, user, text) for n in range(1, LONG_MESSAGES + 1)]
+    messages += [(LONG_MESSAGES + n, n, 1, name, name, "hi") for n, name in enumerate(names, 2)]
+    with sqlite3.connect(database, timeout=60) as connection:
+        connection.executemany(
+            "INSERT INTO conversation"
+            " (id, customer, last_seq, customer_read_seq, desk_read_seq, updated_at)"
+            " VALUES (?, ?, ?, ?, ?, ?)",
+            heads,
+        )
+        connection.executemany(
+            "INSERT INTO message (id, conversation_id, seq, author, sender, msg,"
+            " kind, audience, receiver, create_time)"
+            f" VALUES (?, ?, ?, ?, ?, ?, 'text', 0, '{DESK}', {now_ms})",
+            messages,
+        )
+    connection.close()
+
+
+async def cost(world: World, ask: Ask, times: LoopTimes) -> Cost:
+    """Ask some times, one after the other."""
+    found: list[tuple[float, float]] = []
+    sent = ask.make(world)
+    address = next(_addresses)
+    while len(found) < ASKED:
+        async with Line(world.url, address) as line:
+            if ask.answered_by:
+                await line.upgrade(ask.person(world))
+            await asyncio.sleep(SETTLE_S)
+            times.take()
+            is_answered = await _once(line, ask, sent)
+            await asyncio.sleep(SETTLE_S)
+            if is_answered:
+                found.append(times.take())
+            else:
+                await asyncio.sleep(AGAIN_S)
+    total, longest = (1000 * statistics.median(one) for one in zip(*found, strict=True))
+    return Cost(total, longest)
+
+
+async def _once(line: Line, ask: Ask, sent: bytes) -> bool:
+    """Return False if a WebSocket has sent too much."""
+    if not ask.answered_by:
+        await line.ask(sent)
+        return True
+    await line.send(sent)
+    return await line.answered(ask.answered_by)
+
+
+def flood(world: World, number: int, lines: int, seconds: float) -> int:
+    """Ask all the time, by some connections of one address; return how often.
+
+    To be run in a process of its own, so that it keeps nobody else from measuring.
+    """
+    return asyncio.run(_flood(world, ASKS[number], f"127.1.1.{number + 1}", lines, seconds))
+
+
+async def _flood(world: World, ask: Ask, address: str, lines: int, seconds: float) -> int:
+    end = time.monotonic() + seconds
+    sent = ask.make(world)
+    asked = itertools.count()
+
+    async def one() -> None:
+        while time.monotonic() < end:
+            with contextlib.suppress(OSError, EOFError):  # it was refused, and closed
+                async with Line(world.url, address) as line:
+                    if ask.answered_by:
+                        await line.upgrade(ask.person(world))
+                    while time.monotonic() < end:
+                        await _once(line, ask, sent)
+                        next(asked)
+                        await asyncio.sleep(PACE_S if ask.answered_by else 0)
+            await asyncio.sleep(SETTLE_S)
+
+    await asyncio.gather(*(one() for _ in range(lines)))
+    return next(asked)
+
+
+class _Bystander(V1Client):
+    """A customer who writes, and times each message until its ACK."""
+
+    def __init__(self, user: str) -> None:
+        super().__init__(user)
+        self.took: list[float] = []
+        self._sent: dict[str, float] = {}
+
+    @property
+    def waits(self) -> bool:
+        return bool(self._sent)
+
+    async def write(self, number: int) -> None:
+        self._sent[str(number)] = time.perf_counter()
+        await self.say("hello", client_id=str(number))
+
+    def on_event(self, event: Event) -> None:
+        if event["key"] == Key.ACK:
+            now = time.perf_counter()
+            self.took.append(now - self._sent.pop(event["data"]["clientId"]))
+        super().on_event(event)
+
+
+async def _bystander(url: str) -> _Bystander:
+    person = await visitor(url)
+    customer = _Bystander(person.user)
+    await customer.open(await address_for(url, person), V1)
+    await customer.wait_for(Key.WELCOME)
+    return customer
+
+
+async def felt(url: str, node: Process, work: Awaitable[int], times: LoopTimes) -> Felt:
+    """Let others write until some work is done."""
+    customers = [await _bystander(url) for _ in range(BYSTANDERS)]
+    before = most = node.rss_kib()
+    times.take()
+    start = time.perf_counter()
+    working = asyncio.ensure_future(work)
+    for number in itertools.count():
+        for customer in customers:
+            await customer.write(number)
+            await asyncio.sleep(PACE_S / BYSTANDERS)
+        most = max(most, node.rss_kib())
+        if working.done():
+            break
+    asked = await working
+    busy = times.take()[0] / (time.perf_counter() - start)
+    await until("all are stored", lambda: not any(one.waits for one in customers), lambda: "")
+    for customer in customers:
+        await customer.close()
+    took = sorted(1000 * took for customer in customers for took in customer.took)
+    return Felt(
+        asked,
+        busy,
+        statistics.median(took),
+        took[math.ceil(0.99 * len(took)) - 1],
+        (most - before) / 1024,
+    )

@@ -1,0 +1,129 @@
+"""Where the clients of the load get in, and what the frames there look like.
+
+Every text begins with the number of its customer and a counter, so that a receiver finds out by
+slicing bytes what is missing, doubled or out of order; JSON is never parsed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from typing import ClassVar
+from urllib.parse import quote, urlsplit
+
+from tests.support.client import DESK, V1, socket_address
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.tokens import Identified, Purpose, Tokens
+
+CUSTOMER_DIGITS = 5
+COUNTER_DIGITS = 8
+_TOKEN_S = 3600
+
+
+class Entrance:
+    """A node that trusts names, as in open mode."""
+
+    headers: ClassVar[dict[str, str]] = {"Sec-WebSocket-Protocol": V1}
+    message: ClassVar[bytes] = b'{"key":3,'
+    ack: ClassVar[bytes] = b'{"key":5,'
+    error: ClassVar[bytes] = b'{"key":6,'
+    welcome: ClassVar[bytes] = b""  # what a client waits for before it writes
+
+    def __init__(self, url: str) -> None:
+        self.url = url
+
+    async def address(self, user: str) -> str:
+        return socket_address(self.url, user)
+
+    def for_visits(self) -> Visits:
+        return Visits(self.url, None, anywhere=True)
+
+    def reply(self, _user: str, _payload: bytes) -> bytes | None:
+        """What a client has to answer to a frame that is no event."""
+        return None
+
+    def template(self, user: str, number: int, client_ids: str) -> bytes:
+        """What a customer sends, with ``%`` places for the counter ``n`` and a random ``r``."""
+        fields = f'"msg":"{_text(number)}","sender":"{user}","receiver":"{DESK}"'
+        return f"{{{fields}{_client_id(number, client_ids)}}}".encode()
+
+
+class Visits(Entrance):
+    """A node that tells each user the address of a socket, as the pages ask for it.
+
+    All requests use one connection, as those of a page do. With ``tokens`` they are signed.
+    ``anywhere`` tells that the address may be another node's.
+    """
+
+    def __init__(self, url: str, tokens: Tokens | None, *, anywhere: bool = False) -> None:
+        super().__init__(url)
+        self._tokens = tokens
+        self._anywhere = anywhere
+        self._turn = asyncio.Lock()
+        self._connection: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
+
+    async def address(self, user: str) -> str:
+        headers = "" if self._tokens is None else f"Authorization: Bearer {self._token(user)}\r\n"
+        place = urlsplit(self.url).netloc
+        path = f"/chatMsg/getWebSocketAddress/{quote(user, safe='')}"
+        request = f"GET {path} HTTP/1.1\r\nHost: {place}\r\n{headers}\r\n".encode()
+        async with self._turn:
+            while True:
+                address = await self._ask(request)
+                if self._anywhere or urlsplit(address).netloc == place:
+                    return address
+
+    def for_visits(self) -> Visits:
+        return Visits(self.url, self._tokens, anywhere=True)
+
+    async def _ask(self, request: bytes) -> str:
+        if self._connection is None:
+            parts = urlsplit(self.url)
+            self._connection = await asyncio.open_connection(parts.hostname, parts.port)
+        reader, writer = self._connection
+        writer.write(request)
+        head = await reader.readuntil(b"\r\n\r\n")
+        length = head.lower().partition(b"content-length:")[2].split()[0]
+        return str(json.loads(await reader.readexactly(int(length)))["data"])
+
+    def _token(self, user: str) -> str:
+        assert self._tokens is not None
+        role = Role.AGENT if user == DESK else Role.CUSTOMER
+        now_s = int(time.time())
+        return self._tokens.make(
+            Purpose.IDENTITY, Identified(user, role, user, now_s, now_s + _TOKEN_S)
+        )
+
+
+class SocketIo(Entrance):
+    """A node of ``socketio/server.js``."""
+
+    headers: ClassVar[dict[str, str]] = {}
+    message = b'42["message"'
+    ack = b"43"
+    error = b"44"
+    welcome = b'40{"sid"'
+
+    async def address(self, _user: str) -> str:
+        return f"{self.url.replace('http', 'ws', 1)}/socket.io/?EIO=4&transport=websocket"
+
+    def reply(self, user: str, payload: bytes) -> bytes | None:
+        if payload.startswith(b"0"):
+            return b"40" + json.dumps({"user": user, "agent": user == DESK}).encode()
+        return b"3" if payload == b"2" else None
+
+    def template(self, _user: str, number: int, client_ids: str) -> bytes:
+        event = f'{{"msg":"{_text(number)}","receiver":"{DESK}"{_client_id(number, client_ids)}}}'
+        wants_ack = "" if client_ids == "none" else "%(n)d"
+        return f'42{wants_ack}["message",{event}]'.encode()
+
+
+def _text(number: int) -> str:
+    return f"{number:0{CUSTOMER_DIGITS}d}%(n)0{COUNTER_DIGITS}d is my order on its way?"
+
+
+def _client_id(number: int, kind: str) -> str:
+    """As long as a UUID, and growing with the time, as those of pages do, or without an order."""
+    first = {"none": "", "growing": "%(n)08x", "random": "%(r)08x"}[kind]
+    return f',"clientId":"{first}-0000-4000-8000-{number:012d}"' if first else ""

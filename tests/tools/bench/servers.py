@@ -1,0 +1,130 @@
+"""The processes under test, and what they use of the machine."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import sys
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from shutil import which
+from typing import NamedTuple
+
+from tests.support.processes import ClusterProcesses, Process
+from tests.tools.bench.entrances import Entrance, SocketIo, Visits
+from tests.tools.bench.filled import fill
+from zmqchat.protocol.tokens import Tokens
+from zmqchat.store import nodes
+from zmqchat.store.transactions import open_database
+
+CLUSTER = "test"
+STORED_EACH = 50  # messages of a conversation in a database that has some
+_CORES = sorted(os.sched_getaffinity(0))
+
+
+class BenchError(Exception):
+    """Something that makes it impossible to measure; the text is for people."""
+
+
+class Usage(NamedTuple):
+    """CPU seconds of each process, by name, and the moment they were read."""
+
+    cpu_s: dict[str, float]
+    at: float
+
+    @classmethod
+    def read(cls, processes: Mapping[str, Process]) -> Usage:
+        spent = {name: process.cpu_s() for name, process in processes.items()}
+        return cls(spent, time.perf_counter())
+
+    def since(self, before: Usage) -> dict[str, float]:
+        """CPU seconds spent since an earlier reading, by name."""
+        return {name: spent - before.cpu_s[name] for name, spent in self.cpu_s.items()}
+
+
+class Servers(NamedTuple):
+    """What is under load; customers write to n1, the desk listens at n2."""
+
+    processes: Mapping[str, Process]
+    entrances: Mapping[str, Entrance]
+
+
+@contextlib.contextmanager
+def cluster(folder: Path, *, topology: str, auth: str, stored: int) -> Iterator[Servers]:
+    """Run nodes n1 and n2 until the block is left, with a database that has some messages."""
+    running = ClusterProcesses(
+        folder,
+        topology=topology,
+        forwarders=int(topology == "forwarder"),
+        own_argv=_as_operators_do,
+        auth={"mode": auth},
+        sessions={"agent": "many"},  # a fan-out has many desks
+    )
+    if stored:
+        fill(running.database, stored, stored // STORED_EACH)
+    with running:
+        if auth == "open":
+            entrances = {name: Entrance(url) for name, url in running.url_of.items()}
+        else:
+            with open_database(f"sqlite:///{running.database}") as transactions:
+                tokens = Tokens(nodes.cluster_secret(transactions), CLUSTER)
+            entrances = {name: Visits(url, tokens) for name, url in running.url_of.items()}
+        yield Servers(running.processes, entrances)
+        _check_alive(running.processes)
+
+
+@contextlib.contextmanager
+def socket_io(folder: Path) -> Iterator[Servers]:
+    """Run the same chat as one would write it for Node, with socket.io, Redis and SQLite."""
+    home, node, redis = Path(__file__).parent / "socketio", which("node"), which("redis-server")
+    if node is None or redis is None:
+        raise BenchError("needs node and redis-server; on Debian: apt-get install nodejs redis")
+    if not (home / "node_modules").exists():
+        raise BenchError(f"needs what it depends on: cd {home} && npm install --no-package-lock")
+    with contextlib.ExitStack() as stack:
+        channel = str(folder / "redis.sock")
+        argv = [redis, "--port", "0", "--unixsocket", channel, "--save", "", "--dir", str(folder)]
+        processes = {"redis": Process(folder / "redis.log", argv)}
+        stack.enter_context(processes["redis"])
+        processes["redis"].expect(".*ready to accept connections at .*")
+        entrances = {}
+        for name in ("n1", "n2"):
+            own = (name, channel, str(folder / "chat.db"), str(os.getpid()))
+            processes[name] = Process(folder / f"{name}.log", [node, str(home / "server.js"), *own])
+            stack.enter_context(processes[name])
+            entrances[name] = SocketIo(processes[name].expect(rf"{name} ready: (http://\S+)")[1])
+        yield Servers(processes, entrances)
+        _check_alive(processes)
+
+
+def _as_operators_do(_name: str, argv: Sequence[str]) -> Sequence[str]:
+    """Start a process of its own, as `zmqchat up` does, not a fork of one that is there."""
+    python, *rest = argv
+    return (python, "-P", *rest)
+
+
+@contextlib.contextmanager
+def baseline(kind: str, folder: Path) -> Iterator[tuple[dict[str, Process], str]]:
+    """Run a bare Tornado server; yield it by its name, and its url."""
+    argv = (sys.executable, "-m", "tests.tools.bench.baselines", kind, "--parent", str(os.getpid()))
+    with Process(folder / f"{kind}.log", argv) as process:
+        url = process.expect(rf"{kind} ready: (http://\S+)")[1]
+        yield {kind: process}, url
+        _check_alive({kind: process})
+
+
+def pin(processes: Mapping[str, Process]) -> None:
+    """Give the load generator the first core to itself, and the servers the others."""
+    if len(_CORES) < 2:
+        raise BenchError(f"pinning needs 2 cores; this process may use {len(_CORES)}")
+    os.sched_setaffinity(0, _CORES[:1])
+    for process in processes.values():
+        for task in Path(f"/proc/{process.pid}/task").iterdir():
+            os.sched_setaffinity(int(task.name), _CORES[1:])
+
+
+def _check_alive(processes: Mapping[str, Process]) -> None:
+    for name, process in processes.items():
+        if process.returncode is not None:
+            raise BenchError(f"{name} ended with {process.returncode}:\n{process.last_words}")

@@ -1,0 +1,358 @@
+"""All faults by their names.
+
+A fault breaks something, waits, and repairs it. It returns what it broke, in words, or raises
+`Taken` if another fault is at it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import random
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from signal import SIGCONT, SIGSTOP, Signals
+from typing import NamedTuple
+
+from tests.support.clusters import DatabaseCluster
+from tests.support.databases import Server
+from tests.tools.faults.history import History
+from tests.tools.faults.links import Link, Way
+from tests.tools.faults.people import Customer
+from tests.tools.faults.site import INWARD, OUTWARD, Site
+
+DATABASE, MESH = "database", "mesh"  # what only one fault may have hold of
+MORE = "and more " * 4000  # 36 kB: what room a database has in its own files is soon used up
+POLL_S = 0.005
+WITNESS_POLLS = 400  # how long to wait for a message that only the database knows of
+
+
+class Scene(NamedTuple):
+    """What a fault may touch, and its random numbers."""
+
+    site: Site
+    history: History
+    customers: Sequence[Customer]
+    burst: int  # messages of each customer at once
+    rng: random.Random
+
+    async def pause(self, least_s: float, most_s: float) -> None:
+        await asyncio.sleep(self.rng.uniform(least_s, most_s))
+
+    def some_node(self) -> contextlib.AbstractContextManager[str]:
+        """Claim a node; another one is left alone."""
+        return self.site.claim(self.rng, self.site.cluster.nodes, leave=1)
+
+    def some_forwarder(self) -> contextlib.AbstractContextManager[str]:
+        """Claim a forwarder; it may be the last one."""
+        return self.site.claim(self.rng, self.site.cluster.forwarders)
+
+    def the(self, name: str) -> contextlib.AbstractContextManager[str]:
+        return self.site.claim(self.rng, [name])
+
+    @property
+    def server(self) -> Server:
+        assert self.site.database.server is not None, "there is no server to break"
+        return self.site.database.server
+
+    @property
+    def databases(self) -> DatabaseCluster:
+        assert self.site.database.cluster is not None, "there is no cluster to break"
+        return self.site.database.cluster
+
+
+Fault = Callable[[Scene], Awaitable[str]]
+
+
+@contextlib.contextmanager
+def cut(links: Iterable[Link], way: Way | None = None) -> Iterator[None]:
+    """Cut links while the block runs; with a way they stay, and pass nothing on in it."""
+    for link in links:
+        if way is None:
+            link.cut()
+        else:
+            link.hold(way)
+    try:
+        yield
+    finally:
+        for link in links:
+            link.heal()
+
+
+@contextlib.contextmanager
+def frozen(send: Callable[[Signals], None]) -> Iterator[None]:
+    send(SIGSTOP)
+    try:
+        yield
+    finally:
+        send(SIGCONT)
+
+
+# Nodes and forwarders.
+
+
+async def kill_node(scene: Scene) -> str:
+    return await _kill(scene, scene.some_node())
+
+
+async def kill_forwarder(scene: Scene) -> str:
+    return await _kill(scene, scene.some_forwarder())
+
+
+async def _kill(scene: Scene, claimed: contextlib.AbstractContextManager[str]) -> str:
+    with claimed as name:
+        scene.site.cluster.kill(name)
+        await scene.pause(0.5, 3.0)
+        await scene.site.revive(name)
+        return name
+
+
+async def freeze_node(scene: Scene) -> str:
+    """Stop a node, and let it go on; its peers may take it for dead meanwhile."""
+    return await _freeze(scene, scene.some_node(), 8.0)
+
+
+async def freeze_forwarder(scene: Scene) -> str:
+    """Stop a forwarder, and let it go on: what it had queued comes late."""
+    return await _freeze(scene, scene.some_forwarder(), 5.0)
+
+
+async def _freeze(
+    scene: Scene, claimed: contextlib.AbstractContextManager[str], most_s: float
+) -> str:
+    with claimed as name, frozen(lambda number: scene.site.cluster.send(name, number)):
+        await scene.pause(0.5, most_s)
+        return name
+
+
+async def silent_death(scene: Scene) -> str:
+    """Kill a node between commit and publishing: its peers cannot hear it when it acknowledges."""
+    with scene.some_node() as name:
+        with cut(scene.site.links([name], ends=[OUTWARD])):
+            await _acknowledged_by(scene, name)
+            scene.site.cluster.kill(name)
+        await scene.pause(0.5, 2.0)
+        await scene.site.revive(name)
+        return name
+
+
+async def _acknowledged_by(scene: Scene, name: str) -> None:
+    """Wait until a node has acknowledged something, if it does so soon."""
+    before = len(scene.history.acks)
+    here = {one.user for one in scene.customers if one.node == name}
+    for _ in range(WITNESS_POLLS):
+        if any(ack.conversation in here for ack in scene.history.acks[before:]):
+            return
+        await asyncio.sleep(POLL_S)
+
+
+# Links, and pages that lose theirs.
+
+
+async def cut_link(scene: Scene) -> str:
+    """Cut a node from one forwarder; the other one is there."""
+    with scene.some_node() as name:
+        forwarder = scene.rng.choice(scene.site.cluster.forwarders)
+        with cut(scene.site.links([name], [forwarder])):
+            await scene.pause(0.5, 4.0)
+        return f"{name}-{forwarder}"
+
+
+async def isolate_node(scene: Scene) -> str:
+    """Cut a node from every forwarder."""
+    with scene.some_node() as name, cut(scene.site.links([name])):
+        await scene.pause(0.5, 5.0)
+        return name
+
+
+async def deafen_node(scene: Scene) -> str:
+    """Let a node be heard but hear nothing, or the other way round."""
+    with scene.some_node() as name:
+        end = scene.rng.choice([INWARD, OUTWARD])
+        with cut(scene.site.links([name], ends=[end]), scene.rng.choice(list(Way))):
+            await scene.pause(0.5, 5.0)
+        return f"{name} {end}"
+
+
+async def black_hole(scene: Scene) -> str:
+    """Let a node's connections stay, and pass nothing on."""
+    with scene.some_node() as name, cut(scene.site.links([name]), Way.BOTH):
+        await scene.pause(0.5, 5.0)
+        return name
+
+
+async def pull_wire(scene: Scene) -> str:
+    """Let everything vanish that a node sends or is sent, by its clients as well."""
+    with scene.some_node() as name, scene.site.wires[name].pulled():
+        await scene.pause(0.5, 8.0)
+        return name
+
+
+async def no_mesh(scene: Scene) -> str:
+    """Cut every node from every forwarder: only the database is left."""
+    with scene.the(MESH), cut(scene.site.links()):
+        await scene.pause(1.0, 5.0)
+        return "all links"
+
+
+async def burst(scene: Scene) -> str:
+    """Write more than queues hold while a node does not hear."""
+    with scene.some_node() as name, cut(scene.site.links([name], ends=[INWARD]), Way.BOTH):
+        await asyncio.gather(*(one.burst(scene.burst) for one in scene.customers))
+        await scene.pause(1.0, 3.0)
+        return f"{name}, {scene.burst * len(scene.customers)} messages"
+
+
+async def drop_pages(scene: Scene) -> str:
+    """Let all customers of a node lose their connections at once."""
+    connected = [one for one in scene.customers if one.node]
+    name = scene.rng.choice(connected).node if connected else ""
+    there = [one for one in connected if one.node == name]
+    for one in there:
+        await one.drop()
+    return f"{len(there)} of {name}"
+
+
+# The database.
+
+
+async def lock_database(scene: Scene) -> str:
+    """Have the only write lock for some seconds."""
+    with scene.the(DATABASE):
+        await asyncio.to_thread(scene.site.database.lock, scene.rng.uniform(1.0, 4.0))
+        return "held"
+
+
+async def full_disk(scene: Scene) -> str:
+    """Leave no room on the database's disk for some seconds, and write more than fits by chance."""
+    with scene.the(DATABASE):
+        try:
+            await asyncio.to_thread(scene.site.database.fill_disk)
+            for one in scene.customers:
+                one.say_next(MORE)
+            await scene.pause(1.0, 4.0)
+        finally:
+            scene.site.database.disk.clear()
+        return "filled"
+
+
+async def kill_database(scene: Scene) -> str:
+    with scene.the(DATABASE):
+        scene.server.kill()
+        await scene.pause(0.5, 3.0)
+        scene.server.launch()
+        await asyncio.to_thread(scene.server.await_ready)
+        return "killed"
+
+
+async def freeze_database(scene: Scene) -> str:
+    with scene.the(DATABASE), frozen(scene.server.send):
+        await scene.pause(0.5, 6.0)
+        return "frozen"
+
+
+async def cut_database(scene: Scene) -> str:
+    """Cut a node from the database; what it was committing may be stored or not."""
+    with scene.some_node() as name, cut([scene.site.database_links[name]]):
+        await scene.pause(0.5, 4.0)
+        return name
+
+
+async def hold_database(scene: Scene) -> str:
+    """Let a node ask the database, and hear no answer for a while."""
+    with scene.some_node() as name, cut([scene.site.database_links[name]], Way.IN):
+        await scene.pause(0.5, 5.0)
+        return name
+
+
+# A cluster of databases: the next one is broken when all members are there again.
+
+
+async def kill_primary(scene: Scene) -> str:
+    """Kill the member that writes; another one has to take over."""
+    with scene.the(DATABASE):
+        return await _kill_member(scene, await asyncio.to_thread(scene.databases.writer))
+
+
+async def kill_secondary(scene: Scene) -> str:
+    with scene.the(DATABASE):
+        writer = await asyncio.to_thread(scene.databases.writer)
+        others = [member for member in scene.databases.members if member is not writer]
+        return await _kill_member(scene, scene.rng.choice(others))
+
+
+async def _kill_member(scene: Scene, member: Server) -> str:
+    """Kill a member, and start it again no sooner than docs/databases.md tells services to."""
+    member.kill()
+    await scene.pause(10.0, 15.0)
+    member.launch()
+    await asyncio.to_thread(member.await_ready)
+    await asyncio.to_thread(scene.databases.await_whole)
+    return str(member.port)
+
+
+async def freeze_primary(scene: Scene) -> str:
+    """Stop the member that writes until another one has taken over, or not so long."""
+    with scene.the(DATABASE):
+        writer = await asyncio.to_thread(scene.databases.writer)
+        with frozen(writer.send):
+            await scene.pause(1.0, 15.0)
+        await asyncio.to_thread(scene.databases.await_whole)
+        return str(writer.port)
+
+
+async def kill_router(scene: Scene) -> str:
+    """Kill what leads to the member that writes."""
+    with scene.the(DATABASE):
+        scene.databases.kill_proxy()
+        await scene.pause(0.5, 3.0)
+        scene.databases.start_proxy()
+        await asyncio.to_thread(scene.databases.writer)
+        return "killed"
+
+
+SERVER_FAULTS: dict[str, Fault] = {
+    "kill-database": kill_database,
+    "freeze-database": freeze_database,
+}
+CLUSTER_FAULTS: dict[str, Fault] = {
+    "kill-primary": kill_primary,
+    "freeze-primary": freeze_primary,
+    "kill-secondary": kill_secondary,
+    "kill-router": kill_router,
+}
+LINK_FAULTS: dict[str, Fault] = {
+    "cut-database": cut_database,
+    "hold-database": hold_database,
+}
+FAULTS: dict[str, Fault] = {
+    "kill-node": kill_node,
+    "freeze-node": freeze_node,
+    "silent-death": silent_death,
+    "kill-forwarder": kill_forwarder,
+    "freeze-forwarder": freeze_forwarder,
+    "cut-link": cut_link,
+    "isolate-node": isolate_node,
+    "deafen-node": deafen_node,
+    "black-hole": black_hole,
+    "pull-wire": pull_wire,
+    "no-mesh": no_mesh,
+    "burst": burst,
+    "drop-pages": drop_pages,
+    "lock-database": lock_database,
+    "full-disk": full_disk,
+    **SERVER_FAULTS,
+    **CLUSTER_FAULTS,
+    **LINK_FAULTS,
+}
+
+
+def possible(site: Site, names: Iterable[str]) -> list[str]:
+    """Leave out what this site cannot have."""
+    database = site.database
+    missing = {
+        *site.missing,
+        *(SERVER_FAULTS if database.server is None else ()),
+        *(CLUSTER_FAULTS if database.cluster is None else ()),
+        *(LINK_FAULTS if database.address is None else ()),
+    }
+    return [name for name in names if name not in missing]

@@ -1,0 +1,31 @@
+"""A database that is filled for a measurement is one as nodes would have left it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.store.stores import SqlitePlace, draft, in_loop, opened, store_it
+from tests.tools.bench.filled import TEXT, fill
+from zmqchat.store import conversations
+
+
+@pytest.mark.parametrize("random_ids", [False, True])
+@in_loop
+async def test_a_store_goes_on_with_a_filled_database(tmp_path: Path, random_ids: bool) -> None:
+    """Its messages are read and found, nothing is left to be indexed, and new ones come behind."""
+    place = SqlitePlace(tmp_path)
+    fill(place.path, 1000, 20, random_ids=random_ids)
+    async with opened(place) as store:
+        page = await store.read(conversations.page, "old20", limit=100)
+        assert [message.seq for message in page.messages] == list(range(1, 51))
+        while await store.index_some() < 1:
+            pass
+        assert place.run("SELECT count(*) FROM search_text") == [(1000,)]
+        found = await store.search(TEXT, None, 10)
+        assert found.complete
+        assert len(found.hits) == 10
+        stored = await store_it(store, draft("old20", "again", client_id="c"))
+        assert stored.message.seq == 51
+        assert stored.message.id > page.messages[-1].id
