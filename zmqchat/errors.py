@@ -13,7 +13,7 @@ class ErrorCode(enum.StrEnum):
     """Why a request was rejected: code, HTTP status, whether a retry can help, and text.
 
     `Refused` appends details of the single case to the text. The pages have their own texts:
-    ``refused.…`` in ``web/pages/words/``.
+    ``refused.…`` in ``web/pages/i18n/``.
     """
 
     status: int

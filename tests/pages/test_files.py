@@ -37,8 +37,8 @@ TOO_NEW = re.compile(
 def test_pages_exist() -> None:
     """The checks below look at something."""
     assert len(SCRIPTS) > 10
-    pages = ["customer", "desk", "framed", "look", "mail", "no-site", "not-found", "numbers"]
-    assert [*HTML] == [f"{page}.html" for page in [*pages, "ops", "sign-in", "team"]]
+    pages = ["customer", "desk", "framed", "look", "mail", "no-site", "not-found", "ops"]
+    assert [*HTML] == [f"{page}.html" for page in [*pages, "sign-in", "statistics", "team"]]
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)

@@ -251,7 +251,7 @@ def test_no_row_moves_away_under_a_finger(page: Page) -> None:
     """While a pointer is on a list who goes stays, and who comes stands last."""
     shown = run(
         page,
-        "desk/steady-order.js",
+        "desk/stable-order.js",
         """const panel = document.createElement("div");
         const freed = [];
         const order = new m.SteadyOrder(panel, () => freed.push("free"));
@@ -526,7 +526,7 @@ def test_a_logos_address_is_encoded_once(windows: Windows, urls: list[str]) -> N
     page = windows.customer(urls[0]).page
     used = run(
         page,
-        "customer/look.js",
+        "customer/appearance.js",
         """m.wear({ logo: `${location.origin}/pages/icon.svg?a%20b c"%2520` });
         return getComputedStyle(document.documentElement).getPropertyValue("--logo");""",
     )

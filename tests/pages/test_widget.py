@@ -473,7 +473,7 @@ def test_a_slow_network(windows: Windows, shop: Shop) -> None:
     """The frame is covered until it has something to show."""
     widget = open_page(windows, shop.origin + shop.page())
     held: list[Route] = []
-    widget.page.route("**/words/en.js", held.append)
+    widget.page.route("**/i18n/en.js", held.append)
     widget.launcher.click()
     expect(widget.frame.locator("html.hosted")).to_have_count(1)
     expect(widget.cover).to_be_visible()
@@ -838,7 +838,7 @@ def test_the_sites_own_look(windows: Windows, shop: Shop) -> None:
 
 # For each colour the least contrast of what stands on it, and of what is written in it.
 LEAST = """async (colours) => {
-    const { contrast, palette, rgbOf } = await import("/pages/customer/look.js");
+    const { contrast, palette, rgbOf } = await import("/pages/customer/appearance.js");
     const grounds = [[241, 242, 245], [27, 29, 35]];
     const read = (text, name) =>
         text.match(`--${name}:rgb\\\\((.*?)\\\\)`)[1].split(" ").map(Number);

@@ -106,6 +106,6 @@ def test_words_are_named_in_one_language(tmp_path: Path) -> None:
             for accepted, language in (("zh-TW,en;q=0.5", "zh"), ("de, EN-gb", "en"), ("x", "en")):
                 headers = {"Accept-Language": accepted}
                 page = await fetch(f"{node.record.url}/desk", **headers)
-                assert re.findall(r"/words/(.*?)\.js", page.body.decode()) == [language]
+                assert re.findall(r"/i18n/(.*?)\.js", page.body.decode()) == [language]
 
     asyncio.run(main())

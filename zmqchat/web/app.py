@@ -31,7 +31,7 @@ PREFIX = r"(?:/test/mq)?"  # the original's servlet context, which its clients m
 
 # Only names that page files have: other paths, such as one with a null byte, get no file.
 _PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"
-PAGE_FILE = _PAGES + r"((?:[a-z]+/)?[a-z0-9-]+\.(?:js|css|svg))"
+PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
 
 PAGE_SCRIPT = _PAGES + r"page-([a-z-]+\.js)"
 
@@ -84,7 +84,7 @@ PAGES = {"/desk": "desk.html", "/look": "look.html"}
 AUTH_PAGES = {
     "/sign-in": "sign-in.html",
     "/team": "team.html",
-    "/numbers": "numbers.html",
+    "/numbers": "statistics.html",
     "/ops": "ops.html",
     "/mail": "mail.html",
 }

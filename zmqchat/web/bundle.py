@@ -6,7 +6,7 @@ loads some ninety modules, and needs a round trip for every six of them.
 Each module becomes a function that is called at its first import, and returns the exports; so
 modules run once and in order. This supports only the forms that the modules use: named imports by a
 relative path; functions, classes and constants exported where they are declared; no circular
-imports. The texts in ``words/`` are left out: a browser loads only those of its language.
+imports. The texts in ``i18n/`` are left out: a browser loads only those of its language.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ FOLDER = Path(__file__).parent / "pages"
 _MINIFY: dict[str, Callable[[str], str]] = {".js": rjsmin.jsmin, ".css": rcssmin.cssmin}
 KINDS = (*_MINIFY, ".svg")
 
-_MODULE = r'"(?P<module>\.{1,2}/(?!words/)(?:[\w-]+/)?[\w-]+\.js)"'
+_MODULE = r'"(?P<module>\.{1,2}/(?!i18n/)(?:[\w-]+/)?[\w-]+\.js)"'
 _IMPORT = re.compile(rf"import(?:\{{(?P<names>[^}}]*)\}}from)?{_MODULE};?")
 _LATE_IMPORT = re.compile(rf"\bimport\({_MODULE}\)")
 _EXPORT = re.compile(r"\bexport (?=(?:async )?(?:function|class|const) (?P<name>\w+))")
 
 _WIDGET = (
-    "widget/words.js",
-    "widget/keeper.js",
+    "widget/i18n.js",
+    "widget/identity-storage.js",
     "widget/back-button.js",
     "widget/settings.js",
     "widget.js",

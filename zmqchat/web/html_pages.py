@@ -21,7 +21,7 @@ from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.services import Services
 from zmqchat.web.static import LimitedHandler, version
 
-_LANGUAGES = frozenset(path.stem for path in (FOLDER / "words").glob("*.js"))
+_LANGUAGES = frozenset(path.stem for path in (FOLDER / "i18n").glob("*.js"))
 _DEFAULT_LANGUAGE = "en"
 _MAX_LANGUAGES = 20  # of Accept-Language
 

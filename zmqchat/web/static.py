@@ -88,7 +88,7 @@ class OtherVersion(PathMatches):
     """Matches page files of a version other than this node's."""
 
     def __init__(self) -> None:
-        super().__init__(r"/pages/(v[0-9a-f]{12})/((?:[a-z]+/)?[a-z0-9-]+\.(?:js|css|svg))")
+        super().__init__(r"/pages/(v[0-9a-f]{12})/((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))")
 
     def match(self, request: HTTPServerRequest) -> dict[str, Any] | None:
         is_own = request.path.startswith(f"/pages/{version()}/")

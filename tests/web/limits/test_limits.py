@@ -547,7 +547,7 @@ def test_an_answer_that_is_not_taken_is_dropped(tmp_path: Path) -> None:
                 asking.setblocking(False)
                 loop = asyncio.get_running_loop()
                 await loop.sock_connect(asking, (parts.hostname, parts.port))
-                request = b"GET /pages/words/zh.js HTTP/1.1\r\nHost: h\r\n\r\n"
+                request = b"GET /pages/i18n/zh.js HTTP/1.1\r\nHost: h\r\n\r\n"
                 await loop.sock_sendall(asking, request * 400)
                 counts = node.services.limiter.counts
                 await until("it is cut", lambda: counts["answer_timeout_s"] == 1, lambda: counts)

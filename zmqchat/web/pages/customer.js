@@ -8,12 +8,12 @@
 import { Availability } from "./customer/availability.js";
 import { byId, setText } from "./ui/dom.js";
 import { failureWords } from "./net/failures.js";
-import { forgetWritten } from "./compose/leaving.js";
-import { Reach, forgetAsked } from "./customer/reach.js";
-import { OpenDoor } from "./customer/open-door.js";
+import { forgetWritten } from "./compose/clear-local-data.js";
+import { Reach, forgetAsked } from "./customer/contact-form.js";
+import { OpenDoor } from "./customer/open-mode.js";
 import { Notices } from "./ui/notices.js";
 import { KEY } from "./net/protocol.js";
-import { isConfirmed } from "./ui/question.js";
+import { isConfirmed } from "./ui/confirm.js";
 import { Refused } from "./net/rest.js";
 import { accounts, api, credentials, desk, identityMode, names, startSession } from "./chat/session.js";
 import { activateSettings, closeSettings } from "./ui/settings.js";
@@ -22,12 +22,12 @@ import { showToast } from "./ui/toasts.js";
 import { download } from "./customer/transcript.js";
 import { RatingForm, forgetClosed } from "./customer/rating.js";
 import { Unread } from "./customer/unread.js";
-import { VOUCHED } from "./customer/vouching.js";
+import { VOUCHED } from "./customer/site-identity.js";
 import { Visit, around } from "./customer/visit.js";
 import { VisitorDoor } from "./customer/visitor.js";
 import { Hints, Telling } from "./chat/typing.js";
-import { deskHintWords } from "./chat/typing-words.js";
-import { say, watchLanguage } from "./words.js";
+import { deskHintWords } from "./chat/typing-text.js";
+import { say, watchLanguage } from "./i18n.js";
 
 const IS_GONE = "zmqchat-gone"; // what was here before a reload, which the page has to say
 

@@ -4,7 +4,7 @@
 
 import { goToSignIn } from "./net/account.js";
 import { leaveForGood, showForAdmins, signedInAgent, staySignedIn, watchSignOut } from "./desk/agent.js";
-import { watchTime } from "./desk/ago.js";
+import { watchTime } from "./desk/relative-time.js";
 import { Away } from "./desk/away.js";
 import { Changes } from "./desk/changes.js";
 import { CustomerDetails } from "./desk/customer-details.js";
@@ -27,14 +27,14 @@ import { Search } from "./desk/search.js";
 import { accounts, api, credentials, desk, names, startSession } from "./chat/session.js";
 import { activateSettings } from "./ui/settings.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
-import { attend } from "./ui/sight.js";
+import { attend } from "./ui/visibility.js";
 import { showToast } from "./ui/toasts.js";
 import { activateTabs } from "./desk/tabs.js";
 import { NoteForm } from "./desk/note-form.js";
 import { Team } from "./desk/team.js";
 import { Hints, Telling } from "./chat/typing.js";
-import { hintWords } from "./chat/typing-words.js";
-import { say, watchLanguage } from "./words.js";
+import { hintWords } from "./chat/typing-text.js";
+import { say, watchLanguage } from "./i18n.js";
 
 activateTabs(byId("tabs", HTMLElement));
 activateSettings();

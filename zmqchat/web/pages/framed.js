@@ -11,7 +11,7 @@ import { around } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
 import { Host, isHosted } from "./customer/host.js";
 import { watchComposition } from "./ui/ime.js";
-import { setShown } from "./ui/sight.js";
+import { setShown } from "./ui/visibility.js";
 import { ofBrowser, ofTab } from "./ui/storage.js";
 
 const LANGUAGE = "zmqchat-language"; // where the pages remember which one a person chose
@@ -23,7 +23,7 @@ const siteLook = () => JSON.parse(metaContent("zmqchat-look")); // from nodes.ya
 if (isHosted()) {
   await liveWith(await Host.meet());
 } else {
-  const { wear } = await import("./customer/look.js");
+  const { wear } = await import("./customer/appearance.js");
   wear(siteLook());
   await import("./customer.js");
 }
@@ -47,12 +47,12 @@ async function liveWith(host) {
   });
   host.on("close", () => setShown(false));
   // What follows reads what is kept as soon as it is loaded.
-  const { wear } = await import("./customer/look.js");
+  const { wear } = await import("./customer/appearance.js");
   wear(look ?? siteLook());
   host.say("filled");
   const { accounts, api, desk, onlookers } = await import("./chat/session.js");
-  const { News } = await import("./customer/news.js");
-  const { isVouchedFor, vouch } = await import("./customer/vouching.js");
+  const { News } = await import("./customer/host-events.js");
+  const { isVouchedFor, vouch } = await import("./customer/site-identity.js");
   around.who = who;
   around.complain = ({ code, message }) => {
     if (code === "unauthenticated") around.outlived();

@@ -4,7 +4,7 @@
 
 import { byId, setText } from "./ui/dom.js";
 import "./ui/theme.js";
-import { say, spoken } from "./words.js";
+import { say, spoken } from "./i18n.js";
 
 const PAUSE_MS = 400; // in typing; then the chat wears it
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "right", theme: "" };

@@ -4,13 +4,13 @@
  */
 
 import { keepIdentity, kept } from "./customer/visitor.js";
-import { forgetWritten } from "./compose/leaving.js";
+import { forgetWritten } from "./compose/clear-local-data.js";
 import { failureWords } from "./net/failures.js";
 import { NO_PROOF, Refused, ask } from "./net/rest.js";
 import { byId } from "./ui/dom.js";
-import { isConfirmed } from "./ui/question.js";
+import { isConfirmed } from "./ui/confirm.js";
 import "./ui/theme.js";
-import { say } from "./words.js";
+import { say } from "./i18n.js";
 
 const LINK = /^#(open|stop)=(.+)$/;
 const CHAT = "/";

@@ -3,7 +3,7 @@
  */
 
 import "./ui/theme.js";
-import "./words.js";
+import "./i18n.js";
 
 // The widget says it in its own words, whosever page it is on.
 if (parent !== window) parent.postMessage({ zmqchat: 1, type: "not_listed" }, "*");

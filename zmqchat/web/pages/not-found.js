@@ -3,4 +3,4 @@
  */
 
 import "./ui/theme.js";
-import "./words.js";
+import "./i18n.js";

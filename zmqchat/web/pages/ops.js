@@ -7,21 +7,21 @@
  * @typedef {import("./net/cluster.js").OpenSession} OpenSession
  * @typedef {import("./net/cluster.js").Trouble} Trouble
  * @typedef {import("./net/cluster.js").TroubleKind} TroubleKind
- * @typedef {import("./words.js").Key} Key
+ * @typedef {import("./i18n.js").Key} Key
  */
 
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
-import { ago } from "./desk/ago.js";
+import { ago } from "./desk/relative-time.js";
 import { Cluster } from "./net/cluster.js";
 import { Credentials } from "./net/credentials.js";
 import { failureWords } from "./net/failures.js";
 import { byId, make, setText } from "./ui/dom.js";
-import { lineChart, network } from "./ui/drawing.js";
-import { KeyedChildren } from "./ui/keyed.js";
-import { isConfirmed } from "./ui/question.js";
+import { lineChart, network } from "./ui/charts.js";
+import { KeyedChildren } from "./ui/keyed-list.js";
+import { isConfirmed } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
 import { activateSettings } from "./ui/settings.js";
-import { say, watchLanguage } from "./words.js";
+import { say, watchLanguage } from "./i18n.js";
 
 const READ_MS = 1000;
 const SELDOM = 5; // reads between two of what changes less, or costs more

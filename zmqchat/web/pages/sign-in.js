@@ -8,7 +8,7 @@ import { byId } from "./ui/dom.js";
 import { failureWords } from "./net/failures.js";
 import { Refused } from "./net/rest.js";
 import { activateSettings } from "./ui/settings.js";
-import { say } from "./words.js";
+import { say } from "./i18n.js";
 
 const LINK = /^#link=(.+)$/;
 const AFTERWARDS = "/desk";

@@ -7,16 +7,16 @@
 
 import { goToSignIn } from "./net/account.js";
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
-import { inFull } from "./desk/ago.js";
+import { inFull } from "./desk/relative-time.js";
 import { Credentials } from "./net/credentials.js";
 import { failureWords } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
 import { Staff } from "./net/staff.js";
 import { byId, make, metaContent, setText } from "./ui/dom.js";
-import { KeyedChildren } from "./ui/keyed.js";
-import { isConfirmed } from "./ui/question.js";
+import { KeyedChildren } from "./ui/keyed-list.js";
+import { isConfirmed } from "./ui/confirm.js";
 import { activateSettings } from "./ui/settings.js";
-import { say, watchLanguage } from "./words.js";
+import { say, watchLanguage } from "./i18n.js";
 
 const READ_MS = 5000;
 

@@ -20,8 +20,8 @@ import { icon, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { isPicture, sizeWords } from "../compose/file-kinds.js";
 import { makePicture, updatePicture } from "./picture.js";
-import { save } from "../compose/saving.js";
-import { say } from "../words.js";
+import { save } from "../compose/download.js";
+import { say } from "../i18n.js";
 
 /**
  * @param {Message} message

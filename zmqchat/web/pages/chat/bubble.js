@@ -40,11 +40,11 @@ import {
   updateAttachment,
 } from "./attachment.js";
 import { make, setText } from "../ui/dom.js";
-import { makeFace, updateFace } from "../ui/face.js";
+import { makeFace, updateFace } from "../ui/avatar.js";
 import { refusalWords } from "../net/failures.js";
 import { withLinks } from "./links.js";
 import { LOST } from "../compose/unsent.js";
-import { formatted, say, spoken } from "../words.js";
+import { formatted, say, spoken } from "../i18n.js";
 
 /** @type {Readonly<Record<Fate, (unsent: Unsent) => string>>} */
 const NOTES = Object.freeze({
@@ -65,7 +65,7 @@ const ACTIONS_OF = Object.freeze({
   lost: ["edit", "discard"],
 });
 
-/** @type {Readonly<Record<string, import("../words.js").Key>>} */
+/** @type {Readonly<Record<string, import("../i18n.js").Key>>} */
 const ACTIONS = Object.freeze({
   retry: "message.retry",
   edit: "message.edit",

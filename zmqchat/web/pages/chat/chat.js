@@ -21,12 +21,12 @@ import { refusalWords } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { KEY } from "../net/protocol.js";
-import { isAttended, isInSight, watchActs } from "../ui/sight.js";
+import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
 import { Thread } from "./thread.js";
 import { firstOf, merged, timeline } from "./timeline.js";
-import { Tray } from "../compose/tray.js";
+import { Tray } from "../compose/attachment-preview.js";
 import { Watermarks } from "./watermarks.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const MOST_NEW = 500; // that are worth reading back for; more would keep the person waiting
 

@@ -2,7 +2,7 @@
  * Days as the viewer's clock has them.
  */
 
-import { formatted, say } from "../words.js";
+import { formatted, say } from "../i18n.js";
 
 const thisYear = formatted({ weekday: "long", day: "numeric", month: "long" });
 const otherYear = formatted({ weekday: "long", day: "numeric", month: "long", year: "numeric" });

@@ -9,7 +9,7 @@
  * @typedef {import("../net/protocol.js").Message} Message
  */
 
-import { Reading } from "../net/reading.js";
+import { Reading } from "../net/coalesced-load.js";
 
 export class History {
   #api;

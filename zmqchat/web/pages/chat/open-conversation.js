@@ -9,7 +9,7 @@
  * @typedef {import("../net/protocol.js").Resumed} Resumed
  */
 
-import { Asking } from "../net/asking.js";
+import { Asking } from "../net/pending-resume.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
 import { KEY } from "../net/protocol.js";

@@ -8,8 +8,8 @@
 
 import { make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
-import { showLarge } from "./large-picture.js";
-import { say } from "../words.js";
+import { showLarge } from "./lightbox.js";
+import { say } from "../i18n.js";
 
 const NEAR = "600px";
 

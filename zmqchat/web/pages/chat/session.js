@@ -16,7 +16,7 @@ import { ENDINGS, KEY } from "../net/protocol.js";
 import { StatusLine } from "../net/status.js";
 import { showToast } from "../ui/toasts.js";
 import { fitVisibleArea } from "../ui/visible-area.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 /** The desk's account name, as this cluster calls it. */
 export const desk = metaContent("zmqchat-desk");

@@ -12,8 +12,8 @@
 import { makeBubble, updateBubble } from "./bubble.js";
 import { dayOf, dayWords } from "./days.js";
 import { make, setText } from "../ui/dom.js";
-import { KeyedChildren } from "../ui/keyed.js";
-import { formatted, say } from "../words.js";
+import { KeyedChildren } from "../ui/keyed-list.js";
+import { formatted, say } from "../i18n.js";
 
 const NEAR_PX = 100;
 const timeOfDay = formatted({ timeStyle: "short" });

@@ -11,7 +11,7 @@
  * @typedef {{after: number, upTo: number}} News seqs, none where `upTo` is not above `after`
  */
 
-import { Reading } from "../net/reading.js";
+import { Reading } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 
 export class Watermarks {

@@ -10,7 +10,7 @@ import { hasTouchKeyboard, isToSend, meaningOfEnter, watchEnter } from "../ui/en
 import { watchComposition } from "../ui/ime.js";
 import { MESSAGE_BYTES, bytesOf } from "./limits.js";
 import { wellFormed } from "../net/protocol.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const NEAR_LIMIT = 0.9; // from here on the page tells how many bytes are left
 

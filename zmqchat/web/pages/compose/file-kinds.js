@@ -5,8 +5,8 @@
  */
 
 import { FILE_BYTES, FILE_TYPES } from "./limits.js";
-import { isScalable } from "./smaller-picture.js";
-import { localeInUse, say } from "../words.js";
+import { isScalable } from "./downscale.js";
+import { localeInUse, say } from "../i18n.js";
 
 /** Types that a browser shows as pictures. */
 const PICTURES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"]);

@@ -9,7 +9,7 @@
  *
  * @typedef {import("../net/protocol.js").Failure} Failure
  * @typedef {import("../net/protocol.js").SentFile} SentFile
- * @typedef {import("./shelf.js").Kept} Kept
+ * @typedef {import("./stored-messages.js").Kept} Kept
  *
  * @typedef {Pick<Kept, "conversation" | "sender" | "receiver" | "msg" | "file">} Draft
  *
@@ -25,7 +25,7 @@
 
 import { retryDelayMs } from "../net/backoff.js";
 import { KEY } from "../net/protocol.js";
-import { Shelf } from "./shelf.js";
+import { Shelf } from "./stored-messages.js";
 
 const ACK_DEADLINE_MS = 10_000;
 const OVERDUE_MS = 10_000;

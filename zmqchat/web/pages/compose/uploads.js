@@ -15,8 +15,8 @@
  */
 
 import { retryDelayMs } from "../net/backoff.js";
-import { holdPage } from "./page-hold.js";
-import { fitting } from "./smaller-picture.js";
+import { holdPage } from "./unload-guard.js";
+import { fitting } from "./downscale.js";
 import { Limited, Refused, Unreachable } from "../net/rest.js";
 
 export class Uploads {

@@ -7,7 +7,7 @@
 
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { dayOf } from "../chat/days.js";
-import { formatted, say, watchLanguage } from "../words.js";
+import { formatted, say, watchLanguage } from "../i18n.js";
 
 const OPENINGS = /name="zmqchat-openings" content="(.*?)"/;
 const WEEK_MS = 6 * 24 * 3600 * 1000; // within which a weekday says which day is meant

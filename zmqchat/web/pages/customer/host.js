@@ -11,7 +11,7 @@
  * @property {Who | null} who
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the keyboard is in the chat
- * @property {import("./look.js").Look} [look]
+ * @property {import("./appearance.js").Look} [look]
  *
  * @typedef {object} Who Whom the host knows its visitor as.
  * @property {string} id "" for somebody without an account there

@@ -7,7 +7,7 @@ import { byId, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { KEY } from "../net/protocol.js";
 import { ofBrowser } from "../ui/storage.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const CLOSED = "zmqchat-rating-closed"; // "yes" until the customer writes on
 

@@ -6,7 +6,7 @@
  */
 
 import { make } from "../ui/dom.js";
-import { formatted, say } from "../words.js";
+import { formatted, say } from "../i18n.js";
 
 const PAGE = 100;
 

@@ -8,10 +8,10 @@
 
 import { goToSignIn, signOut, whoIsSignedIn } from "../net/account.js";
 import { byId } from "../ui/dom.js";
-import { forgetWritten } from "../compose/leaving.js";
-import { isConfirmed } from "../ui/question.js";
+import { forgetWritten } from "../compose/clear-local-data.js";
+import { isConfirmed } from "../ui/confirm.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 const RETRY_MS = 2000;
 const KEEP_MS = 3600_000;

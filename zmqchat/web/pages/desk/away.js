@@ -7,9 +7,9 @@
 
 import { byId, setText } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { setAway } from "../ui/sight.js";
+import { setAway } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const IDLE_MS = 10 * 60_000;
 const ACTS = Object.freeze(["keydown", "pointerdown", "wheel"]);

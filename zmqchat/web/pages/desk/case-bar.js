@@ -11,7 +11,7 @@ import { byId, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { tellFailure } from "../ui/toasts.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 export class CaseBar {
   #api;

@@ -8,7 +8,7 @@
  * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead
  */
 
-import { Asking } from "../net/asking.js";
+import { Asking } from "../net/pending-resume.js";
 import { KEY } from "../net/protocol.js";
 
 export class Changes {

@@ -10,14 +10,14 @@
  * @typedef {[string, string | Node]} Row a label, and what it stands for
  */
 
-import { inFull } from "./ago.js";
+import { inFull } from "./relative-time.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
-import { isConfirmed } from "../ui/question.js";
-import { Reading } from "../net/reading.js";
+import { isConfirmed } from "../ui/confirm.js";
+import { Reading } from "../net/coalesced-load.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { tellFailure } from "../ui/toasts.js";
-import { localeInUse, say } from "../words.js";
+import { localeInUse, say } from "../i18n.js";
 
 const MOST_EARLIER = 5;
 

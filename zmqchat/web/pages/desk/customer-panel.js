@@ -6,14 +6,14 @@
  * @typedef {import("./roster.js").Marks} Marks
  */
 
-import { inFull, showMoment } from "./ago.js";
-import { hintWords } from "../chat/typing-words.js";
+import { inFull, showMoment } from "./relative-time.js";
+import { hintWords } from "../chat/typing-text.js";
 import { byId, setText } from "../ui/dom.js";
-import { makeFace, updateFace } from "../ui/face.js";
+import { makeFace, updateFace } from "../ui/avatar.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
-/** @type {Readonly<Record<"online" | "unknown" | "offline", import("../words.js").Key>>} */
+/** @type {Readonly<Record<"online" | "unknown" | "offline", import("../i18n.js").Key>>} */
 const PRESENCE = Object.freeze({
   online: "presence.online",
   unknown: "presence.unknown",

@@ -3,7 +3,7 @@
  */
 
 import { byId, setText } from "../ui/dom.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 /**
  * @param {object} state

@@ -9,8 +9,8 @@
  * @typedef {import("./team.js").Team} Team
  */
 
-import { Reading } from "../net/reading.js";
-import { say } from "../words.js";
+import { Reading } from "../net/coalesced-load.js";
+import { say } from "../i18n.js";
 
 /** @type {Readonly<Record<CaseEntry["kind"], (names: {agent: string, name: string}) => string>>} */
 const WORDS = Object.freeze({

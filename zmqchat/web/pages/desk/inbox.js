@@ -9,7 +9,7 @@
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  */
 
-import { Reading } from "../net/reading.js";
+import { Reading } from "../net/coalesced-load.js";
 
 const PART = 2000; // conversations
 const PAGE = 500;

@@ -19,9 +19,9 @@
 import { byId, setText } from "../ui/dom.js";
 import { Filter } from "./filter.js";
 import { PeopleList } from "./people.js";
-import { hintWords } from "../chat/typing-words.js";
+import { hintWords } from "../chat/typing-text.js";
 import { matcher } from "../ui/search-text.js";
-import { localeInUse, say } from "../words.js";
+import { localeInUse, say } from "../i18n.js";
 
 const MOST_LINE_CHARS = 120; // what a row has room for
 const MOST_NAMED = 5;

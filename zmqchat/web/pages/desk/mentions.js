@@ -11,13 +11,13 @@
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  */
 
-import { Reading } from "../net/reading.js";
+import { Reading } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { ofBrowser } from "../ui/storage.js";
-import { isAttended, isInSight, watchActs } from "../ui/sight.js";
+import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 import { mentionsIn } from "./note-form.js";
 
 const PREFIX = "zmqchat-opened/";

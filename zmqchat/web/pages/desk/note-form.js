@@ -17,7 +17,7 @@ import { isToSend } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { fold } from "../ui/search-text.js";
 import { showToast, tellFailure } from "../ui/toasts.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 const LETTER = /[^\P{L}\p{Script=Han}]|\p{N}/u; // Chinese has no spaces between words
 const ADDRESS = /[^\P{L}\p{Script=Han}]|[\p{N}_.+-]/u; // before the @ of an e-mail address

@@ -22,13 +22,13 @@
  * @property {string} doing who types there just now, in words
  */
 
-import { showMoment, waited } from "./ago.js";
+import { showMoment, waited } from "./relative-time.js";
 import { makeFileSign, updateFileSign } from "../chat/attachment.js";
 import { make, setText } from "../ui/dom.js";
-import { makeFace, updateFace } from "../ui/face.js";
-import { RollingList } from "./rolling-list.js";
-import { SteadyOrder } from "./steady-order.js";
-import { say } from "../words.js";
+import { makeFace, updateFace } from "../ui/avatar.js";
+import { RollingList } from "./virtual-list.js";
+import { SteadyOrder } from "./stable-order.js";
+import { say } from "../i18n.js";
 
 const MOST_COUNTED = 99;
 const LONG_WAIT_MS = 10 * 60_000; // what nobody should have to wait
@@ -108,7 +108,7 @@ function makeRow() {
   return make("li", "", row);
 }
 
-/** @type {Readonly<Record<Person["presence"], import("../words.js").Key | null>>} */
+/** @type {Readonly<Record<Person["presence"], import("../i18n.js").Key | null>>} */
 const PRESENCE_WORDS = Object.freeze({
   online: "presence.online",
   unknown: "presence.unknown",

@@ -13,7 +13,7 @@
  * @property {number} listVersion
  */
 
-import { Reading } from "../net/reading.js";
+import { Reading } from "../net/coalesced-load.js";
 
 export class Presence {
   /** Names by what is known of them: "online", or "unknown" where their node may be dead. */

@@ -10,7 +10,7 @@ import { byId, make } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { watchComposition } from "../ui/ime.js";
 import { matcher } from "../ui/search-text.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 import { filledIn } from "./placeholders.js";
 import { editReplies } from "./reply-editor.js";
 

@@ -7,8 +7,8 @@
 
 import { failureWords } from "../net/failures.js";
 import { make } from "../ui/dom.js";
-import { isConfirmed } from "../ui/question.js";
-import { languages, say } from "../words.js";
+import { isConfirmed } from "../ui/confirm.js";
+import { languages, say } from "../i18n.js";
 
 /** @type {Readonly<Reply>} */
 const NEW = Object.freeze({ name: "", en: "", zh: "" });

@@ -7,14 +7,14 @@
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  */
 
-import { showMoment } from "./ago.js";
+import { showMoment } from "./relative-time.js";
 import { makeFileSign, updateFileSign } from "../chat/attachment.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { excerpt } from "./highlight.js";
 import { watchComposition } from "../ui/ime.js";
 import { Refused } from "../net/rest.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const EXCERPT_CHARS = 140;
 

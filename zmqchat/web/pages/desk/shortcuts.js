@@ -11,7 +11,7 @@
 import { byId, make, setText } from "../ui/dom.js";
 import { watchComposition } from "../ui/ime.js";
 import { Switch } from "../ui/switches.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 /** @type {Readonly<Record<string, Action>>} */
 const ACTIONS = Object.freeze({

@@ -8,7 +8,7 @@
  * @typedef {import("../net/protocol.js").Case} Case
  */
 
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 export class Team {
   /** @type {Map<string, Colleague>} by account */

@@ -4,7 +4,7 @@
  */
 
 import { Limited, Refused, TooSlow, Unreachable } from "./rest.js";
-import { say, sayIfKnown } from "../words.js";
+import { say, sayIfKnown } from "../i18n.js";
 
 const INVALID = "bad_argument";
 

@@ -3,13 +3,13 @@
  *
  * @typedef {import("./connection.js").State} State
  * @typedef {import("./protocol.js").Ending} Ending
- * @typedef {import("../words.js").Key} Key
+ * @typedef {import("../i18n.js").Key} Key
  */
 
 import { setText } from "../ui/dom.js";
 import { closeWords } from "./failures.js";
 import { ENDINGS } from "./protocol.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 /** @type {{[Name in State["name"]]: (state: any) => string}} */
 const WORDS = {

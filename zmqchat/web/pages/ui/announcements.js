@@ -3,7 +3,7 @@
  */
 
 import { byId, make } from "./dom.js";
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 /** @type {Set<number>} a page that has moved to another node may be told again */
 const told = new Set();

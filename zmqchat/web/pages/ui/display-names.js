@@ -5,7 +5,7 @@
  * @typedef {import("../net/protocol.js").Names} Names
  */
 
-import { say } from "../words.js";
+import { say } from "../i18n.js";
 
 export class DisplayNames {
   /** @type {Map<string, string>} */

@@ -12,9 +12,9 @@ import { canChime, chime } from "./chime.js";
 import { byId, setText, shortened } from "./dom.js";
 import { notify } from "./notifications.js";
 import { claimed } from "./one-tab.js";
-import { isInSight } from "./sight.js";
+import { isInSight } from "./visibility.js";
 import { Switch } from "./switches.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const BURST_MS = 3000;
 const SETTLED_MS = 10_000; // by then every tab has got a message, and has had its say

@@ -6,7 +6,7 @@ import { byId, make } from "./dom.js";
 import { chooseEnter, meaningOfEnter } from "./enter-key.js";
 import "./ime.js";
 import { chooseTheme, chosenTheme } from "./theme.js";
-import { chooseLanguage, languages, say, spoken, watchLanguage } from "../words.js";
+import { chooseLanguage, languages, say, spoken, watchLanguage } from "../i18n.js";
 
 const button = byId("settings-button", HTMLButtonElement);
 const panel = byId("settings", HTMLElement);

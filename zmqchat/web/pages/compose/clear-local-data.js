@@ -4,8 +4,8 @@
  */
 
 import { Drafts, NOTES } from "./drafts.js";
-import { releasePage } from "./page-hold.js";
-import { Shelf } from "./shelf.js";
+import { releasePage } from "./unload-guard.js";
+import { Shelf } from "./stored-messages.js";
 
 /**
  * Forget what a user began to write, and what no node has stored yet.

@@ -11,11 +11,11 @@
 
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { isPicture, problemWith, sizeWords, typeOf } from "./file-kinds.js";
-import { watchFiles } from "./intake.js";
-import { KeyedChildren } from "../ui/keyed.js";
+import { watchFiles } from "./file-input.js";
+import { KeyedChildren } from "../ui/keyed-list.js";
 import { FILE_TYPES } from "./limits.js";
-import { holdPage } from "./page-hold.js";
-import { say, watchLanguage } from "../words.js";
+import { holdPage } from "./unload-guard.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const MOST_FILES = 10;
 

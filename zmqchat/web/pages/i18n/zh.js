@@ -1,7 +1,7 @@
 /**
  * Everything the pages say, in Chinese.
  *
- * @type {Readonly<Record<keyof typeof import("./en.js").phrases, import("../words.js").Phrase>>}
+ * @type {Readonly<Record<keyof typeof import("./en.js").phrases, import("../i18n.js").Phrase>>}
  */
 
 export const phrases = Object.freeze({

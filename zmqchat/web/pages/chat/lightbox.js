@@ -3,8 +3,8 @@
  */
 
 import { make } from "../ui/dom.js";
-import { save } from "../compose/saving.js";
-import { say } from "../words.js";
+import { save } from "../compose/download.js";
+import { say } from "../i18n.js";
 
 /**
  * @param {Blob} blob

@@ -16,9 +16,9 @@ from zmqchat.errors import CloseCode, ErrorCode, may_reconnect
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-WORDS = PAGES / "words"
+WORDS = PAGES / "i18n"
 LANGUAGES = sorted(WORDS.glob("*.js"))
-WIDGET = PAGES / "widget/words.js"  # which stands alone, on pages of others
+WIDGET = PAGES / "widget/i18n.js"  # which stands alone, on pages of others
 SCRIPTS = sorted(
     set(PAGES.rglob("*.js")) - {*LANGUAGES, *WIDGET.parent.glob("*.js"), PAGES / "widget.js"}
 )
@@ -158,7 +158,7 @@ def mark_words(page: Page) -> None:
         text = (WORDS / "en.js").read_text(encoding="utf-8")
         route.fulfill(body=PHRASE.sub(r'\1"⟦', text), content_type="text/javascript")
 
-    page.route("**/words/en.js", marked)
+    page.route("**/i18n/en.js", marked)
 
 
 def test_customers_read_nothing_but_words(windows: Windows, urls: list[str]) -> None:
@@ -238,7 +238,7 @@ def test_times_are_those_of_the_region(
     windows.context = {"locale": locale}
     shown = windows.customer(urls[0]).page.evaluate(
         """async () => {
-            const { formatted } = await import("/pages/words.js");
+            const { formatted } = await import("/pages/i18n.js");
             return formatted({ timeStyle: "short" })(new Date(2026, 1, 3, 13, 5));
         }"""
     )
@@ -249,11 +249,11 @@ def test_words_that_do_not_come(windows: Windows, urls: list[str]) -> None:
     """The page stays as it is, says so, and can be asked again."""
     windows.expect_outage()
     page = windows.page(f"{urls[0]}/")
-    page.route("**/words/zh.js", lambda route: route.abort())
+    page.route("**/i18n/zh.js", lambda route: route.abort())
     page.get_by_role("button", name="Settings").click()
     page.get_by_role("radio", name="中文").click()
     expect(page.get_by_role("radio", name="English")).to_be_checked()
-    page.unroute("**/words/zh.js")
+    page.unroute("**/i18n/zh.js")
     page.get_by_role("radio", name="中文").click()
     expect(page.get_by_role("button", name="设置")).to_be_visible()
 

@@ -9,7 +9,7 @@
  * the page's head, so that they are there when they are asked for here.
  *
  * @typedef {string | {one?: string, other: string}} Phrase
- * @typedef {keyof typeof import("./words/en.js").phrases} Key
+ * @typedef {keyof typeof import("./i18n/en.js").phrases} Key
  * @typedef {Readonly<Record<Key, Phrase>>} Phrases
  * @typedef {Record<string, string | number>} Values
  */
@@ -20,8 +20,8 @@ const CHOICE = "zmqchat-language";
 
 /** @type {Readonly<Record<string, () => Promise<{phrases: Phrases}>>>} */
 const DICTIONARIES = Object.freeze({
-  zh: () => import("./words/zh.js"),
-  en: () => import("./words/en.js"),
+  zh: () => import("./i18n/zh.js"),
+  en: () => import("./i18n/en.js"),
 });
 const DEFAULT = "en";
 const UNFILLED = "unfilled"; // hides the page: nobody is to see it without words

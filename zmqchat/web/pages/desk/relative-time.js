@@ -2,7 +2,7 @@
  * How long ago something was, in the shortest words.
  */
 
-import { formatted, say } from "../words.js";
+import { formatted, say } from "../i18n.js";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;

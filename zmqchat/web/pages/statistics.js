@@ -11,7 +11,7 @@ import { failureWords } from "./net/failures.js";
 import { ask } from "./net/rest.js";
 import { byId, make, setText } from "./ui/dom.js";
 import { activateSettings } from "./ui/settings.js";
-import { formatted, say, watchLanguage } from "./words.js";
+import { formatted, say, watchLanguage } from "./i18n.js";
 
 const PATH = "/api/numbers";
 const SPANS = Object.freeze([1, 7, 30, 90]); // days until today

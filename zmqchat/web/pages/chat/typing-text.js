@@ -4,7 +4,7 @@
  * @typedef {import("./typing.js").Hint} Hint
  */
 
-import { localeInUse, say } from "../words.js";
+import { localeInUse, say } from "../i18n.js";
 
 /**
  * For agents: the customer's typing first, then what colleagues do.

@@ -6,7 +6,7 @@
  * rows above it come and go.
  */
 
-import { KeyedChildren } from "../ui/keyed.js";
+import { KeyedChildren } from "../ui/keyed-list.js";
 
 const ROW_REM = 4.25; // the height of a row, as people.css has it
 const SPARE_ROWS = 6; // beyond each edge, for who scrolls on

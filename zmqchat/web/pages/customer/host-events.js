@@ -12,7 +12,7 @@
 
 import { KEY } from "../net/protocol.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { isInSight } from "../ui/sight.js";
+import { isInSight } from "../ui/visibility.js";
 import { Unread } from "./unread.js";
 
 export class News {

@@ -15,7 +15,7 @@
  */
 
 import { preferTheme } from "../ui/theme.js";
-import { sayInstead } from "../words.js";
+import { sayInstead } from "../i18n.js";
 
 const READABLE = 4.5;
 const BLACK = [0, 0, 0];

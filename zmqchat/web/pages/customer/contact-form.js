@@ -6,7 +6,7 @@
 import { byId, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { ofBrowser } from "../ui/storage.js";
-import { say, watchLanguage } from "../words.js";
+import { say, watchLanguage } from "../i18n.js";
 
 const ASKED = "zmqchat-asked"; // how far: "" or one of these
 const OPEN = "open"; // the question stands there
