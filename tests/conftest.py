@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import inspect
 import itertools
 import logging
 import math
@@ -109,6 +110,17 @@ def _run_and_check(main: Coroutine[Any, Any, T], **options: Any) -> T:
     answer = _plain_run(checked(), **options)
     gc.collect()  # what was not closed complains while this test runs, not during a later one
     return answer
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Run an ``async def`` test in a new event loop, with the check for leftover tasks."""
+    test = pyfuncitem.obj
+    if not inspect.iscoroutinefunction(test):
+        return None
+    names = inspect.signature(test).parameters
+    _run_and_check(test(**{name: pyfuncitem.funcargs[name] for name in names}))
+    return True
 
 
 # -- which, and in which order --------------------------------------------------------------------

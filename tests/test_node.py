@@ -41,7 +41,7 @@ def test_a_loop_that_ends_takes_its_node_with_it(
         asyncio.run(asyncio.wait_for(node._run(config, config.nodes[0]), PATIENCE_S))
 
 
-def test_chat_goes_on_without_the_search_index(
+async def test_chat_goes_on_without_the_search_index(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """What cannot be indexed would end every node that meets it, again and again."""
@@ -51,13 +51,9 @@ def test_chat_goes_on_without_the_search_index(
 
     monkeypatch.setattr(Store, "index_some", fail)
     config = config_of(tmp_path)
-
-    async def main() -> None:
-        async with node.running(config, config.nodes[0]) as started:
-            await until("it fails", lambda: "background task failed" in caplog.text, lambda: "")
-            assert not started.failed.is_set()
-
-    asyncio.run(main())
+    async with node.running(config, config.nodes[0]) as started:
+        await until("it fails", lambda: "background task failed" in caplog.text, lambda: "")
+        assert not started.failed.is_set()
 
 
 def test_a_bad_secret_is_told_before_anything_is_touched(
@@ -81,7 +77,7 @@ def test_a_node_on_all_addresses_is_reached_by_ipv4_and_ipv6(http: str) -> None:
             socket.create_connection((address, port), PATIENCE_S).close()
 
 
-def test_a_node_waits_for_its_database_server(
+async def test_a_node_waits_for_its_database_server(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """After a power cut the server may take longer to start; only a supervisor would try again."""
@@ -96,14 +92,10 @@ def test_a_node_waits_for_its_database_server(
 
     monkeypatch.setattr(Store, "open", open_later)
     config = config_of(tmp_path)
-
-    async def main() -> None:
-        async with node.running(config, config.nodes[0], awaits_database=True):
+    async with node.running(config, config.nodes[0], awaits_database=True):
+        pass
+    with pytest.raises(DatabaseDown):
+        async with node.running(config, config.nodes[0]):
             pass
-        with pytest.raises(DatabaseDown):
-            async with node.running(config, config.nodes[0]):
-                pass
-
-    asyncio.run(main())
     assert caplog.text.count("will retry until it is reachable") == 1
     assert "is reachable, starting" in caplog.text

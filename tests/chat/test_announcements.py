@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -19,33 +18,29 @@ def heard(client: Client) -> list[str]:
     return [one["data"]["msg"] for one in client.events if one["key"] == Key.ANNOUNCEMENT]
 
 
-def test_everybody_who_is_meant_is_told_once(
+async def test_everybody_who_is_meant_is_told_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """On each node, without the mesh as well; a client of the original hears it from the desk."""
     monkeypatch.setattr(zmqchat.chat.announcements, "CHECK_S", 0.05)
-
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, network):
-            await here.store.write(announcements.add, "before", To.ALL)
-            for node in (here, there):
-                await node.announcements.start()
-                node.repeat(node.announcements.recheck)
-            customers = [await here.enter("u1"), await there.enter("u1"), await there.enter("u2")]
-            original, desk = await there.enter("u3", v1=False), await there.enter(DESK)
-            await here.announcements.make("one", To.CUSTOMERS, by="root")
-            network.cut(1, 2)
-            await here.announcements.make("two", To.AGENTS, by="root")
-            await here.announcements.make("three", To.ALL, by="root")
-            await until(
-                "all to be told",
-                lambda: (
-                    [heard(one) for one in (*customers, desk)]
-                    == [["one", "three"]] * 3 + [["two", "three"]]
-                ),
-                lambda: [heard(one) for one in (*customers, desk)],
-            )
-            await original.shows(["one", "three"])
-            assert {one["data"]["sender"] for one in original.events} == {DESK}
-
-    asyncio.run(main())
+    async with two_nodes(tmp_path) as (here, there, network):
+        await here.store.write(announcements.add, "before", To.ALL)
+        for node in (here, there):
+            await node.announcements.start()
+            node.repeat(node.announcements.recheck)
+        customers = [await here.enter("u1"), await there.enter("u1"), await there.enter("u2")]
+        original, desk = await there.enter("u3", v1=False), await there.enter(DESK)
+        await here.announcements.make("one", To.CUSTOMERS, by="root")
+        network.cut(1, 2)
+        await here.announcements.make("two", To.AGENTS, by="root")
+        await here.announcements.make("three", To.ALL, by="root")
+        await until(
+            "all to be told",
+            lambda: (
+                [heard(one) for one in (*customers, desk)]
+                == [["one", "three"]] * 3 + [["two", "three"]]
+            ),
+            lambda: [heard(one) for one in (*customers, desk)],
+        )
+        await original.shows(["one", "three"])
+        assert {one["data"]["sender"] for one in original.events} == {DESK}

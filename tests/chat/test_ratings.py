@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -25,51 +24,43 @@ async def is_told(client: Client, **expected: object) -> None:
     await until(f"{expected}", lambda: of(client, Key.RATE)[-1:] == [expected], lambda: client)
 
 
-def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
+async def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
     """Pages on both nodes know it, and who comes later; clients of the original notice nothing."""
+    async with two_nodes(tmp_path) as (here, there, _):
+        phone, original = await here.enter("u1"), await here.enter("u1", v1=False)
+        desk = await there.enter(DESK)
+        agent = desk.session.identity
+        await here.say(phone, "help")
+        await there.cases.act(agent, "u1", Act.DONE, None, None)
+        await is_told(phone)
+        here.on_event(phone.session, Rate(Rating.BAD, "slow"))
+        await is_told(phone, rating="bad", msg="slow")
+        entry = [case["entry"] for case in of(desk, Key.CASE) if case["entry"]][-1]
+        assert (entry["kind"], entry["author"], entry["msg"]) == ("bad", "u1", "slow")
+        laptop = await there.enter("u1")
+        await there.announce(laptop.session)
+        await is_told(laptop, rating="bad", msg="slow")
+        with pytest.raises(Refused, match="only customers"):
+            there.on_event(desk.session, Rate(Rating.GOOD))
 
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, _):
-            phone, original = await here.enter("u1"), await here.enter("u1", v1=False)
-            desk = await there.enter(DESK)
-            agent = desk.session.identity
-            await here.say(phone, "help")
-            await there.cases.act(agent, "u1", Act.DONE, None, None)
-            await is_told(phone)
-            here.on_event(phone.session, Rate(Rating.BAD, "slow"))
-            await is_told(phone, rating="bad", msg="slow")
-            entry = [case["entry"] for case in of(desk, Key.CASE) if case["entry"]][-1]
-            assert (entry["kind"], entry["author"], entry["msg"]) == ("bad", "u1", "slow")
-            laptop = await there.enter("u1")
-            await there.announce(laptop.session)
-            await is_told(laptop, rating="bad", msg="slow")
-            with pytest.raises(Refused, match="only customers"):
-                there.on_event(desk.session, Rate(Rating.GOOD))
-
-            await there.cases.act(agent, "u1", Act.REOPEN, None, None)
-            for client in (phone, laptop):
-                await is_told(client, mayRate=False)
-            here.on_event(phone.session, Rate(Rating.GOOD))  # which was under way
-            await until("an answer", lambda: len(of(phone, Key.RATE)) == 4, lambda: phone.events)
-            await is_told(phone, mayRate=False)
-            assert {event["key"] for event in original.events} == {Key.MESSAGE}
-
-    asyncio.run(main())
+        await there.cases.act(agent, "u1", Act.REOPEN, None, None)
+        for client in (phone, laptop):
+            await is_told(client, mayRate=False)
+        here.on_event(phone.session, Rate(Rating.GOOD))  # which was under way
+        await until("an answer", lambda: len(of(phone, Key.RATE)) == 4, lambda: phone.events)
+        await is_told(phone, mayRate=False)
+        assert {event["key"] for event in original.events} == {Key.MESSAGE}
 
 
-def test_what_is_added_at_once_is_kept(tmp_path: Path) -> None:
+async def test_what_is_added_at_once_is_kept(tmp_path: Path) -> None:
     """However long the first rating takes to be stored; of several that wait the last counts."""
-
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, _):
-            customer, desk = await here.enter("u1"), await there.enter(DESK)
-            await here.say(customer, "help")
-            await there.cases.act(desk.session.identity, "u1", Act.DONE, None, None)
-            await is_told(customer)
-            for text in ("", "quick", "quick & kind"):
-                here.on_event(customer.session, Rate(Rating.GOOD, text))
-            await is_told(customer, rating="good", msg="quick & kind")
-            here.on_event(customer.session, Rate(Rating.BAD))
-            await is_told(customer, rating="bad")
-
-    asyncio.run(main())
+    async with two_nodes(tmp_path) as (here, there, _):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        await here.say(customer, "help")
+        await there.cases.act(desk.session.identity, "u1", Act.DONE, None, None)
+        await is_told(customer)
+        for text in ("", "quick", "quick & kind"):
+            here.on_event(customer.session, Rate(Rating.GOOD, text))
+        await is_told(customer, rating="good", msg="quick & kind")
+        here.on_event(customer.session, Rate(Rating.BAD))
+        await is_told(customer, rating="bad")

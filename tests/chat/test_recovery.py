@@ -186,28 +186,22 @@ def test_a_database_that_is_away_is_asked_again(
 
 
 @pytest.mark.usefixtures("rarely")
-def test_rows_that_are_gone_stop_no_conversation(tmp_path: Path) -> None:
+async def test_rows_that_are_gone_stop_no_conversation(tmp_path: Path) -> None:
     """The head tells of messages that were deleted since: what is left is delivered."""
-
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, network):
-            customer, desk = await here.enter("u1"), await there.enter(DESK)
-            await here.say(customer, "one")
-            await desk.shows(["one"])
-            network.cut(1, 2)
-            for text in ("two", "three", "four"):
-                await here.say(customer, text)
-            run_sql(tmp_path, "DELETE FROM message WHERE seq IN (2, 4)")
-            there.repeat(
-                there.recovery.recheck
-            )  # not before, or it may find them while they are there
-            there.recovery.recheck.soon()
-            await desk.shows(["one", "three"])
-            network.heal(1, 2)
-            await here.say(customer, "five")
-            await desk.shows(["one", "three", "five"])
-
-    asyncio.run(main())
+    async with two_nodes(tmp_path) as (here, there, network):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        await here.say(customer, "one")
+        await desk.shows(["one"])
+        network.cut(1, 2)
+        for text in ("two", "three", "four"):
+            await here.say(customer, text)
+        run_sql(tmp_path, "DELETE FROM message WHERE seq IN (2, 4)")
+        there.repeat(there.recovery.recheck)  # not before, or it may find them while they are there
+        there.recovery.recheck.soon()
+        await desk.shows(["one", "three"])
+        network.heal(1, 2)
+        await here.say(customer, "five")
+        await desk.shows(["one", "three", "five"])
 
 
 @pytest.mark.usefixtures("rarely")

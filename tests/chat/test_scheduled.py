@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import sqlite3
 import time
@@ -34,75 +33,63 @@ def now_ms() -> int:
     return time.time_ns() // 1_000_000
 
 
-def test_a_message_comes_at_its_time(tmp_path: Path) -> None:
+async def test_a_message_comes_at_its_time(tmp_path: Path) -> None:
     """To both nodes, through the one that took it."""
-
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, _):
-            customer, desk = await here.enter("u1"), await there.enter(DESK)
-            for node in (here, there):
-                node.repeat(node.scheduled.recheck)
-            much_later, later = (Send("later", "u1", DESK, name) for name in ("c1", "c2"))
-            receipt = await here.scheduled.send(much_later, U1, now_ms() + HOUR_MS)
-            assert (receipt.message, receipt.duplicate) == (None, False)
-            again = await there.scheduled.send(much_later, U1)
-            assert (again.due_at, again.duplicate) == (receipt.due_at, True)
-            due_at = now_ms() + 300
-            await here.scheduled.send(later, U1, due_at)
-            await desk.shows(["later"])
-            await customer.shows(["later"])
-            assert now_ms() >= due_at
-            known = await there.scheduled.send(later, U1, due_at)
-            assert known.duplicate
-            assert known.message is not None
-
-    asyncio.run(main())
+    async with two_nodes(tmp_path) as (here, there, _):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        for node in (here, there):
+            node.repeat(node.scheduled.recheck)
+        much_later, later = (Send("later", "u1", DESK, name) for name in ("c1", "c2"))
+        receipt = await here.scheduled.send(much_later, U1, now_ms() + HOUR_MS)
+        assert (receipt.message, receipt.duplicate) == (None, False)
+        again = await there.scheduled.send(much_later, U1)
+        assert (again.due_at, again.duplicate) == (receipt.due_at, True)
+        due_at = now_ms() + 300
+        await here.scheduled.send(later, U1, due_at)
+        await desk.shows(["later"])
+        await customer.shows(["later"])
+        assert now_ms() >= due_at
+        known = await there.scheduled.send(later, U1, due_at)
+        assert known.duplicate
+        assert known.message is not None
 
 
 @pytest.mark.parametrize("step", ["held", "on its way", "stored"])
-def test_a_transaction_outlives_its_node(tmp_path: Path, step: str) -> None:
+async def test_a_transaction_outlives_its_node(tmp_path: Path, step: str) -> None:
     """Wherever it died, the next one that is asked has the message, once, and nothing is left."""
-
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, network):
-            desk = await there.enter(DESK)
-            await hold(here, "c1")
-            network.cut(1, 2)
-            if step != "held":
-                due = await here.store.write(scheduled.release, "u1", "c1")
-                assert isinstance(due, Due)
-                if step == "stored":
-                    await here.delivery.store(due.draft)
-            receipts = [await there.scheduled.release(U1, "c1") for _ in range(2)]
-            assert [one.duplicate for one in receipts] == [step == "stored", True]
-            assert receipts[0].message == receipts[1].message
-            await desk.shows(["held"])
-            there.repeat(there.scheduled.recheck)
-            await nothing_left(tmp_path)
-            assert desk.texts() == ["held"]
-
-    asyncio.run(main())
+    async with two_nodes(tmp_path) as (here, there, network):
+        desk = await there.enter(DESK)
+        await hold(here, "c1")
+        network.cut(1, 2)
+        if step != "held":
+            due = await here.store.write(scheduled.release, "u1", "c1")
+            assert isinstance(due, Due)
+            if step == "stored":
+                await here.delivery.store(due.draft)
+        receipts = [await there.scheduled.release(U1, "c1") for _ in range(2)]
+        assert [one.duplicate for one in receipts] == [step == "stored", True]
+        assert receipts[0].message == receipts[1].message
+        await desk.shows(["held"])
+        there.repeat(there.scheduled.recheck)
+        await nothing_left(tmp_path)
+        assert desk.texts() == ["held"]
 
 
-def test_who_was_disabled_sends_nothing_more(tmp_path: Path) -> None:
+async def test_who_was_disabled_sends_nothing_more(tmp_path: Path) -> None:
     """What they had to come is gone; a transaction is told why."""
-
-    async def main() -> None:
-        async with two_nodes(tmp_path) as (here, there, _):
-            desk = await there.enter(DESK)
-            await hold(here, "c1")
-            await here.scheduled.send(Send("later", "u1", DESK, "c2"), U1, now_ms() + 1)
-            await here.store.write(accounts.save_customer, "u1", "u1")
-            await here.store.write(accounts.disable_user, "u1")
-            with pytest.raises(Refused) as refused:
-                await there.scheduled.release(U1, "c1")
-            assert refused.value.code is ErrorCode.DISABLED
-            there.repeat(there.scheduled.recheck)
-            await nothing_left(tmp_path)
-            await here.say(await here.enter("u2"), "hi")
-            await desk.shows(["hi"])
-
-    asyncio.run(main())
+    async with two_nodes(tmp_path) as (here, there, _):
+        desk = await there.enter(DESK)
+        await hold(here, "c1")
+        await here.scheduled.send(Send("later", "u1", DESK, "c2"), U1, now_ms() + 1)
+        await here.store.write(accounts.save_customer, "u1", "u1")
+        await here.store.write(accounts.disable_user, "u1")
+        with pytest.raises(Refused) as refused:
+            await there.scheduled.release(U1, "c1")
+        assert refused.value.code is ErrorCode.DISABLED
+        there.repeat(there.scheduled.recheck)
+        await nothing_left(tmp_path)
+        await here.say(await here.enter("u2"), "hi")
+        await desk.shows(["hi"])
 
 
 async def nothing_left(folder: Path) -> None:

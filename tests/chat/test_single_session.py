@@ -59,153 +59,115 @@ def news_of(node: Node) -> list[Takeover]:
     return heard
 
 
-def test_an_older_session_elsewhere_is_told_once_and_closed(tmp_path: Path) -> None:
+async def test_an_older_session_elsewhere_is_told_once_and_closed(tmp_path: Path) -> None:
     """Where the user logged in stands in the event; the repeated news changes nothing."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, _):
-            heard_here, heard_there = news_of(here), news_of(there)
-            old = await log_in(here)
-            new = await log_in(there)
-            await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
-            await until("all news", lambda: len(heard_here) == TOLD, lambda: heard_here)
-            (told,) = old.events
-            assert (told["key"], told["data"]["node"]) == (4, "n2")
-            assert old.ended_with is CloseCode.LOGGED_IN_ELSEWHERE
-            assert (new.events, new.ended_with) == ([], None)
-            assert heard_there == []  # a first login is no news
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, _):
+        heard_here, heard_there = news_of(here), news_of(there)
+        old = await log_in(here)
+        new = await log_in(there)
+        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        await until("all news", lambda: len(heard_here) == TOLD, lambda: heard_here)
+        (told,) = old.events
+        assert (told["key"], told["data"]["node"]) == (4, "n2")
+        assert old.ended_with is CloseCode.LOGGED_IN_ELSEWHERE
+        assert (new.events, new.ended_with) == ([], None)
+        assert heard_there == []  # a first login is no news
 
 
-def test_lost_news_is_repeated(tmp_path: Path) -> None:
+async def test_lost_news_is_repeated(tmp_path: Path) -> None:
     """The first two frames of a login may be lost."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, network):
-            old, heard = await log_in(here), news_of(here)
-            network.drop(2, 1, first(2))
-            await log_in(there)
-            await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
-            assert len(heard) == 1
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, network):
+        old, heard = await log_in(here), news_of(here)
+        network.drop(2, 1, first(2))
+        await log_in(there)
+        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        assert len(heard) == 1
 
 
-def test_what_no_frame_told_is_found_in_the_database(
+async def test_what_no_frame_told_is_found_in_the_database(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A node that hears nothing looks for newer logins again and again, and when it is asked to."""
     monkeypatch.setattr(zmqchat.chat.single_session, "LOGIN_RECHECK_S", 0.05)
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, network):
-            heard = news_of(here)
-            network.drop(2, 1, lambda _frame: True)
-            old, other = await log_in(here), await log_in(here, "Bob")
-            await log_in(there)
-            await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
-            assert old.events[0]["data"]["node"] == "n2"
-            assert (other.ended_with, heard) == (None, [])
-        monkeypatch.undo()
-        async with single_sessions(tmp_path) as (here, there, network):
-            network.drop(2, 1, lambda _frame: True)
-            old = await log_in(here)
-            await log_in(there)
-            here.single_session.recheck.soon()
-            await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, network):
+        heard = news_of(here)
+        network.drop(2, 1, lambda _frame: True)
+        old, other = await log_in(here), await log_in(here, "Bob")
+        await log_in(there)
+        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        assert old.events[0]["data"]["node"] == "n2"
+        assert (other.ended_with, heard) == (None, [])
+    monkeypatch.undo()
+    async with single_sessions(tmp_path) as (here, there, network):
+        network.drop(2, 1, lambda _frame: True)
+        old = await log_in(here)
+        await log_in(there)
+        here.single_session.recheck.soon()
+        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
-def test_a_page_that_comes_back_takes_nothing_over(tmp_path: Path) -> None:
+async def test_a_page_that_comes_back_takes_nothing_over(tmp_path: Path) -> None:
     """Its older session closes without a word, here as there, however often it comes back."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, _):
-            one = await log_in(here)
-            two = await log_in(there, proof=one.proof)
-            await ends(one, CloseCode.NORMAL)
-            three = await log_in(there, proof=two.proof)
-            await ends(two, CloseCode.NORMAL)
-            four = await log_in(here, proof=one.proof)  # the answer with the newer one was lost
-            await ends(three, CloseCode.NORMAL)
-            assert (four.ended_with, four.session.login_epoch) == (None, 4)
-            assert [client.events for client in (one, two, three, four)] == [[]] * 4
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, _):
+        one = await log_in(here)
+        two = await log_in(there, proof=one.proof)
+        await ends(one, CloseCode.NORMAL)
+        three = await log_in(there, proof=two.proof)
+        await ends(two, CloseCode.NORMAL)
+        four = await log_in(here, proof=one.proof)  # the answer with the newer one was lost
+        await ends(three, CloseCode.NORMAL)
+        assert (four.ended_with, four.session.login_epoch) == (None, 4)
+        assert [client.events for client in (one, two, three, four)] == [[]] * 4
 
 
-def test_a_page_that_was_replaced_while_it_was_away_stays_out(tmp_path: Path) -> None:
+async def test_a_page_that_was_replaced_while_it_was_away_stays_out(tmp_path: Path) -> None:
     """It missed the news, comes back by itself, and is told; without its proof it gets in."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, _):
-            away = await log_in(here)
-            here.close(away.session)
-            newer = await log_in(there)
-            back = await log_in(here, proof=away.proof)
-            assert back.ended_with is CloseCode.LOGGED_IN_ELSEWHERE
-            assert back.events[0]["data"]["node"] == "n2"
-            assert back.proof is None
-            assert newer.ended_with is None
-            used_here = await log_in(here)
-            await ends(newer, CloseCode.LOGGED_IN_ELSEWHERE)
-            assert used_here.ended_with is None
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, _):
+        away = await log_in(here)
+        here.close(away.session)
+        newer = await log_in(there)
+        back = await log_in(here, proof=away.proof)
+        assert back.ended_with is CloseCode.LOGGED_IN_ELSEWHERE
+        assert back.events[0]["data"]["node"] == "n2"
+        assert back.proof is None
+        assert newer.ended_with is None
+        used_here = await log_in(here)
+        await ends(newer, CloseCode.LOGGED_IN_ELSEWHERE)
+        assert used_here.ended_with is None
 
 
-def test_a_proof_of_somebody_else_proves_nothing(tmp_path: Path) -> None:
+async def test_a_proof_of_somebody_else_proves_nothing(tmp_path: Path) -> None:
     """It is a login like any other, and takes over."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, _):
-            ann, bob = await log_in(here), await log_in(here, "Bob")
-            await log_in(there, "Bob", ann.proof)
-            await ends(bob, CloseCode.LOGGED_IN_ELSEWHERE)
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, _):
+        ann, bob = await log_in(here), await log_in(here, "Bob")
+        await log_in(there, "Bob", ann.proof)
+        await ends(bob, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
-def test_who_may_have_many_sessions_keeps_them_all(tmp_path: Path) -> None:
+async def test_who_may_have_many_sessions_keeps_them_all(tmp_path: Path) -> None:
     """No login is taken, no proof given, and nothing is told."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, _):
-            clients = [await log_in(half, "u1", agent=False) for half in (here, there, here)]
-            assert [client.proof for client in clients] == [None] * 3
-            assert [client.session.login_epoch for client in clients] == [None] * 3
-            assert await here.store.read(logins.newest, ["u1"]) == []
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, _):
+        clients = [await log_in(half, "u1", agent=False) for half in (here, there, here)]
+        assert [client.proof for client in clients] == [None] * 3
+        assert [client.session.login_epoch for client in clients] == [None] * 3
+        assert await here.store.read(logins.newest, ["u1"]) == []
 
 
-def test_customers_may_be_limited_to_one(tmp_path: Path) -> None:
+async def test_customers_may_be_limited_to_one(tmp_path: Path) -> None:
     """Each role has a rule of its own."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path, customer="one") as (here, there, _):
-            old = await log_in(here, "u1", agent=False)
-            await log_in(there, "u1", agent=False)
-            await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path, customer="one") as (here, there, _):
+        old = await log_in(here, "u1", agent=False)
+        await log_in(there, "u1", agent=False)
+        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
-def test_logins_of_the_same_moment_leave_one(tmp_path: Path) -> None:
+async def test_logins_of_the_same_moment_leave_one(tmp_path: Path) -> None:
     """Twenty at once, next door and elsewhere: the last one stays."""
-
-    async def main() -> None:
-        async with single_sessions(tmp_path) as (here, there, _):
-            clients = await asyncio.gather(
-                *(log_in(half) for half in (here, there) for _ in range(10))
-            )
-            newest = max(clients, key=lambda client: client.session.login_epoch or 0)
-            for client in clients:
-                if client is not newest:
-                    await ends(client, CloseCode.LOGGED_IN_ELSEWHERE)
-                    assert [event["key"] for event in client.events] == [4]
-            assert newest.ended_with is None
-
-    asyncio.run(main())
+    async with single_sessions(tmp_path) as (here, there, _):
+        clients = await asyncio.gather(*(log_in(half) for half in (here, there) for _ in range(10)))
+        newest = max(clients, key=lambda client: client.session.login_epoch or 0)
+        for client in clients:
+            if client is not newest:
+                await ends(client, CloseCode.LOGGED_IN_ELSEWHERE)
+                assert [event["key"] for event in client.events] == [4]
+        assert newest.ended_with is None

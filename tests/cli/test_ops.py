@@ -92,10 +92,9 @@ def test_trouble_stands_in_the_first_lines(tmp_path: Path, run: Run) -> None:
         cluster.send("n4", signal.SIGCONT)
 
 
-def test_who_is_connected_is_kicked_and_moved(tmp_path: Path, run: Run) -> None:
+async def test_who_is_connected_is_kicked_and_moved(tmp_path: Path, run: Run) -> None:
     """Sessions by user, with their node; a kick ends them on all nodes, a drain sends them away."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2) as cluster:
         ann = [await V1Client("ann").start(url) for url in cluster.urls]
         ben = await V1Client("ben").start(cluster.urls[0])
         for client in (*ann, ben):
@@ -125,11 +124,8 @@ def test_who_is_connected_is_kicked_and_moved(tmp_path: Path, run: Run) -> None:
         assert "! n1 is silent: not running" in status.out.splitlines()
         await again.close()
 
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_nodes_are_asked_without_the_database(
+async def test_nodes_are_asked_without_the_database(
     tmp_path: Path, run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Those of the file, by the secret of the environment; what is wrong is reported first."""
@@ -138,7 +134,15 @@ def test_nodes_are_asked_without_the_database(
     def with_secret(_: str, argv: Sequence[str]) -> Sequence[str]:
         return ("env", f"{SECRET_VARIABLE}={secret}", *argv)
 
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=1, own_argv=with_secret) as cluster:
+        config = yaml.safe_load(cluster.config_file.read_text())
+        config["nodes"][0]["http"] = cluster.urls[0].removeprefix("http://")
+        config["database"] = "sqlite:///missing.db"
+        cluster.config_file.write_text(yaml.safe_dump(config))
+        answer = run("status")
+        assert answer.code == ERROR
+        assert "does not exist yet" in answer.out.splitlines()[0]
+        assert re.search(r"^ n1 +up +\S+ +\? ", answer.out, re.MULTILINE)
         ann = await V1Client("ann").start(cluster.urls[0])
         await ann.wait_for(0)
         refused = await asyncio.to_thread(run, "kick", "ann")
@@ -151,17 +155,6 @@ def test_nodes_are_asked_without_the_database(
         kicked = await asyncio.to_thread(run, "kick", "ann")
         assert (kicked.code, kicked.out) == (SUCCESS, "closed 1 sessions of ann\n")
         await ann.ended()
-
-    with ClusterProcesses(tmp_path, nodes=1, own_argv=with_secret) as cluster:
-        config = yaml.safe_load(cluster.config_file.read_text())
-        config["nodes"][0]["http"] = cluster.urls[0].removeprefix("http://")
-        config["database"] = "sqlite:///missing.db"
-        cluster.config_file.write_text(yaml.safe_dump(config))
-        answer = run("status")
-        assert answer.code == ERROR
-        assert "does not exist yet" in answer.out.splitlines()[0]
-        assert re.search(r"^ n1 +up +\S+ +\? ", answer.out, re.MULTILINE)
-        asyncio.run(main(cluster))
         assert run("drain", "n1").code == SUCCESS
         assert cluster.processes["n1"].wait() == 0
 

@@ -68,7 +68,7 @@ async def texts(client: Client, count: int) -> list[str]:
     return [message.msg for message in await some(client, Message, count)]
 
 
-def test_every_way_to_say_who_one_is(tmp_path: Path) -> None:
+async def test_every_way_to_say_who_one_is(tmp_path: Path) -> None:
     """A visitor comes back by the token; a site vouches; agents have a password, or a token."""
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
     vouched = jwt.encode(claims, SITE_SECRET, algorithm="HS256")
@@ -77,83 +77,72 @@ def test_every_way_to_say_who_one_is(tmp_path: Path) -> None:
         async with Client.connect(url, login) as client:
             return client.welcome, client.token
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            zoe, token = await who(here.url, Visitor("Zoé"))
-            assert (zoe.display_name, zoe.role, zoe.desk) == ("Zoé", "customer", DESK)
-            assert token is not None
-            assert (await who(here.url, Token(f"{token}\n")))[0].user == zoe.user
-            assert (await who(here.url, SiteUser(lambda: vouched)))[0].user == "shop:42"
-            anna, renewal = await who(here.url, Account("anna", PASSWORD))
-            assert (anna.user, anna.role) == ("anna", "agent")
-            assert renewal is not None
-            assert (await who(here.url, Token(renewal)))[0].user == "anna"
-            for wrong, code in (
-                (Account("anna", "wrong"), ErrorCode.SIGN_IN_FAILED),
-                (Token("wrong"), ErrorCode.UNAUTHENTICATED),
-            ):
-                with pytest.raises(Refused) as refused:
-                    await who(here.url, wrong)
-                assert refused.value.code is code
-
-    asyncio.run(main())
-
-
-def test_every_way_to_send(tmp_path: Path) -> None:
-    """In order, whichever way each goes; what is refused says why."""
-
-    async def main() -> None:
-        done: list[Message | Receipt | Exception] = []
-        async with (
-            one_node(tmp_path) as node,
-            Client.connect(node.record.url, Name("u1")) as customer,
-            Client.connect(node.record.url, Name(DESK)) as desk,
+    async with world(tmp_path) as here:
+        zoe, token = await who(here.url, Visitor("Zoé"))
+        assert (zoe.display_name, zoe.role, zoe.desk) == ("Zoé", "customer", DESK)
+        assert token is not None
+        assert (await who(here.url, Token(f"{token}\n")))[0].user == zoe.user
+        assert (await who(here.url, SiteUser(lambda: vouched)))[0].user == "shop:42"
+        anna, renewal = await who(here.url, Account("anna", PASSWORD))
+        assert (anna.user, anna.role) == ("anna", "agent")
+        assert renewal is not None
+        assert (await who(here.url, Token(renewal)))[0].user == "anna"
+        for wrong, code in (
+            (Account("anna", "wrong"), ErrorCode.SIGN_IN_FAILED),
+            (Token("wrong"), ErrorCode.UNAUTHENTICATED),
         ):
-            customer.send_soon("1", on_done=done.append)
-            customer.send_and_forget("2")
-            customer.send_soon(" ", on_done=done.append)
-            third = await customer.send("3", client_id="c3")
-            assert await customer.send("3", client_id="c3") == third
-            assert await texts(desk, 3) == ["1", "2", "3"]
-            first, refused = done
-            assert isinstance(first, Message)
-            assert (first.seq, third.seq, third.client_id) == (1, 3, "c3")
-            assert isinstance(refused, Refused)
-            assert refused.code is ErrorCode.EMPTY_MESSAGE
-            answer = await desk.send("4", to="u1")
-            assert (await some(customer, Message, 4))[-1] == answer
-            await customer.tell(MarkRead("u1", 4))
-            assert await some(desk, Read, 1) == [Read("u1", 4, "u1")]
-            with pytest.raises(ValueError, match="expected the name of a customer"):
-                await desk.send("to whom?")
-            with pytest.raises(ValueError, match="customers can only write to 'super_admin'"):
-                await customer.send("no", to="u2")
-
-    asyncio.run(main())
+            with pytest.raises(Refused) as refused:
+                await who(here.url, wrong)
+            assert refused.value.code is code
 
 
-def test_whatever_goes_wrong_is_told(tmp_path: Path) -> None:
+async def test_every_way_to_send(tmp_path: Path) -> None:
+    """In order, whichever way each goes; what is refused says why."""
+    done: list[Message | Receipt | Exception] = []
+    async with (
+        one_node(tmp_path) as node,
+        Client.connect(node.record.url, Name("u1")) as customer,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+    ):
+        customer.send_soon("1", on_done=done.append)
+        customer.send_and_forget("2")
+        customer.send_soon(" ", on_done=done.append)
+        third = await customer.send("3", client_id="c3")
+        assert await customer.send("3", client_id="c3") == third
+        assert await texts(desk, 3) == ["1", "2", "3"]
+        first, refused = done
+        assert isinstance(first, Message)
+        assert (first.seq, third.seq, third.client_id) == (1, 3, "c3")
+        assert isinstance(refused, Refused)
+        assert refused.code is ErrorCode.EMPTY_MESSAGE
+        answer = await desk.send("4", to="u1")
+        assert (await some(customer, Message, 4))[-1] == answer
+        await customer.tell(MarkRead("u1", 4))
+        assert await some(desk, Read, 1) == [Read("u1", 4, "u1")]
+        with pytest.raises(ValueError, match="expected the name of a customer"):
+            await desk.send("to whom?")
+        with pytest.raises(ValueError, match="customers can only write to 'super_admin'"):
+            await customer.send("no", to="u2")
+
+
+async def test_whatever_goes_wrong_is_told(tmp_path: Path) -> None:
     """What cannot be sent does not hold up the next message, nor is a sender left waiting."""
-
-    async def main() -> None:
-        done: list[Message | Receipt | Exception] = []
-        async with one_node(tmp_path) as node:
-            nodes = [node.record.url, "http://127.0.0.1:1"]
-            with pytest.raises(LookupError):  # noqa: PT012 - the block is what fails
-                async with Client.connect(nodes, Name("u1")) as customer:
-                    async with asyncio.timeout(10):
-                        with pytest.raises(UnicodeEncodeError):
-                            await customer.send("half an emoji: \ud83d")
-                        assert (await customer.send("whole")).seq == 1
-                    customer.send_soon("later", delay=60, on_done=done.append)
-                    await asyncio.sleep(0)  # it is under way
-                    raise LookupError
-            assert [type(outcome) for outcome in done] == [Closed]
-
-    asyncio.run(main())
+    done: list[Message | Receipt | Exception] = []
+    async with one_node(tmp_path) as node:
+        nodes = [node.record.url, "http://127.0.0.1:1"]
+        with pytest.raises(LookupError):  # noqa: PT012 - the block is what fails
+            async with Client.connect(nodes, Name("u1")) as customer:
+                async with asyncio.timeout(10):
+                    with pytest.raises(UnicodeEncodeError):
+                        await customer.send("half an emoji: \ud83d")
+                    assert (await customer.send("whole")).seq == 1
+                customer.send_soon("later", delay=60, on_done=done.append)
+                await asyncio.sleep(0)  # it is under way
+                raise LookupError
+        assert [type(outcome) for outcome in done] == [Closed]
 
 
-def test_a_site_that_gives_no_token_is_asked_again(tmp_path: Path) -> None:
+async def test_a_site_that_gives_no_token_is_asked_again(tmp_path: Path) -> None:
     """A client whose login has run out goes on once the site works again."""
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
     answers = [claims, None, claims]
@@ -163,124 +152,101 @@ def test_a_site_that_gives_no_token_is_asked_again(tmp_path: Path) -> None:
             raise OSError("the site restarts")
         return jwt.encode(told, SITE_SECRET, algorithm="HS256")
 
-    async def main() -> None:
-        async with (
-            world(tmp_path) as here,
-            Client.connect(here.url, SiteUser(make_token), retries=100) as client,
-        ):
-            client._reconnector.rest.token = "has run out"
-            await client.reconnect()
-            assert (await client.send("still here")).seq == 1
-            assert answers == []
-
-    asyncio.run(main())
+    async with (
+        world(tmp_path) as here,
+        Client.connect(here.url, SiteUser(make_token), retries=100) as client,
+    ):
+        client._reconnector.rest.token = "has run out"
+        await client.reconnect()
+        assert (await client.send("still here")).seq == 1
+        assert answers == []
 
 
-def test_a_site_vouches_again_for_who_has_another_password(tmp_path: Path) -> None:
+async def test_a_site_vouches_again_for_who_has_another_password(tmp_path: Path) -> None:
     """What the client was given before is good for nothing then."""
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
     vouched = jwt.encode(claims, SITE_SECRET, algorithm="HS256")
+    async with (
+        world(tmp_path) as here,
+        Client.connect(here.url, SiteUser(vouched), retries=100) as client,
+    ):
 
-    async def main() -> None:
-        async with (
-            world(tmp_path) as here,
-            Client.connect(here.url, SiteUser(vouched), retries=100) as client,
-        ):
+        def change() -> None:
+            with open_database(here.database) as transactions:
+                accounts.set_password(transactions, "shop:42", PASSWORD)
 
-            def change() -> None:
-                with open_database(here.database) as transactions:
-                    accounts.set_password(transactions, "shop:42", PASSWORD)
-
-            await asyncio.to_thread(change)
-            await client.reconnect()
-            assert (await client.send("still here")).seq == 1
-
-    asyncio.run(main())
+        await asyncio.to_thread(change)
+        await client.reconnect()
+        assert (await client.send("still here")).seq == 1
 
 
-def test_messages_keep_their_order(tmp_path: Path) -> None:
+async def test_messages_keep_their_order(tmp_path: Path) -> None:
     """One that a node refuses for a moment is not overtaken by those behind it."""
     few = Limits(customer=CustomerLimits(messages_per_s=20, message_burst=4))
-
-    async def main() -> None:
-        async with (
-            one_node(tmp_path, limits=few) as node,
-            Client.connect(node.record.url, Name(DESK)) as desk,
-            Client.connect(node.record.url, Name("u1"), retries=1000) as customer,
-        ):
-            sent = [f"{number}" for number in range(12)]
-            await asyncio.gather(*map(customer.send, sent))
-            assert await texts(desk, len(sent)) == sent
-            assert node.services.limiter.counts["messages_per_s"]
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path, limits=few) as node,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+        Client.connect(node.record.url, Name("u1"), retries=1000) as customer,
+    ):
+        sent = [f"{number}" for number in range(12)]
+        await asyncio.gather(*map(customer.send, sent))
+        assert await texts(desk, len(sent)) == sent
+        assert node.services.limiter.counts["messages_per_s"]
 
 
-def test_whoever_writes_to_many_is_slowed_down(tmp_path: Path) -> None:
+async def test_whoever_writes_to_many_is_slowed_down(tmp_path: Path) -> None:
     """A node refuses what is too much; each message arrives all the same."""
     few = Limits(agent=AgentLimits(messages_per_s=100, message_burst=40))
-
-    async def main() -> None:
-        async with (
-            one_node(tmp_path, limits=few) as node,
-            Client.connect(node.record.url, Name(DESK)) as desk,
-        ):
-            customers = [f"u{number}" for number in range(120)]
-            stored = await asyncio.gather(*(desk.send("sale!", to=one) for one in customers))
-            assert [message.conversation for message in stored] == customers
-            assert node.services.limiter.counts["messages_per_s"]
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path, limits=few) as node,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+    ):
+        customers = [f"u{number}" for number in range(120)]
+        stored = await asyncio.gather(*(desk.send("sale!", to=one) for one in customers))
+        assert [message.conversation for message in stored] == customers
+        assert node.services.limiter.counts["messages_per_s"]
 
 
-def test_many_customers_get_a_message_of_one_id(tmp_path: Path) -> None:
+async def test_many_customers_get_a_message_of_one_id(tmp_path: Path) -> None:
     """Each has it in the own conversation, and the answer is about that."""
-
-    async def main() -> None:
-        async with (
-            one_node(tmp_path) as node,
-            Client.connect(node.record.url, Name(DESK)) as desk,
-        ):
-            customers = [f"u{number}" for number in range(8)]
-            sending = (desk.send("sale!", to=one, client_id="sale") for one in customers)
-            async with asyncio.timeout(30):
-                stored = await asyncio.gather(*sending)
-            assert len({message.id for message in stored}) == len(customers)
-            found = {message.id: message.conversation for message in await some(desk, Message, 8)}
-            assert found == {message.id: message.conversation for message in stored}
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path) as node,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+    ):
+        customers = [f"u{number}" for number in range(8)]
+        sending = (desk.send("sale!", to=one, client_id="sale") for one in customers)
+        async with asyncio.timeout(30):
+            stored = await asyncio.gather(*sending)
+        assert len({message.id for message in stored}) == len(customers)
+        found = {message.id: message.conversation for message in await some(desk, Message, 8)}
+        assert found == {message.id: message.conversation for message in stored}
 
 
-def test_what_was_written_while_a_client_was_away(tmp_path: Path) -> None:
+async def test_what_was_written_while_a_client_was_away(tmp_path: Path) -> None:
     """Customers and agents get all of it once and in order, also of who is new."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = node.record.url
-            async with Client.connect(url, Name("u1")) as u1, Client.connect(url, Name("u2")) as u2:
-                await u1.send("before")
-                before = await u2.send("before")
-                begun = datetime.datetime.fromisoformat(before.create_time)
-                begun += datetime.timedelta(milliseconds=1)
-                async with Client.connect(url, Name(DESK)) as desk:
-                    await u1.send("1")
-                    assert await texts(desk, 1) == ["1"]
-                    for client in (desk, u1):
-                        await client.reconnect()
-                    for text in ("2", "3"):
-                        await u2.send(text)
-                        await u1.send(text)
-                    await u2.send("4")
-                    found = await some(desk, Message, 5)
-                    for user, expected in (("u1", ["2", "3"]), ("u2", ["2", "3", "4"])):
-                        assert [m.msg for m in found if m.conversation == user] == expected
-                assert await texts(u1, 4) == ["before", "1", "2", "3"]
-                async with Client.connect(url, Name(DESK), since=begun) as later:
-                    found = await some(later, Message, 6)
-                    assert "before" not in [message.msg for message in found]
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = node.record.url
+        async with Client.connect(url, Name("u1")) as u1, Client.connect(url, Name("u2")) as u2:
+            await u1.send("before")
+            before = await u2.send("before")
+            begun = datetime.datetime.fromisoformat(before.create_time)
+            begun += datetime.timedelta(milliseconds=1)
+            async with Client.connect(url, Name(DESK)) as desk:
+                await u1.send("1")
+                assert await texts(desk, 1) == ["1"]
+                for client in (desk, u1):
+                    await client.reconnect()
+                for text in ("2", "3"):
+                    await u2.send(text)
+                    await u1.send(text)
+                await u2.send("4")
+                found = await some(desk, Message, 5)
+                for user, expected in (("u1", ["2", "3"]), ("u2", ["2", "3", "4"])):
+                    assert [m.msg for m in found if m.conversation == user] == expected
+            assert await texts(u1, 4) == ["before", "1", "2", "3"]
+            async with Client.connect(url, Name(DESK), since=begun) as later:
+                found = await some(later, Message, 6)
+                assert "before" not in [message.msg for message in found]
 
 
 def let_hours_pass(folder: Path, desk: Client) -> None:
@@ -293,122 +259,100 @@ def let_hours_pass(folder: Path, desk: Client) -> None:
     known._since_ms -= 2 * 3600 * 1000
 
 
-def test_a_node_that_was_cut_off_answers_for_nothing(tmp_path: Path) -> None:
+async def test_a_node_that_was_cut_off_answers_for_nothing(tmp_path: Path) -> None:
     """What it had not heard of is found after the next connect."""
-
-    async def main() -> None:
-        async with (
-            one_node(tmp_path) as node,
-            Client.connect(node.record.url, Name(DESK)) as desk,
-        ):
-            stored: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
-            draft = Draft("u1", "u1", False, "u1", DESK, None, "elsewhere", client_id=None)
-            assert node.services.store.append(draft, stored.set_result)
-            await stored
-            let_hours_pass(tmp_path, desk)
-            await desk.reconnect()
-            assert await texts(desk, 1) == ["elsewhere"]
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path) as node,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+    ):
+        stored: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
+        draft = Draft("u1", "u1", False, "u1", DESK, None, "elsewhere", client_id=None)
+        assert node.services.store.append(draft, stored.set_result)
+        await stored
+        let_hours_pass(tmp_path, desk)
+        await desk.reconnect()
+        assert await texts(desk, 1) == ["elsewhere"]
 
 
-def test_another_database_brings_nothing_old(tmp_path: Path) -> None:
+async def test_another_database_brings_nothing_old(tmp_path: Path) -> None:
     """After a restore only what was written since the client was last connected is missing."""
-
-    async def main() -> None:
-        async with (
-            one_node(tmp_path) as node,
-            Client.connect(node.record.url, Name("u1")) as customer,
-            Client.connect(node.record.url, Name(DESK)) as desk,
-        ):
-            await customer.send("old")
-            assert await texts(desk, 1) == ["old"]
-            let_hours_pass(tmp_path, desk)
-            desk._reconnector._backfill._epoch = "before the restore"
-            await desk.reconnect()
-            await customer.send("new")
-            assert await texts(desk, 1) == ["new"]
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path) as node,
+        Client.connect(node.record.url, Name("u1")) as customer,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+    ):
+        await customer.send("old")
+        assert await texts(desk, 1) == ["old"]
+        let_hours_pass(tmp_path, desk)
+        desk._reconnector._backfill._epoch = "before the restore"
+        await desk.reconnect()
+        await customer.send("new")
+        assert await texts(desk, 1) == ["new"]
 
 
-def test_only_its_answer_ends_a_resume(tmp_path: Path) -> None:
+async def test_only_its_answer_ends_a_resume(tmp_path: Path) -> None:
     """Neither the answer to another one, nor an error that something else has caused."""
-
-    async def main() -> None:
-        async with (
-            one_node(tmp_path) as node,
-            Client.connect(node.record.url, Name(DESK)) as desk,
-        ):
-            session = await desk._reconnector.session()
-            for other in (Typing(typing=True), Resume("u2", 0)):
-                await session.post(other)
-                assert (await session.resume(Resume("u1", 0))).conversation == "u1"
-            assert [one.code for one in await some(desk, Failure, 1)] == [ErrorCode.BAD_EVENT]
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path) as node,
+        Client.connect(node.record.url, Name(DESK)) as desk,
+    ):
+        session = await desk._reconnector.session()
+        for other in (Typing(typing=True), Resume("u2", 0)):
+            await session.post(other)
+            assert (await session.resume(Resume("u1", 0))).conversation == "u1"
+        assert [one.code for one in await some(desk, Failure, 1)] == [ErrorCode.BAD_EVENT]
 
 
-def test_more_was_missed_than_a_node_sends(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_more_was_missed_than_a_node_sends(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The rest is read from the history, page by page."""
     monkeypatch.setattr(resume, "MAX_MISSED", 3)
     monkeypatch.setattr(resume, "MAX_HEADS", 1)
     monkeypatch.setattr(rest, "PAGE_SIZE", 2)
     monkeypatch.setattr(backfill, "PAGE_SIZE", 2)
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = node.record.url
-            async with Client.connect(url, Name(DESK)) as desk, contextlib.AsyncExitStack() as all_:
-                await desk.send("0", to="u1")
-                await desk.reconnect()
-                for user in ("u1", "u2", "u3"):
-                    customer = await all_.enter_async_context(Client.connect(url, Name(user)))
-                    for number in range(1, 6):
-                        await customer.send(f"{number}")
-                found = [m for m in await some(desk, Message, 16) if m.msg != "0"]
-                for user in ("u1", "u2", "u3"):
-                    told = [message.msg for message in found if message.conversation == user]
-                    assert told == ["1", "2", "3", "4", "5"]
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = node.record.url
+        async with Client.connect(url, Name(DESK)) as desk, contextlib.AsyncExitStack() as all_:
+            await desk.send("0", to="u1")
+            await desk.reconnect()
+            for user in ("u1", "u2", "u3"):
+                customer = await all_.enter_async_context(Client.connect(url, Name(user)))
+                for number in range(1, 6):
+                    await customer.send(f"{number}")
+            found = [m for m in await some(desk, Message, 16) if m.msg != "0"]
+            for user in ("u1", "u2", "u3"):
+                told = [message.msg for message in found if message.conversation == user]
+                assert told == ["1", "2", "3", "4", "5"]
 
 
-def test_a_client_that_is_sent_away_stays_away(tmp_path: Path) -> None:
+async def test_a_client_that_is_sent_away_stays_away(tmp_path: Path) -> None:
     """Who logs in elsewhere ends the program's loop and whatever it sends."""
     sessions = SessionRules(customer="one")
-
-    async def main() -> None:
-        async with one_node(tmp_path, sessions=sessions) as node:
-            url = node.record.url
-            async with Client.connect(url, Name("u1")) as first:
-                await first.reconnect()  # no new login
-                assert (await first.send("still here")).seq == 1
-                async with Client.connect(url, Name("u1")):
-                    with pytest.raises(Closed) as closed:
-                        await some(first, Message, 2)
-                    assert closed.value.code == CloseCode.LOGGED_IN_ELSEWHERE
-                    with pytest.raises(Closed):
-                        await first.send("too late")
-
-    asyncio.run(main())
+    async with one_node(tmp_path, sessions=sessions) as node:
+        url = node.record.url
+        async with Client.connect(url, Name("u1")) as first:
+            await first.reconnect()  # no new login
+            assert (await first.send("still here")).seq == 1
+            async with Client.connect(url, Name("u1")):
+                with pytest.raises(Closed) as closed:
+                    await some(first, Message, 2)
+                assert closed.value.code == CloseCode.LOGGED_IN_ELSEWHERE
+                with pytest.raises(Closed):
+                    await first.send("too late")
 
 
-def test_no_node_answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_no_node_answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The first connection fails with a reason, a message later by its own time limit."""
-
-    async def main() -> None:
-        with monkeypatch.context() as patch:
-            patch.setattr(reconnecting, "START_S", 0.1)
-            with pytest.raises(Unreachable):
-                async with Client.connect("http://127.0.0.1:1", Name("u1")):
-                    pass
-        async with contextlib.AsyncExitStack() as stack:
-            async with one_node(tmp_path) as node:
-                connecting = Client.connect(node.record.url, Name("u1"), timeout=0.05)
-                client = await stack.enter_async_context(connecting)
-            with pytest.raises(Unanswered) as unanswered:
-                await client.send("hello?", client_id="c1")
-            assert unanswered.value.client_id == "c1"
-
-    asyncio.run(main())
+    with monkeypatch.context() as patch:
+        patch.setattr(reconnecting, "START_S", 0.1)
+        with pytest.raises(Unreachable):
+            async with Client.connect("http://127.0.0.1:1", Name("u1")):
+                pass
+    async with contextlib.AsyncExitStack() as stack:
+        async with one_node(tmp_path) as node:
+            connecting = Client.connect(node.record.url, Name("u1"), timeout=0.05)
+            client = await stack.enter_async_context(connecting)
+        with pytest.raises(Unanswered) as unanswered:
+            await client.send("hello?", client_id="c1")
+        assert unanswered.value.client_id == "c1"

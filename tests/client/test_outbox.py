@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -26,7 +25,7 @@ BUSY = Refused(ErrorCode.BUSY)
         ([TimeoutError(), Refused(ErrorCode.EMPTY_MESSAGE)], Refused),
     ],
 )
-def test_refused_is_only_what_is_not_stored(
+async def test_refused_is_only_what_is_not_stored(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     answers: list[Exception],
@@ -38,14 +37,11 @@ def test_refused_is_only_what_is_not_stored(
     async def send(_session: Session, _send: Send, _client_id: str) -> Ack:
         raise next(left)
 
-    async def main() -> None:
-        async with (
-            one_node(tmp_path) as node,
-            Client.connect(node.record.url, Name("u1")) as customer,
-        ):
-            monkeypatch.setattr(Session, "send", send)
-            with pytest.raises(expected):
-                await customer.send("hello?")
-            assert list(left) == []
-
-    asyncio.run(main())
+    async with (
+        one_node(tmp_path) as node,
+        Client.connect(node.record.url, Name("u1")) as customer,
+    ):
+        monkeypatch.setattr(Session, "send", send)
+        with pytest.raises(expected):
+            await customer.send("hello?")
+        assert list(left) == []

@@ -96,118 +96,97 @@ def _over_zeromq() -> Callable[[int], Bus]:
     return lambda number: DirectBus(Codec("c", number, INCARNATION), "tcp://127.0.0.1:0")
 
 
-def test_a_newcomer_learns_of_those_who_were_there_before_it(tmp_path: Path) -> None:
+async def test_a_newcomer_learns_of_those_who_were_there_before_it(tmp_path: Path) -> None:
     """A log of more than one frame is asked for and arrives whole; and a reload is no news."""
-
-    async def main() -> None:
-        make = _over_zeromq()
-        first = Node(1, make(1), tmp_path)
-        sessions = [first.open(number, f"u{number}") for number in range(USERS)]
-        first.cluster.start()
-        await asyncio.sleep(0)
-        second = Node(2, make(2), tmp_path)
-        start(first, second)
-        users = second.cluster.online.users
-        await until("all are known", lambda: len(users) == USERS, lambda: len(users))
-        first.cluster.close(sessions[0])
-        first.open(USERS, "u0")
-        first.open(USERS + 1, "marker")
-        await until("the marker", lambda: second.shows("marker") is ONLINE, lambda: users)
-        await until("it is told", lambda: len(second.changes) >= 1, lambda: second.changes)
-        assert [user for change in second.changes for user in change.closed] == []
-        await close(first, second)
-
-    asyncio.run(main())
+    make = _over_zeromq()
+    first = Node(1, make(1), tmp_path)
+    sessions = [first.open(number, f"u{number}") for number in range(USERS)]
+    first.cluster.start()
+    await asyncio.sleep(0)
+    second = Node(2, make(2), tmp_path)
+    start(first, second)
+    users = second.cluster.online.users
+    await until("all are known", lambda: len(users) == USERS, lambda: len(users))
+    first.cluster.close(sessions[0])
+    first.open(USERS, "u0")
+    first.open(USERS + 1, "marker")
+    await until("the marker", lambda: second.shows("marker") is ONLINE, lambda: users)
+    await until("it is told", lambda: len(second.changes) >= 1, lambda: second.changes)
+    assert [user for change in second.changes for user in change.closed] == []
+    await close(first, second)
 
 
-def test_a_node_that_is_cut_off_is_doubted_and_comes_back(tmp_path: Path) -> None:
+async def test_a_node_that_is_cut_off_is_doubted_and_comes_back(tmp_path: Path) -> None:
     """Its users are unknown to the others until it is heard again; a broken link tells at once."""
-
-    async def main() -> None:
-        network = MemoryNetwork()
-        nodes = [
-            Node(number, network.bus(Codec("c", number, INCARNATION)), tmp_path)
-            for number in (1, 2)
-        ]
-        start(*nodes)
-        first, second = nodes
-        first.open(1, "u1")
-        await until("online", lambda: second.shows("u1") is ONLINE, lambda: second.changes)
-        network.cut(1, 2)
-        second.cluster.on_link(1, up=False)
-        assert second.shows("u1") is UNKNOWN
-        network.heal(1, 2)
-        second.cluster.on_link(1, up=True)
-        await until("back", lambda: second.shows("u1") is ONLINE, lambda: second.events)
-        assert second.events == [
-            (Transition.APPEARED, 1),
-            (Transition.SUSPECT, 1),
-            (Transition.RECOVERED, 1),
-        ]
-        await close(*nodes)
-
-    asyncio.run(main())
+    network = MemoryNetwork()
+    nodes = [
+        Node(number, network.bus(Codec("c", number, INCARNATION)), tmp_path) for number in (1, 2)
+    ]
+    start(*nodes)
+    first, second = nodes
+    first.open(1, "u1")
+    await until("online", lambda: second.shows("u1") is ONLINE, lambda: second.changes)
+    network.cut(1, 2)
+    second.cluster.on_link(1, up=False)
+    assert second.shows("u1") is UNKNOWN
+    network.heal(1, 2)
+    second.cluster.on_link(1, up=True)
+    await until("back", lambda: second.shows("u1") is ONLINE, lambda: second.events)
+    assert second.events == [
+        (Transition.APPEARED, 1),
+        (Transition.SUSPECT, 1),
+        (Transition.RECOVERED, 1),
+    ]
+    await close(*nodes)
 
 
-def test_without_forwarders_others_are_unknown(tmp_path: Path) -> None:
+async def test_without_forwarders_others_are_unknown(tmp_path: Path) -> None:
     """And online again as soon as one is back and they beat."""
-
-    async def main() -> None:
-        make = _in_memory()
-        first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
-        start(first, second)
-        first.open(1, "u1")
-        await until("online", lambda: second.shows("u1") is ONLINE, lambda: second.changes)
-        second.cluster.on_forwarders(up=False)
-        assert second.shows("u1") is UNKNOWN
-        second.cluster.on_forwarders(up=True)
-        await until("back", lambda: second.shows("u1") is ONLINE, lambda: second.events)
-        await close(first, second)
-
-    asyncio.run(main())
+    make = _in_memory()
+    first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
+    start(first, second)
+    first.open(1, "u1")
+    await until("online", lambda: second.shows("u1") is ONLINE, lambda: second.changes)
+    second.cluster.on_forwarders(up=False)
+    assert second.shows("u1") is UNKNOWN
+    second.cluster.on_forwarders(up=True)
+    await until("back", lambda: second.shows("u1") is ONLINE, lambda: second.events)
+    await close(first, second)
 
 
-def test_who_may_be_elsewhere(tmp_path: Path) -> None:
+async def test_who_may_be_elsewhere(tmp_path: Path) -> None:
     """A lone node has nobody to tell; in a cluster it is agents, or the conversation's customer."""
+    make = _in_memory()
+    first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
 
-    async def main() -> None:
-        make = _in_memory()
-        first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
+    def found() -> list[bool]:
+        asked = [("u1", Audience.DESK), ("u1", Audience.CUSTOMER), ("u2", Audience.CUSTOMER)]
+        return [first.cluster.may_be_elsewhere(*each) for each in asked]
 
-        def found() -> list[bool]:
-            asked = [("u1", Audience.DESK), ("u1", Audience.CUSTOMER), ("u2", Audience.CUSTOMER)]
-            return [first.cluster.may_be_elsewhere(*each) for each in asked]
-
-        first.open(1, "u1")
-        assert found() == [False, False, False]
-        start(first, second)
-        second.open(1, DESK)
-        await until("both", lambda: found() == [True, True, False], found)
-        assert not second.cluster.may_be_elsewhere("u2", Audience.ALL)
-        await close(first, second)
-
-    asyncio.run(main())
+    first.open(1, "u1")
+    assert found() == [False, False, False]
+    start(first, second)
+    second.open(1, DESK)
+    await until("both", lambda: found() == [True, True, False], found)
+    assert not second.cluster.may_be_elsewhere("u2", Audience.ALL)
+    await close(first, second)
 
 
-def test_who_says_goodbye_is_gone_at_once_and_is_silent(tmp_path: Path) -> None:
+async def test_who_says_goodbye_is_gone_at_once_and_is_silent(tmp_path: Path) -> None:
     """Nothing is published after the last word, whatever still arrives."""
-
-    async def main() -> None:
-        make = _in_memory()
-        first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
-        start(first, second)
-        session = first.open(1, "u1")
-        both = first.events, second.events
-        await until("they know each other", lambda: all(both), lambda: both)
-        first.cluster.drain()
-        first.cluster.leave()
-        await until("it left", lambda: (Transition.LEFT, 1) in second.events, lambda: second.events)
-        sent = first.bus.counts.sent
-        second.open(1, "u2")
-        first.cluster.close(session)
-        await until("told", lambda: bool(second.changes), lambda: second.changes)
-        assert first.bus.counts.sent == sent
-        assert second.cluster.alive == 0
-        await close(first, second)
-
-    asyncio.run(main())
+    make = _in_memory()
+    first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
+    start(first, second)
+    session = first.open(1, "u1")
+    both = first.events, second.events
+    await until("they know each other", lambda: all(both), lambda: both)
+    first.cluster.drain()
+    first.cluster.leave()
+    await until("it left", lambda: (Transition.LEFT, 1) in second.events, lambda: second.events)
+    sent = first.bus.counts.sent
+    second.open(1, "u2")
+    first.cluster.close(session)
+    await until("told", lambda: bool(second.changes), lambda: second.changes)
+    assert first.bus.counts.sent == sent
+    assert second.cluster.alive == 0
+    await close(first, second)

@@ -79,93 +79,79 @@ async def place(folder: Path) -> AsyncIterator[Place]:
         await store.close()
 
 
-def test_who_left_is_neither_expected_nor_followed_once_it_said_goodbye(tmp_path: Path) -> None:
+async def test_who_left_is_neither_expected_nor_followed_once_it_said_goodbye(
+    tmp_path: Path,
+) -> None:
     """Its last frames are still heard; a node that comes later does not know it at all."""
-
-    async def main() -> None:
-        async with place(tmp_path) as one:
-            await one.peers.refresh()
-            assert one.peers.expected() == [one.other.number]
-            one.hear(State.DRAINING, 1)
-            await one.store.write(nodes.leave, one.other.number, one.other.incarnation)
-            await one.peers.refresh()
-            assert one.peers.expected() == []
-            assert one.followed == {"n2"}
-            one.hear(State.LEAVING, 2)
-            await one.peers.refresh()
-            assert one.followed == frozenset()
-
-    asyncio.run(main())
+    async with place(tmp_path) as one:
+        await one.peers.refresh()
+        assert one.peers.expected() == [one.other.number]
+        one.hear(State.DRAINING, 1)
+        await one.store.write(nodes.leave, one.other.number, one.other.incarnation)
+        await one.peers.refresh()
+        assert one.peers.expected() == []
+        assert one.followed == {"n2"}
+        one.hear(State.LEAVING, 2)
+        await one.peers.refresh()
+        assert one.followed == frozenset()
 
 
-def test_who_is_not_heard_of_for_long_is_marked_as_gone(tmp_path: Path) -> None:
+async def test_who_is_not_heard_of_for_long_is_marked_as_gone(tmp_path: Path) -> None:
     """Ten minutes after it was first missed; who is heard in between is not."""
-
-    async def main() -> None:
-        async with place(tmp_path) as one:
+    async with place(tmp_path) as one:
+        await one.peers.refresh()
+        one.now = FORGET_AFTER_S - 1
+        await one.peers.refresh()
+        assert await one.http_of(one.other.number) == "h:2"
+        one.hear(State.UP, 1)
+        one.now = FORGET_AFTER_S
+        await one.peers.refresh()
+        assert await one.http_of(one.other.number) == "h:2"
+        one.hear(State.LEAVING, 2)
+        for now in (one.now, one.now + FORGET_AFTER_S):
+            one.now = now
             await one.peers.refresh()
-            one.now = FORGET_AFTER_S - 1
-            await one.peers.refresh()
-            assert await one.http_of(one.other.number) == "h:2"
-            one.hear(State.UP, 1)
-            one.now = FORGET_AFTER_S
-            await one.peers.refresh()
-            assert await one.http_of(one.other.number) == "h:2"
-            one.hear(State.LEAVING, 2)
-            for now in (one.now, one.now + FORGET_AFTER_S):
-                one.now = now
-                await one.peers.refresh()
-            assert await one.http_of(one.other.number) == ""
-
-    asyncio.run(main())
+        assert await one.http_of(one.other.number) == ""
 
 
-def test_who_is_marked_as_gone_and_lives_takes_the_mark_away(tmp_path: Path) -> None:
+async def test_who_is_marked_as_gone_and_lives_takes_the_mark_away(tmp_path: Path) -> None:
     """Others may have taken it for dead, behind a net that was cut; but not when it leaves."""
-
-    async def main() -> None:
-        async with place(tmp_path) as one:
-            await one.store.write(nodes.leave, one.own.number, one.own.incarnation)
-            await one.peers.refresh()
-            assert await one.http_of(one.own.number) == "h:1"
-            one.state = State.DRAINING
-            await one.peers.unregister()
-            await one.peers.refresh()
-            assert await one.http_of(one.own.number) == ""
-
-    asyncio.run(main())
+    async with place(tmp_path) as one:
+        await one.store.write(nodes.leave, one.own.number, one.own.incarnation)
+        await one.peers.refresh()
+        assert await one.http_of(one.own.number) == "h:1"
+        one.state = State.DRAINING
+        await one.peers.unregister()
+        await one.peers.refresh()
+        assert await one.http_of(one.own.number) == ""
 
 
-def test_an_instance_that_was_replaced_notices(tmp_path: Path) -> None:
+async def test_an_instance_that_was_replaced_notices(tmp_path: Path) -> None:
     """It leaves the row of the newer one alone. One that stops anyway reports nothing."""
-
-    async def main() -> None:
-        async with place(tmp_path) as one:
-            await one.peers.refresh()
-            newer = await one.store.register("n1", http="h:9", url="http://h:9", mesh="")
-            one.state = State.DRAINING
-            await one.peers.refresh()
-            assert not one.peers.replaced.is_set()
-            one.state = State.UP
-            await one.peers.refresh()
-            assert one.peers.replaced.is_set()
-            assert one.peers.replaced_by == newer
-            await one.store.write(
-                nodes.announce, one.own.number, one.own.incarnation, http="h:1", mesh=""
-            )
-            await one.peers.unregister()
-            assert await one.http_of(one.own.number) == "h:9"
-            found = await one.store.read(nodes.last_replaced, "n1")
-            assert found is not None
-            assert found.http == "h:1"
-            here = {"http": "h:1", "host": found.host}
-            early, late = found.at_ms + 1, found.at_ms + nodes.REPLACED_FOR_MS
-            for now_ms, address, expected in (
-                (early, here, newer),
-                (early, here | {"host": "another machine"}, None),
-                (late, here, None),
-            ):
-                answer = await one.store.read(nodes.replacement, "n1", now_ms=now_ms, **address)
-                assert answer == expected
-
-    asyncio.run(main())
+    async with place(tmp_path) as one:
+        await one.peers.refresh()
+        newer = await one.store.register("n1", http="h:9", url="http://h:9", mesh="")
+        one.state = State.DRAINING
+        await one.peers.refresh()
+        assert not one.peers.replaced.is_set()
+        one.state = State.UP
+        await one.peers.refresh()
+        assert one.peers.replaced.is_set()
+        assert one.peers.replaced_by == newer
+        await one.store.write(
+            nodes.announce, one.own.number, one.own.incarnation, http="h:1", mesh=""
+        )
+        await one.peers.unregister()
+        assert await one.http_of(one.own.number) == "h:9"
+        found = await one.store.read(nodes.last_replaced, "n1")
+        assert found is not None
+        assert found.http == "h:1"
+        here = {"http": "h:1", "host": found.host}
+        early, late = found.at_ms + 1, found.at_ms + nodes.REPLACED_FOR_MS
+        for now_ms, address, expected in (
+            (early, here, newer),
+            (early, here | {"host": "another machine"}, None),
+            (late, here, None),
+        ):
+            answer = await one.store.read(nodes.replacement, "n1", now_ms=now_ms, **address)
+            assert answer == expected

@@ -17,18 +17,16 @@ PROGRAM = Path(__file__).with_name("program.py")
 
 
 @pytest.mark.parametrize("client", ["released", "new"])
-def test_a_program_for_the_released_client(tmp_path: Path, last_release: Path, client: str) -> None:
+async def test_a_program_for_the_released_client(
+    tmp_path: Path, last_release: Path, client: str
+) -> None:
     """With the client that it was written for, and with that of this version."""
     source = last_release if client == "released" else ROOT
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            program = await asyncio.create_subprocess_exec(
-                *(sys.executable, str(PROGRAM), here.url, PASSWORD),
-                env={**os.environ, "PYTHONPATH": str(source)},
-                stderr=asyncio.subprocess.PIPE,
-            )
-            _, errors = await program.communicate()
-            assert program.returncode == 0, errors.decode()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        program = await asyncio.create_subprocess_exec(
+            *(sys.executable, str(PROGRAM), here.url, PASSWORD),
+            env={**os.environ, "PYTHONPATH": str(source)},
+            stderr=asyncio.subprocess.PIPE,
+        )
+        _, errors = await program.communicate()
+        assert program.returncode == 0, errors.decode()

@@ -15,7 +15,7 @@ import pytest
 
 from tests.compat.releases import LAST, RELEASES
 from tests.compat.write_stores import fill, restore
-from tests.store.stores import Place, SqlitePlace, in_loop, opened
+from tests.store.stores import Place, SqlitePlace, opened
 from zmqchat.protocol.client_events import Role, To
 from zmqchat.protocol.customer_profile import Facts, Visit
 from zmqchat.store import (
@@ -103,7 +103,6 @@ def test_no_row_is_lost_or_changed(old: Old) -> None:
         assert not Counter(map(repr, before)) - Counter(map(repr, kept)), table
 
 
-@in_loop
 async def test_people_are_known(old: Old) -> None:
     """With their roles, names, passwords and logins; who was shut out or erased stays so."""
     async with store_of(old) as store:
@@ -129,7 +128,6 @@ async def test_people_are_known(old: Old) -> None:
         assert {("sign_in", None), ("user_disabled", "carl"), ("link_made", "ben")} <= noted
 
 
-@in_loop
 async def test_conversations_are_whole(old: Old) -> None:
     """Messages in their order with read marks and files, found by any word of theirs."""
     async with store_of(old) as store:
@@ -152,7 +150,6 @@ async def test_conversations_are_whole(old: Old) -> None:
 
 
 @pytest.mark.parametrize("old", [LAST], indirect=True)
-@in_loop
 async def test_what_only_the_last_release_stored_is_read(old: Old) -> None:
     """Cases, notes, ratings, what is known of customers, and what is still to be sent."""
     async with store_of(old) as store:

@@ -71,7 +71,7 @@ def on_ports(ports: Sequence[int]) -> Callable[[str, Config], Config]:
     return own_config
 
 
-def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> None:
+async def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> None:
     """Messages arrive once and in order, and desks miss nobody, whichever node people move to."""
     upgraded: set[str] = set()
 
@@ -79,7 +79,8 @@ def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> None:
         upgraded.add(name)
         await crowd.restart(name)
 
-    async def main(cluster: ClusterProcesses) -> None:
+    own = {"own_argv": by_release(last_release, upgraded), "own_config": on_ports(free_ports(2))}
+    with ClusterProcesses(tmp_path, nodes=2, **own, **SETTINGS) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(WRITERS, 0)
         crowd = Crowd(cluster, CUSTOMERS)
@@ -110,23 +111,9 @@ def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> None:
         assert crowd.rolled.mistakes == []
         await crowd.stop()
 
-    own = {"own_argv": by_release(last_release, upgraded), "own_config": on_ports(free_ports(2))}
-    with ClusterProcesses(tmp_path, nodes=2, **own, **SETTINGS) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_people_stay_signed_in(tmp_path: Path, last_release: Path) -> None:
+async def test_people_stay_signed_in(tmp_path: Path, last_release: Path) -> None:
     """What a node of either version has given to a browser or a bot is good at the other."""
-
-    async def main(cluster: ClusterProcesses) -> None:
-        for given, asked in itertools.permutations(cluster.urls):
-            for person in (await visitor(given), await sign_in(given, "anna"), faq):
-                me = data_of(await ask(f"{asked}/api/me", person))
-                assert me["user"] == person.user
-            clients = [await connected(asked, await visitor(given)) for _ in range(4)]
-            for client in clients:  # for either node
-                await client.close()
-
     own_argv = by_release(last_release, {"n2"})
     auth = {"mode": "accounts"}
     with ClusterProcesses(tmp_path, nodes=2, own_argv=own_argv, auth=auth) as cluster:
@@ -134,4 +121,10 @@ def test_people_stay_signed_in(tmp_path: Path, last_release: Path) -> None:
         command = ("-m", "zmqchat", "token", "create", "faq")
         token = run(last_release, *command, "--config", str(cluster.config_file))
         faq = bearer("faq", token.strip())
-        asyncio.run(main(cluster))
+        for given, asked in itertools.permutations(cluster.urls):
+            for person in (await visitor(given), await sign_in(given, "anna"), faq):
+                me = data_of(await ask(f"{asked}/api/me", person))
+                assert me["user"] == person.user
+            clients = [await connected(asked, await visitor(given)) for _ in range(4)]
+            for client in clients:  # for either node
+                await client.close()

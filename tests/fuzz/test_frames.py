@@ -166,38 +166,34 @@ def outcome(stranger: socket.socket) -> None:
         pass  # closed with something of ours unread
 
 
-def test_any_frames_are_answered_or_closed(
+async def test_any_frames_are_answered_or_closed(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Of a customer and of the desk; somebody else talks all the while and loses nothing."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, limits=GENEROUS) as node:
-            url, loop = node.record.url, asyncio.get_running_loop()
-            bystander = await V1Client("u2").start(url)
-            said = 0
-
-            async def go_on() -> None:
-                nonlocal said
-                said += 1
-                await bystander.say("still here", client_id=f"c{said}")
-                await bystander.wait_for(Key.ACK, said)
-
-            @some()
-            @given(st.sampled_from(USERS), st.lists(pieces, min_size=1, max_size=5))
-            def play(user: str, sent: list[bytes]) -> None:
-                with connection(url) as stranger:
-                    shaken_hands(stranger, url, user)
-                    stranger.sendall(b"".join(sent) + frame(END.encode(), 0x9))
-                    stranger.shutdown(socket.SHUT_WR)
-                    outcome(stranger)
-                asyncio.run_coroutine_threadsafe(go_on(), loop).result()
-
-            await strangers(play)
-            messages = [event["data"]["msg"] for event in bystander.of(Key.MESSAGE)]
-            assert messages.count("still here") == said
-            await bystander.close()
-
     caplog.set_level(logging.DEBUG, "tornado.general")  # where Tornado hides a `ValueError`
-    asyncio.run(main())
+    async with one_node(tmp_path, limits=GENEROUS) as node:
+        url, loop = node.record.url, asyncio.get_running_loop()
+        bystander = await V1Client("u2").start(url)
+        said = 0
+
+        async def go_on() -> None:
+            nonlocal said
+            said += 1
+            await bystander.say("still here", client_id=f"c{said}")
+            await bystander.wait_for(Key.ACK, said)
+
+        @some()
+        @given(st.sampled_from(USERS), st.lists(pieces, min_size=1, max_size=5))
+        def play(user: str, sent: list[bytes]) -> None:
+            with connection(url) as stranger:
+                shaken_hands(stranger, url, user)
+                stranger.sendall(b"".join(sent) + frame(END.encode(), 0x9))
+                stranger.shutdown(socket.SHUT_WR)
+                outcome(stranger)
+            asyncio.run_coroutine_threadsafe(go_on(), loop).result()
+
+        await strangers(play)
+        messages = [event["data"]["msg"] for event in bystander.of(Key.MESSAGE)]
+        assert messages.count("still here") == said
+        await bystander.close()
     assert mistakes(caplog) == []

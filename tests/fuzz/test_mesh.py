@@ -101,49 +101,45 @@ def framed(origin: Codec, event: ChatFrame | Control) -> bytes:
     return origin.encode_control(event, to_node=1)
 
 
-def test_a_node_that_lies_stops_nobody(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+async def test_a_node_that_lies_stops_nobody(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
     """Whatever a peer, a former life of it or an unknown node says, clients here go on."""
-
-    async def main() -> None:
-        config = config_of(tmp_path, limits=GENEROUS)
-        both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
-        config = msgspec.structs.replace(config, nodes=both)
-        async with running(config, both[0]) as here, running(config, both[1]) as liar:
-            await asyncio.gather(here.join(), liar.join())
-            loop, url = asyncio.get_running_loop(), here.record.url
-            bystander = await V1Client("u2").start(url)
-            desk = await V1Client(DESK).start(url)
-            await desk.wait_for(Key.WELCOME)
-            said = 0
-
-            async def go_on(frames: list[bytes]) -> None:
-                nonlocal said
-                for frame in frames:
-                    here._bus._receiver.take(frame)  # type: ignore[attr-defined]
-                said += 1
-                await bystander.say("still here", client_id=f"c{said}")
-                await bystander.wait_for(Key.ACK, said)
-
-            @some()
-            @given(lies, st.lists(controls | chats, min_size=1, max_size=8))
-            def play(
-                lie: tuple[int, bool | int, int, int], events: list[ChatFrame | Control]
-            ) -> None:
-                number, life, chat_oseq, control_oseq = lie
-                own = liar.record.incarnation
-                origin = Codec(config.cluster, number, own if life is True else int(life))
-                origin.chat_oseq = min(chat_oseq, 2**63)
-                origin.control_oseq = min(control_oseq, 2**63)
-                frames = [framed(origin, event) for event in events]
-                asyncio.run_coroutine_threadsafe(go_on(frames), loop).result()
-
-            await strangers(play)
-            ends = loop.time() + SETTLED_S
-            await until("all had its turn", lambda: loop.time() > ends, lambda: said)
-            await go_on([])
-            for client in (bystander, desk):
-                await client.close()
-
     caplog.set_level(logging.WARNING)
-    asyncio.run(main())
+    config = config_of(tmp_path, limits=GENEROUS)
+    both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
+    config = msgspec.structs.replace(config, nodes=both)
+    async with running(config, both[0]) as here, running(config, both[1]) as liar:
+        await asyncio.gather(here.join(), liar.join())
+        loop, url = asyncio.get_running_loop(), here.record.url
+        bystander = await V1Client("u2").start(url)
+        desk = await V1Client(DESK).start(url)
+        await desk.wait_for(Key.WELCOME)
+        said = 0
+
+        async def go_on(frames: list[bytes]) -> None:
+            nonlocal said
+            for frame in frames:
+                here._bus._receiver.take(frame)  # type: ignore[attr-defined]
+            said += 1
+            await bystander.say("still here", client_id=f"c{said}")
+            await bystander.wait_for(Key.ACK, said)
+
+        @some()
+        @given(lies, st.lists(controls | chats, min_size=1, max_size=8))
+        def play(lie: tuple[int, bool | int, int, int], events: list[ChatFrame | Control]) -> None:
+            number, life, chat_oseq, control_oseq = lie
+            own = liar.record.incarnation
+            origin = Codec(config.cluster, number, own if life is True else int(life))
+            origin.chat_oseq = min(chat_oseq, 2**63)
+            origin.control_oseq = min(control_oseq, 2**63)
+            frames = [framed(origin, event) for event in events]
+            asyncio.run_coroutine_threadsafe(go_on(frames), loop).result()
+
+        await strangers(play)
+        ends = loop.time() + SETTLED_S
+        await until("all had its turn", lambda: loop.time() > ends, lambda: said)
+        await go_on([])
+        for client in (bystander, desk):
+            await client.close()
     assert mistakes(caplog) == []

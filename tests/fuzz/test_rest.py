@@ -183,31 +183,27 @@ async def tokens_in(here: World) -> list[str]:
     return [*plain, *(one.xsrf for one in here.everybody.values() if one.xsrf), ticket, site]
 
 
-def test_every_request_gets_an_answer_in_its_shape(
+async def test_every_request_gets_an_answer_in_its_shape(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Never a mistake of the node's; what is refused is JSON with the stable word in it."""
+    async with world(tmp_path, {"limits": GENEROUS}) as here:
+        drawn = requests(here, await tokens_in(here))
 
-    async def main() -> None:
-        async with world(tmp_path, {"limits": GENEROUS}) as here:
-            drawn = requests(here, await tokens_in(here))
+        @some(5)
+        @given(drawn)
+        def play(request: Request) -> None:
+            status, headers, body = answer_to(here.url, request.whole)
+            assert status < 500 or status == 503, (status, body)
+            assert "x-powered-by" not in headers
+            if request.route in PAGES or request.method == "HEAD":
+                return
+            if status >= 400:
+                decoded = json.loads(body)
+                assert decoded["code"] == 0
+                assert isinstance(decoded["error"], str), decoded
 
-            @some(5)
-            @given(drawn)
-            def play(request: Request) -> None:
-                status, headers, body = answer_to(here.url, request.whole)
-                assert status < 500 or status == 503, (status, body)
-                assert "x-powered-by" not in headers
-                if request.route in PAGES or request.method == "HEAD":
-                    return
-                if status >= 400:
-                    decoded = json.loads(body)
-                    assert decoded["code"] == 0
-                    assert isinstance(decoded["error"], str), decoded
-
-            await strangers(play)
-
-    asyncio.run(main())
+        await strangers(play)
     assert mistakes(caplog) == []
 
 
@@ -243,29 +239,25 @@ lines = st.one_of(
 )
 
 
-def test_bytes_that_are_no_request_harm_nobody(
+async def test_bytes_that_are_no_request_harm_nobody(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Lines in any order and ending, or none: refused or closed, and the next one is served."""
+    async with world(tmp_path, {"limits": GENEROUS}) as here:
 
-    async def main() -> None:
-        async with world(tmp_path, {"limits": GENEROUS}) as here:
+        @some(2)
+        @given(st.lists(lines, max_size=8), st.sampled_from([b"\r\n", b"\n", b"\r"]))
+        def play(drawn: list[bytes], ending: bytes) -> None:
+            with connection(here.url) as stranger:
+                stranger.sendall(ending.join(drawn) + ending)
+                stranger.shutdown(1)
+                answered = all_of(stranger)
+            for line in answered.split(b"\r\n"):
+                assert not line.startswith(b"HTTP/1.1 5"), answered
 
-            @some(2)
-            @given(st.lists(lines, max_size=8), st.sampled_from([b"\r\n", b"\n", b"\r"]))
-            def play(drawn: list[bytes], ending: bytes) -> None:
-                with connection(here.url) as stranger:
-                    stranger.sendall(ending.join(drawn) + ending)
-                    stranger.shutdown(1)
-                    answered = all_of(stranger)
-                for line in answered.split(b"\r\n"):
-                    assert not line.startswith(b"HTTP/1.1 5"), answered
-
-            await strangers(play)
-            alive = await asyncio.to_thread(
-                answer_to, here.url, b"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
-            )
-            assert alive[0] == 200
-
-    asyncio.run(main())
+        await strangers(play)
+        alive = await asyncio.to_thread(
+            answer_to, here.url, b"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+        )
+        assert alive[0] == 200
     assert mistakes(caplog) == []

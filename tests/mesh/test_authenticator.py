@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import socket as sockets
 from collections.abc import Callable, Iterator
@@ -88,50 +87,42 @@ async def _refused_at(counts: BusCounts, approach: Approach, ports: int) -> None
 
 
 @pytest.mark.parametrize("approach", STRANGERS)
-def test_a_stranger_at_the_port_of_a_node_hears_nothing(
+async def test_a_stranger_at_the_port_of_a_node_hears_nothing(
     approach: Approach, caplog: pytest.LogCaptureFixture
 ) -> None:
     """It tries and tries while the nodes talk; it is counted each time and told of once."""
-
-    async def main() -> None:
-        with direct(KEYS) as mesh:
-            a, b = await _met(mesh)
-            with _stranger(zmq.SUB, approach, a.peer.mesh) as listening:
-                await _refused_at(a.bus.counts, approach, 1)
-                await _talk(a, b)
-                assert not listening.poll(0)
-            mesh.close()
-
-    asyncio.run(main())
+    with direct(KEYS) as mesh:
+        a, b = await _met(mesh)
+        with _stranger(zmq.SUB, approach, a.peer.mesh) as listening:
+            await _refused_at(a.bus.counts, approach, 1)
+            await _talk(a, b)
+            assert not listening.poll(0)
+        mesh.close()
     _told_once_of_each(caplog, approach)
 
 
 @pytest.mark.parametrize("approach", STRANGERS)
-def test_a_stranger_at_a_forwarder_neither_hears_nor_is_heard(
+async def test_a_stranger_at_a_forwarder_neither_hears_nor_is_heard(
     approach: Approach, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Its frames, right in all but the key, reach nobody, and it gets no subscription to see."""
     forged = Codec(CLUSTER, 9, 1).encode_chat(chat(1))
-
-    async def main() -> None:
-        with running_forwarder(keys=KEYS) as forwarder:
-            ends = [(forwarder.xsub, forwarder.xpub)]
-            mesh = Mesh(lambda codec: ForwardedBus(codec, ends, KEYS), _nobody)
-            a, b = await _met(mesh)
-            with (
-                _stranger(zmq.SUB, approach, forwarder.xpub) as listening,
-                _stranger(zmq.XPUB, approach, forwarder.xsub) as publishing,
-            ):
-                publishing.send(forged)
-                await _refused_at(forwarder.counts, approach, 2)
-                publishing.send(forged)
-                await _talk(a, b)
-                assert not listening.poll(0)
-                assert not publishing.poll(0)
-            assert {node for node, _ in b.sink.chats} == {1}
-            mesh.close()
-
-    asyncio.run(main())
+    with running_forwarder(keys=KEYS) as forwarder:
+        ends = [(forwarder.xsub, forwarder.xpub)]
+        mesh = Mesh(lambda codec: ForwardedBus(codec, ends, KEYS), _nobody)
+        a, b = await _met(mesh)
+        with (
+            _stranger(zmq.SUB, approach, forwarder.xpub) as listening,
+            _stranger(zmq.XPUB, approach, forwarder.xsub) as publishing,
+        ):
+            publishing.send(forged)
+            await _refused_at(forwarder.counts, approach, 2)
+            publishing.send(forged)
+            await _talk(a, b)
+            assert not listening.poll(0)
+            assert not publishing.poll(0)
+        assert {node for node, _ in b.sink.chats} == {1}
+        mesh.close()
     _told_once_of_each(caplog, approach)
 
 
@@ -160,32 +151,28 @@ def _told_once_of_each(caplog: pytest.LogCaptureFixture, approach: Approach) -> 
     assert all("rejected a connection" in line and "127.0.0.1" in line for line in lines)
 
 
-def test_a_node_with_plain_frames_hears_nothing_of_one_with_keys() -> None:
+async def test_a_node_with_plain_frames_hears_nothing_of_one_with_keys() -> None:
     """Nor the other way round; once both have the keys, they find each other by themselves."""
-
-    async def main() -> None:
-        plain = Node(1, DirectBus(Codec(CLUSTER, 1, 1), ANY_PORT)).start()
-        keyed = Node(2, DirectBus(Codec(CLUSTER, 2, 1), ANY_PORT, KEYS)).start()
-        plain.bus.follow([keyed.peer])
-        keyed.bus.follow([plain.peer])
-        await _refused(keyed.bus.counts, 1, NO_KEY, UNFINISHED)
-        await until(
-            "a link given up",
-            lambda: keyed.bus.counts.broken_links > 0,
-            lambda: vars(keyed.bus.counts),
-        )
-        for node in (plain, keyed):
-            node.warm_up()
-        assert plain.sink.warm_ups == keyed.sink.warm_ups == []
-        plain.bus.close()
-        again = Node(1, DirectBus(Codec(CLUSTER, 1, 2), plain.peer.mesh, KEYS)).start()
-        again.bus.follow([keyed.peer])
-        await _hears(again, keyed)
-        await _hears(keyed, again)
-        for node in (again, keyed):
-            node.bus.close()
-
-    asyncio.run(main())
+    plain = Node(1, DirectBus(Codec(CLUSTER, 1, 1), ANY_PORT)).start()
+    keyed = Node(2, DirectBus(Codec(CLUSTER, 2, 1), ANY_PORT, KEYS)).start()
+    plain.bus.follow([keyed.peer])
+    keyed.bus.follow([plain.peer])
+    await _refused(keyed.bus.counts, 1, NO_KEY, UNFINISHED)
+    await until(
+        "a link given up",
+        lambda: keyed.bus.counts.broken_links > 0,
+        lambda: vars(keyed.bus.counts),
+    )
+    for node in (plain, keyed):
+        node.warm_up()
+    assert plain.sink.warm_ups == keyed.sink.warm_ups == []
+    plain.bus.close()
+    again = Node(1, DirectBus(Codec(CLUSTER, 1, 2), plain.peer.mesh, KEYS)).start()
+    again.bus.follow([keyed.peer])
+    await _hears(again, keyed)
+    await _hears(keyed, again)
+    for node in (again, keyed):
+        node.bus.close()
 
 
 async def _hears(node: Node, other: Node) -> None:
@@ -196,23 +183,19 @@ async def _hears(node: Node, other: Node) -> None:
     await until("a frame", heard, lambda: vars(node.bus.counts))
 
 
-def test_a_thousand_half_open_connections_keep_nobody_out() -> None:
+async def test_a_thousand_half_open_connections_keep_nobody_out() -> None:
     """They say nothing, and end by the time limit; meanwhile frames flow and a node joins."""
-
-    async def main() -> None:
-        with direct(KEYS) as mesh, contextlib.ExitStack() as stack:
-            a, b = await _met(mesh)
-            host, _, port = a.peer.mesh.removeprefix("tcp://").partition(":")
-            for _ in range(1000):
-                stack.enter_context(sockets.create_connection((host, int(port)), PATIENCE_S))
-            assert a.bus.counts.refused[UNFINISHED] < 1000
-            await _talk(a, b)
-            late = mesh.join(3).start()
-            await mesh.meet(a, late)
-            await _refused(a.bus.counts, 1000, UNFINISHED)
-            mesh.close()
-
-    asyncio.run(main())
+    with direct(KEYS) as mesh, contextlib.ExitStack() as stack:
+        a, b = await _met(mesh)
+        host, _, port = a.peer.mesh.removeprefix("tcp://").partition(":")
+        for _ in range(1000):
+            stack.enter_context(sockets.create_connection((host, int(port)), PATIENCE_S))
+        assert a.bus.counts.refused[UNFINISHED] < 1000
+        await _talk(a, b)
+        late = mesh.join(3).start()
+        await mesh.meet(a, late)
+        await _refused(a.bus.counts, 1000, UNFINISHED)
+        mesh.close()
 
 
 # -- the handler itself -------------------------------------------------------------------------

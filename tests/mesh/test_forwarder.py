@@ -96,86 +96,75 @@ def test_a_taken_endpoint_is_a_start_error_and_leaves_nothing_open(taken: str) -
         assert (forwarder.xsub, forwarder.xpub) != (ANY_PORT, ANY_PORT)
 
 
-def test_nodes_come_back_to_a_forwarder_that_restarts() -> None:
+async def test_nodes_come_back_to_a_forwarder_that_restarts() -> None:
     """The same ports, another process: nodes publish and subscribe again by themselves."""
-
-    async def main() -> None:
-        with running_forwarder() as forwarder:
-            endpoints = forwarder.xsub, forwarder.xpub
-            mesh = Mesh(lambda codec: ForwardedBus(codec, [endpoints]), _no_strangers)
-            a, b = mesh.join(1).start(), mesh.join(2).start()
-            await mesh.meet(a, b)
-            assert a.sink.forwarders == [True]
-        await until(
-            "the loss to be told",
-            lambda: a.sink.forwarders == [True, False],
-            lambda: a.sink.forwarders,
-        )
-        with running_forwarder(*endpoints):
-            await mesh.meet(a, b)
-            assert a.sink.forwarders == [True, False, True]
-            a.bus.publish_chat(chat(1))
-            await b.gets_chat(a, 1)
-            assert (a.bus.counts.broken_links, b.bus.counts.broken_links) == (0, 0)
-            mesh.close()
-
-    asyncio.run(main())
+    with running_forwarder() as forwarder:
+        endpoints = forwarder.xsub, forwarder.xpub
+        mesh = Mesh(lambda codec: ForwardedBus(codec, [endpoints]), _no_strangers)
+        a, b = mesh.join(1).start(), mesh.join(2).start()
+        await mesh.meet(a, b)
+        assert a.sink.forwarders == [True]
+    await until(
+        "the loss to be told",
+        lambda: a.sink.forwarders == [True, False],
+        lambda: a.sink.forwarders,
+    )
+    with running_forwarder(*endpoints):
+        await mesh.meet(a, b)
+        assert a.sink.forwarders == [True, False, True]
+        a.bus.publish_chat(chat(1))
+        await b.gets_chat(a, 1)
+        assert (a.bus.counts.broken_links, b.bus.counts.broken_links) == (0, 0)
+        mesh.close()
 
 
 @pytest.mark.parametrize("keys", [NO_KEYS, KEYS], ids=["open", "with keys"])
-def test_one_forwarder_of_two_is_enough(keys: Keys) -> None:
+async def test_one_forwarder_of_two_is_enough(keys: Keys) -> None:
     """The loss of a node is told, not that of a forwarder while a whole way is left."""
 
     def lost_nodes(node: Node) -> list[int]:
         return [number for number, up, _ in node.sink.links if not up]
 
-    async def main() -> None:
-        with running_forwarder(keys=keys) as first:
-            with running_forwarder(keys=keys) as second:
-                both = [(one.xsub, one.xpub) for one in (first, second)]
-                mesh = Mesh(lambda codec: ForwardedBus(codec, both, keys), _no_strangers, copies=2)
-                a, b, c = (mesh.join(number).start() for number in (1, 2, 3))
-                await mesh.meet(a, b, c)
-            await asyncio.sleep(0.2)  # a loss is told within milliseconds
-            assert a.sink.forwarders == [True]
-            assert lost_nodes(a) == []
-            c.bus.close()
-            await until("the loss of c", lambda: bool(lost_nodes(a)), lambda: a.sink.links)
-        await until(
-            "the loss to be told",
-            lambda: a.sink.forwarders == [True, False],
-            lambda: a.sink.forwarders,
-        )
-        await asyncio.sleep(0.2)
-        assert lost_nodes(a) == [3]
-        mesh.close()
-
-    asyncio.run(main())
+    with running_forwarder(keys=keys) as first:
+        with running_forwarder(keys=keys) as second:
+            both = [(one.xsub, one.xpub) for one in (first, second)]
+            mesh = Mesh(lambda codec: ForwardedBus(codec, both, keys), _no_strangers, copies=2)
+            a, b, c = (mesh.join(number).start() for number in (1, 2, 3))
+            await mesh.meet(a, b, c)
+        await asyncio.sleep(0.2)  # a loss is told within milliseconds
+        assert a.sink.forwarders == [True]
+        assert lost_nodes(a) == []
+        c.bus.close()
+        await until("the loss of c", lambda: bool(lost_nodes(a)), lambda: a.sink.links)
+    await until(
+        "the loss to be told",
+        lambda: a.sink.forwarders == [True, False],
+        lambda: a.sink.forwarders,
+    )
+    await asyncio.sleep(0.2)
+    assert lost_nodes(a) == [3]
+    mesh.close()
 
 
 def _no_strangers() -> Stranger:
     raise AssertionError("nobody asked for one")
 
 
-def test_a_huge_frame_costs_its_sender_the_connection() -> None:
+async def test_a_huge_frame_costs_its_sender_the_connection() -> None:
     """10 MB to the XSUB, and 10 MB to the XPUB: cut off, while nodes talk on."""
-
-    async def main() -> None:
-        with running_forwarder() as forwarder:
-            endpoints = forwarder.xsub, forwarder.xpub
-            mesh = Mesh(lambda codec: ForwardedBus(codec, [endpoints]), _no_strangers)
-            a, b = mesh.join(1).start(), mesh.join(2).start()
-            await mesh.meet(a, b)
-            with raw_socket(zmq.PUB) as publisher, raw_socket(zmq.XSUB) as subscriber:
-                await _lose_by_size(publisher, forwarder.xsub)
-                await _lose_by_size(subscriber, forwarder.xpub)
-            a.bus.publish_chat(chat(1))
-            await b.gets_chat(a, 1)
-            assert b.bus.counts.broken_links == 0
-            assert not b.bus.counts.dropped
-            mesh.close()
-
-    asyncio.run(main())
+    with running_forwarder() as forwarder:
+        endpoints = forwarder.xsub, forwarder.xpub
+        mesh = Mesh(lambda codec: ForwardedBus(codec, [endpoints]), _no_strangers)
+        a, b = mesh.join(1).start(), mesh.join(2).start()
+        await mesh.meet(a, b)
+        with raw_socket(zmq.PUB) as publisher, raw_socket(zmq.XSUB) as subscriber:
+            await _lose_by_size(publisher, forwarder.xsub)
+            await _lose_by_size(subscriber, forwarder.xpub)
+        a.bus.publish_chat(chat(1))
+        await b.gets_chat(a, 1)
+        assert b.bus.counts.broken_links == 0
+        assert not b.bus.counts.dropped
+        mesh.close()
 
 
 async def _lose_by_size(stranger: zmq.SyncSocket, endpoint: str) -> None:
@@ -189,28 +178,24 @@ async def _lose_by_size(stranger: zmq.SyncSocket, endpoint: str) -> None:
         await until("the cut", cut, lambda: endpoint)
 
 
-def test_only_the_first_part_of_a_message_can_be_a_subscription() -> None:
+async def test_only_the_first_part_of_a_message_can_be_a_subscription() -> None:
     """A later part that looks like one passes upstream as bytes, and subscribes nobody."""
-
-    async def main() -> None:
-        with (
-            running_forwarder() as forwarder,
-            raw_socket(zmq.XPUB) as publisher,
-            raw_socket(zmq.XSUB) as subscriber,
-        ):
-            publisher.connect(forwarder.xsub)
-            subscriber.connect(forwarder.xpub)
-            subscriber.send_multipart([b"m/", b"\x01evil/"])
-            subscriber.send(b"\x01good/")
-            heard: list[bytes] = []
-            async with asyncio.timeout(5):
-                while b"\x01good/" not in heard:
-                    while publisher.poll(0):
-                        heard.append(publisher.recv())
-                    await asyncio.sleep(0.01)
-            publisher.send(b"evil/ 1")
-            publisher.send(b"good/ 1")
-            assert subscriber.poll(5000)
-            assert subscriber.recv() == b"good/ 1"
-
-    asyncio.run(main())
+    with (
+        running_forwarder() as forwarder,
+        raw_socket(zmq.XPUB) as publisher,
+        raw_socket(zmq.XSUB) as subscriber,
+    ):
+        publisher.connect(forwarder.xsub)
+        subscriber.connect(forwarder.xpub)
+        subscriber.send_multipart([b"m/", b"\x01evil/"])
+        subscriber.send(b"\x01good/")
+        heard: list[bytes] = []
+        async with asyncio.timeout(5):
+            while b"\x01good/" not in heard:
+                while publisher.poll(0):
+                    heard.append(publisher.recv())
+                await asyncio.sleep(0.01)
+        publisher.send(b"evil/ 1")
+        publisher.send(b"good/ 1")
+        assert subscriber.poll(5000)
+        assert subscriber.recv() == b"good/ 1"

@@ -62,7 +62,7 @@ async def hears(one: Node, other: Node) -> None:
     await until("a beat", heard, lambda: one.sink.controls)
 
 
-def test_a_name_that_hangs_stops_no_other_link(caplog: pytest.LogCaptureFixture) -> None:
+async def test_a_name_that_hangs_stops_no_other_link(caplog: pytest.LogCaptureFixture) -> None:
     """Nodes hear each other through the forwarder with an address; the other follows later."""
     answered = threading.Event()
 
@@ -70,23 +70,22 @@ def test_a_name_that_hangs_stops_no_other_link(caplog: pytest.LogCaptureFixture)
         answered.wait()
         return ["127.0.0.1"]
 
-    async def main() -> None:
-        with running_forwarder() as first, running_forwarder() as second:
-            ends = [(first.xsub, first.xpub), named(second, "slow.test")]
-            with node(1, ends, look_up) as a, node(2, ends, look_up) as b:
-                try:
-                    await forwarders_are(a, True, False)
-                    await forwarders_are(b, True, False)
-                    await hears(a, b)
-                finally:
-                    answered.set()
-                await forwarders_are(a, True, True)
-
-    asyncio.run(main())
+    with running_forwarder() as first, running_forwarder() as second:
+        ends = [(first.xsub, first.xpub), named(second, "slow.test")]
+        with node(1, ends, look_up) as a, node(2, ends, look_up) as b:
+            try:
+                await forwarders_are(a, True, False)
+                await forwarders_are(b, True, False)
+                await hears(a, b)
+            finally:
+                answered.set()
+            await forwarders_are(a, True, True)
     assert not caplog.records
 
 
-def test_a_name_that_cannot_be_resolved_is_tried_again(caplog: pytest.LogCaptureFixture) -> None:
+async def test_a_name_that_cannot_be_resolved_is_tried_again(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
     """The log says so once, with what happens next."""
     tries = []
 
@@ -96,17 +95,14 @@ def test_a_name_that_cannot_be_resolved_is_tried_again(caplog: pytest.LogCapture
             raise OSError(-2, "Name or service not known")
         return ["127.0.0.1"]
 
-    async def main() -> None:
-        with running_forwarder() as one, node(1, [named(one, "late.test")], look_up) as a:
-            await forwarders_are(a, True)
-
-    asyncio.run(main())
+    with running_forwarder() as one, node(1, [named(one, "late.test")], look_up) as a:
+        await forwarders_are(a, True)
     assert [record.getMessage() for record in caplog.records if record.levelname == "WARNING"] == [
         "cannot resolve late.test: Name or service not known; retrying every 0.3 s"
     ]
 
 
-def test_a_lookup_without_a_thread_is_tried_again(
+async def test_a_lookup_without_a_thread_is_tried_again(
     caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As in a container that limits them."""
@@ -119,15 +115,12 @@ def test_a_lookup_without_a_thread_is_tried_again(
                 raise RuntimeError("can't start new thread")
             super().start()
 
-    async def main() -> None:
-        names = host_names.HostNames(lambda _: ["127.0.0.1"])
-        names.start()
-        with contextlib.closing(names), monkeypatch.context() as limits:
-            limits.setattr(threading, "Thread", Limited)
-            assert names.resolved("tcp://f1:7001") is None
-            await until("it", lambda: names.resolved("tcp://f1:7001") is not None, lambda: starts)
-
-    asyncio.run(main())
+    names = host_names.HostNames(lambda _: ["127.0.0.1"])
+    names.start()
+    with contextlib.closing(names), monkeypatch.context() as limits:
+        limits.setattr(threading, "Thread", Limited)
+        assert names.resolved("tcp://f1:7001") is None
+        await until("it", lambda: names.resolved("tcp://f1:7001") is not None, lambda: starts)
     assert "cannot resolve f1: can't start new thread; retrying every 0.3 s" in caplog.text
 
 
@@ -171,18 +164,14 @@ def test_a_name_that_changes_moves_a_link_that_is_up() -> None:
     asyncio.run(main())
 
 
-def test_all_addresses_of_a_name_are_tried(caplog: pytest.LogCaptureFixture) -> None:
+async def test_all_addresses_of_a_name_are_tried(caplog: pytest.LogCaptureFixture) -> None:
     """Nobody listens at the first; the second is that of an IPv6 loopback. The log stays quiet."""
     caplog.set_level(logging.INFO)
-
-    async def main() -> None:
-        with (
-            running_forwarder("tcp://[::1]:0", "tcp://[::1]:0") as one,
-            node(1, [named(one, "both.test")], lambda _: ["127.0.0.1", "::1"]) as a,
-        ):
-            await forwarders_are(a, True)
-
-    asyncio.run(main())
+    with (
+        running_forwarder("tcp://[::1]:0", "tcp://[::1]:0") as one,
+        node(1, [named(one, "both.test")], lambda _: ["127.0.0.1", "::1"]) as a,
+    ):
+        await forwarders_are(a, True)
     assert "instead of" not in caplog.text
 
 
@@ -191,28 +180,18 @@ def test_a_lookup_returns_addresses_with_ipv4_first() -> None:
     assert host_names.look_up("localhost")[0] == "127.0.0.1"
 
 
-def test_nodes_meet_by_ipv6() -> None:
+async def test_nodes_meet_by_ipv6() -> None:
     """Their machines may have no other address."""
-
-    async def main() -> None:
-        with contextlib.closing(
-            Mesh(lambda codec: DirectBus(codec, "tcp://[::1]:0"), none)
-        ) as mesh:
-            a, b = mesh.join(1).start(), mesh.join(2).start()
-            assert a.peer.mesh.startswith("tcp://[::1]:")
-            await mesh.meet(a, b)
-
-    asyncio.run(main())
+    with contextlib.closing(Mesh(lambda codec: DirectBus(codec, "tcp://[::1]:0"), none)) as mesh:
+        a, b = mesh.join(1).start(), mesh.join(2).start()
+        assert a.peer.mesh.startswith("tcp://[::1]:")
+        await mesh.meet(a, b)
 
 
 @pytest.mark.parametrize("host", ["*", "[::]"])
-def test_a_forwarder_on_all_addresses_is_reached_by_ipv4_and_ipv6(host: str) -> None:
+async def test_a_forwarder_on_all_addresses_is_reached_by_ipv4_and_ipv6(host: str) -> None:
     """Its machine may have both."""
-
-    async def main() -> None:
-        with running_forwarder(f"tcp://{host}:0", f"tcp://{host}:0") as one:
-            ends = [named(one, "127.0.0.1"), named(one, "[::1]")]
-            with node(1, ends, lambda _: []) as a:
-                await forwarders_are(a, True, True)
-
-    asyncio.run(main())
+    with running_forwarder(f"tcp://{host}:0", f"tcp://{host}:0") as one:
+        ends = [named(one, "127.0.0.1"), named(one, "[::1]")]
+        with node(1, ends, lambda _: []) as a:
+            await forwarders_are(a, True, True)

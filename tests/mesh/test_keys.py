@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import itertools
 
 import pytest
@@ -36,56 +35,46 @@ def test_without_another_key_nothing_is_tried(keys: Keys) -> None:
     assert not any(server_keys.failed("a") for _ in range(10))
 
 
-def test_neighbouring_phases_of_a_replacement_hear_each_other() -> None:
+async def test_neighbouring_phases_of_a_replacement_hear_each_other() -> None:
     """Two nodes, of which one is a phase ahead, in both directions; phases apart do not."""
+    nodes = [
+        Node(number, DirectBus(Codec(CLUSTER, number, 1), ANY_PORT, Keys(phase))).start()
+        for number, phase in enumerate(PHASES, 1)
+    ]
+    for node in nodes:
+        node.bus.follow(other.peer for other in nodes if other is not node)
+    neighbours = {
+        (a.number, b.number) for pair in itertools.pairwise(nodes) for a, b in (pair, pair[::-1])
+    }
 
-    async def main() -> None:
-        nodes = [
-            Node(number, DirectBus(Codec(CLUSTER, number, 1), ANY_PORT, Keys(phase))).start()
-            for number, phase in enumerate(PHASES, 1)
-        ]
+    def heard() -> set[tuple[int, int]]:
+        return {(node.number, one[0]) for node in nodes for one in node.sink.warm_ups}
+
+    def all_heard() -> bool:
         for node in nodes:
-            node.bus.follow(other.peer for other in nodes if other is not node)
-        neighbours = {
-            (a.number, b.number)
-            for pair in itertools.pairwise(nodes)
-            for a, b in (pair, pair[::-1])
-        }
+            node.warm_up()
+        return heard() >= neighbours
 
-        def heard() -> set[tuple[int, int]]:
-            return {(node.number, one[0]) for node in nodes for one in node.sink.warm_ups}
-
-        def all_heard() -> bool:
-            for node in nodes:
-                node.warm_up()
-            return heard() >= neighbours
-
-        await until("neighbours", all_heard, heard)
-        assert (1, 4) not in heard()
-        assert (4, 1) not in heard()
-        for node in nodes:
-            node.bus.close()
-
-    asyncio.run(main())
+    await until("neighbours", all_heard, heard)
+    assert (1, 4) not in heard()
+    assert (4, 1) not in heard()
+    for node in nodes:
+        node.bus.close()
 
 
-def test_a_forwarder_that_comes_back_with_the_other_key_is_found() -> None:
+async def test_a_forwarder_that_comes_back_with_the_other_key_is_found() -> None:
     """Nodes with both keys go on over it within seconds, in every phase."""
-
-    async def main() -> None:
-        with running_forwarder(keys=Keys([OLD, NEW])) as forwarder:
-            ends = [(forwarder.xsub, forwarder.xpub)]
-            a, b = (
-                Node(number, ForwardedBus(Codec(CLUSTER, number, 1), ends, Keys([OLD, NEW])))
-                for number in (1, 2)
-            )
-            await _hears(a.start(), b.start())
-        with running_forwarder(*ends[0], keys=Keys([NEW, OLD])):
-            await _hears(a, b)
-            for node in (a, b):
-                node.bus.close()
-
-    asyncio.run(main())
+    with running_forwarder(keys=Keys([OLD, NEW])) as forwarder:
+        ends = [(forwarder.xsub, forwarder.xpub)]
+        a, b = (
+            Node(number, ForwardedBus(Codec(CLUSTER, number, 1), ends, Keys([OLD, NEW])))
+            for number in (1, 2)
+        )
+        await _hears(a.start(), b.start())
+    with running_forwarder(*ends[0], keys=Keys([NEW, OLD])):
+        await _hears(a, b)
+        for node in (a, b):
+            node.bus.close()
 
 
 _numbers = itertools.count(1)

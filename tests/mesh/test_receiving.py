@@ -92,25 +92,21 @@ def test_frames_whose_signal_another_call_took_are_not_stranded(
         runner.run(main())
 
 
-def test_one_reading_takes_no_more_than_the_limit(pipe: Pipe) -> None:
+async def test_one_reading_takes_no_more_than_the_limit(pipe: Pipe) -> None:
     """Of 1,000 waiting frames a round takes `DRAIN_LIMIT`; all come without another signal."""
-
-    async def main() -> None:
-        for number in range(1000):
-            pipe.near.send(b"%d" % number)
-        pipe.reader.start()
-        counts = [0]
-        while counts[-1] < 1000:
-            await asyncio.sleep(0)
-            counts.append(len(pipe.taken))
-        steps = [after - before for before, after in itertools.pairwise(counts)]
-        assert max(steps) == DRAIN_LIMIT
-        pipe.reader.stop()
-
-    asyncio.run(main())
+    for number in range(1000):
+        pipe.near.send(b"%d" % number)
+    pipe.reader.start()
+    counts = [0]
+    while counts[-1] < 1000:
+        await asyncio.sleep(0)
+        counts.append(len(pipe.taken))
+    steps = [after - before for before, after in itertools.pairwise(counts)]
+    assert max(steps) == DRAIN_LIMIT
+    pipe.reader.stop()
 
 
-def test_an_error_of_the_taker_strands_no_other_frame(pipe: Pipe) -> None:
+async def test_an_error_of_the_taker_strands_no_other_frame(pipe: Pipe) -> None:
     """The loop hears of the error, and the frames behind the bad one are taken."""
     taken: list[bytes] = []
 
@@ -119,29 +115,22 @@ def test_an_error_of_the_taker_strands_no_other_frame(pipe: Pipe) -> None:
             raise LookupError("three")
         taken.append(frame)
 
-    async def main() -> None:
-        errors: list[dict[str, Any]] = []
-        asyncio.get_running_loop().set_exception_handler(lambda _, context: errors.append(context))
-        reader = SocketReader(pipe.far, functools.partial(pipe.far.recv, zmq.DONTWAIT), take)
-        reader.start()
-        for number in range(10):
-            pipe.near.send(b"%d" % number)
-        await until("all but one", lambda: len(taken) == 9, lambda: taken)
-        assert [str(error["exception"]) for error in errors] == ["three"]
-        reader.stop()
-
-    asyncio.run(main())
+    errors: list[dict[str, Any]] = []
+    asyncio.get_running_loop().set_exception_handler(lambda _, context: errors.append(context))
+    reader = SocketReader(pipe.far, functools.partial(pipe.far.recv, zmq.DONTWAIT), take)
+    reader.start()
+    for number in range(10):
+        pipe.near.send(b"%d" % number)
+    await until("all but one", lambda: len(taken) == 9, lambda: taken)
+    assert [str(error["exception"]) for error in errors] == ["three"]
+    reader.stop()
 
 
-def test_nothing_is_taken_after_the_stop(pipe: Pipe) -> None:
+async def test_nothing_is_taken_after_the_stop(pipe: Pipe) -> None:
     """A reading that was scheduled before the stop does nothing."""
-
-    async def main() -> None:
-        pipe.reader.start()
-        pipe.near.send(b"late")
-        pipe.reader.stop()
-        pipe.reader.schedule()
-        await _rounds()
-        assert pipe.taken == []
-
-    asyncio.run(main())
+    pipe.reader.start()
+    pipe.near.send(b"late")
+    pipe.reader.stop()
+    pipe.reader.schedule()
+    await _rounds()
+    assert pipe.taken == []

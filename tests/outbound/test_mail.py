@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -45,41 +44,33 @@ def mailer(node: RunningNode, now_ms: list[int], mail: Mail | None = None) -> Ma
     return Mailer(config, password, parts.store, parts.cluster, parts.tokens, lambda: now_ms[0])
 
 
-def test_each_answer_has_its_time_to_be_read(tmp_path: Path) -> None:
+async def test_each_answer_has_its_time_to_be_read(tmp_path: Path) -> None:
     """An older one that was read makes no newer one due."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            now_ms = [AFTER_MS]
-            post = mailer(node, now_ms)
-            old, *new = await answers(node, 0, AFTER_MS - 1, AFTER_MS)
-            await mark(node.services.store, "zoe", Side.CUSTOMER, 1)
-            assert await post.send([old, *new]) == 1
-            assert await post.send(new) == NOT_YET
-            now_ms[0] = 2 * AFTER_MS - 1
-            assert await post.send(new) == 2
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        now_ms = [AFTER_MS]
+        post = mailer(node, now_ms)
+        old, *new = await answers(node, 0, AFTER_MS - 1, AFTER_MS)
+        await mark(node.services.store, "zoe", Side.CUSTOMER, 1)
+        assert await post.send([old, *new]) == 1
+        assert await post.send(new) == NOT_YET
+        now_ms[0] = 2 * AFTER_MS - 1
+        assert await post.send(new) == 2
 
 
-def test_an_open_page_has_half_a_day_to_show_each_answer(tmp_path: Path) -> None:
+async def test_an_open_page_has_half_a_day_to_show_each_answer(tmp_path: Path) -> None:
     """Then only what is that old is given up."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            zoe = await V1Client("zoe").start(node.record.url)
-            online = node.services.cluster.online.users
-            await until("zoe is online", lambda: "zoe" in online, lambda: online)
-            now_ms = [PATIENCE_MS // 2]
-            post = mailer(node, now_ms)
-            old, new = await answers(node, 0, PATIENCE_MS // 2)
-            assert await post.send([old, new]) == NOT_YET
-            now_ms[0] += 1
-            assert await post.send([old, new]) == 1
-            assert await post.send([new]) == NOT_YET
-            await zoe.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        zoe = await V1Client("zoe").start(node.record.url)
+        online = node.services.cluster.online.users
+        await until("zoe is online", lambda: "zoe" in online, lambda: online)
+        now_ms = [PATIENCE_MS // 2]
+        post = mailer(node, now_ms)
+        old, new = await answers(node, 0, PATIENCE_MS // 2)
+        assert await post.send([old, new]) == NOT_YET
+        now_ms[0] += 1
+        assert await post.send([old, new]) == 1
+        assert await post.send([new]) == NOT_YET
+        await zoe.close()
 
 
 DONE, AGAIN = 1, 0
@@ -102,7 +93,7 @@ DONE, AGAIN = 1, 0
         ("", "550 5.7.60 not allowed to send as this sender", AGAIN),
     ],
 )
-def test_who_is_refused(
+async def test_who_is_refused(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     to_recipient: str,
@@ -110,8 +101,8 @@ def test_who_is_refused(
     outcome: int,
 ) -> None:
     """A mail is given up if its recipient or text is refused, not if this node or the sender is."""
-
-    async def main(office: PostOffice) -> None:
+    with PostOffice(tmp_path) as office:
+        monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
         office.refusal_of_recipient, office.refusal = to_recipient, to_text
         async with one_node(tmp_path) as node:
             settings = Mail(
@@ -129,10 +120,6 @@ def test_who_is_refused(
         assert office.greetings == ["chat.shop.example"]
         senders = [letter["From"].addresses[0].display_name for letter in office.mails]
         assert senders == ([] if to_recipient or to_text else ["Alpine Shop"])
-
-    with PostOffice(tmp_path) as office:
-        monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
-        asyncio.run(main(office))
 
 
 def test_servers_may_take_their_time() -> None:
@@ -159,22 +146,16 @@ MULTIPART = (
         ("application/x-www-form-urlencoded", b"List-Unsubscribe=One-Click"),
     ],
 )
-def test_one_click(tmp_path: Path, kind: str, body: bytes) -> None:
+async def test_one_click(tmp_path: Path, kind: str, body: bytes) -> None:
     """Mail programs send either body; a browser gets a page that asks first."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            token = signed(here.tokens, Purpose.MAIL_STOP, jti="no_mail_x")
-            address = f"{here.url}/api/mail/stop?token={token}"
-            client = AsyncHTTPClient()
-            opened = await client.fetch(address, follow_redirects=False, raise_error=False)
-            assert (opened.code, opened.headers["Location"]) == (302, f"/mail#stop={token}")
-            store = here.node.services.store
-            assert not await store.read(customer_profile.has_stopped_mail, "no_mail_x")
-            headers = {"Content-Type": kind}
-            assert (
-                await client.fetch(address, method="POST", headers=headers, body=body)
-            ).code == 200
-            assert await store.read(customer_profile.has_stopped_mail, "no_mail_x")
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        token = signed(here.tokens, Purpose.MAIL_STOP, jti="no_mail_x")
+        address = f"{here.url}/api/mail/stop?token={token}"
+        client = AsyncHTTPClient()
+        opened = await client.fetch(address, follow_redirects=False, raise_error=False)
+        assert (opened.code, opened.headers["Location"]) == (302, f"/mail#stop={token}")
+        store = here.node.services.store
+        assert not await store.read(customer_profile.has_stopped_mail, "no_mail_x")
+        headers = {"Content-Type": kind}
+        assert (await client.fetch(address, method="POST", headers=headers, body=body)).code == 200
+        assert await store.read(customer_profile.has_stopped_mail, "no_mail_x")

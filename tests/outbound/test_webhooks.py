@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 import socket
 from collections import Counter
@@ -41,118 +40,106 @@ def documented() -> Callable[..., bool]:
     return check
 
 
-def test_what_is_told_is_signed_and_whole(tmp_path: Path) -> None:
+async def test_what_is_told_is_signed_and_whole(tmp_path: Path) -> None:
     """The kinds in their order, each with what belongs to it, as the documentation says."""
-
-    async def main() -> None:
-        hook = Hook(tmp_path)
-        async with hook.serving(), one_node(tmp_path, **hooked(hook)) as node:
-            url = node.record.url
-            zoe, desk = [await V1Client(name).start(url) for name in ("zoe", DESK)]
-            await zoe.say("help")
-            await until("all of it", lambda: len(hook.taken) == 3, lambda: hook.taken)
-            await desk.say("here", to="zoe")
-            await until("the answer", lambda: len(hook.taken) == 4, lambda: hook.taken)
-            for client in (zoe, desk):
-                await client.close()
-        opened, waiting, question, answer = hook.taken
-        assert [event["kind"] for event in (opened, waiting)] == ["opened", "waiting"]
-        assert waiting["case"]["waitingSince"] == question["time"]
-        assert question["message"]["msg"] == "help"
-        assert (answer["message"]["sender"], answer["displayName"]) == (DESK, "zoe")
-        is_genuine = documented()
-        for post in hook.posts:
-            assert post.headers["Webhook-Id"] == post.event["id"]
-            assert is_genuine(post.headers, post.body, SECRET.encode())
-            assert not is_genuine(post.headers, post.body + b" ", SECRET.encode())
-            assert not is_genuine(post.headers, post.body, b"x" * 32)
-            post.headers["Webhook-Timestamp"] = "1797529050"
-            assert not is_genuine(post.headers, post.body, SECRET.encode())
-
-    asyncio.run(main())
+    hook = Hook(tmp_path)
+    async with hook.serving(), one_node(tmp_path, **hooked(hook)) as node:
+        url = node.record.url
+        zoe, desk = [await V1Client(name).start(url) for name in ("zoe", DESK)]
+        await zoe.say("help")
+        await until("all of it", lambda: len(hook.taken) == 3, lambda: hook.taken)
+        await desk.say("here", to="zoe")
+        await until("the answer", lambda: len(hook.taken) == 4, lambda: hook.taken)
+        for client in (zoe, desk):
+            await client.close()
+    opened, waiting, question, answer = hook.taken
+    assert [event["kind"] for event in (opened, waiting)] == ["opened", "waiting"]
+    assert waiting["case"]["waitingSince"] == question["time"]
+    assert question["message"]["msg"] == "help"
+    assert (answer["message"]["sender"], answer["displayName"]) == (DESK, "zoe")
+    is_genuine = documented()
+    for post in hook.posts:
+        assert post.headers["Webhook-Id"] == post.event["id"]
+        assert is_genuine(post.headers, post.body, SECRET.encode())
+        assert not is_genuine(post.headers, post.body + b" ", SECRET.encode())
+        assert not is_genuine(post.headers, post.body, b"x" * 32)
+        post.headers["Webhook-Timestamp"] = "1797529050"
+        assert not is_genuine(post.headers, post.body, SECRET.encode())
 
 
-def test_a_receiver_that_hangs_holds_up_nothing_else(
+async def test_a_receiver_that_hangs_holds_up_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Neither other conversations, nor other webhooks; a redirect is a failure, not a way."""
     monkeypatch.setattr(webhooks, "ANSWER_WITHIN_S", 1)
     monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
-
-    async def main() -> None:
-        (tmp_path / "other").mkdir()
-        hook, other = Hook(tmp_path), Hook(tmp_path / "other")
-        failures = iter((HANG, DROP, 500, 302))
-        hook.answer = lambda event: 200 if event["conversation"] != "bad" else next(failures, 200)
-        other.answer = lambda _: HANG
-        async with (
-            hook.serving(),
-            other.serving(),
-            one_node(tmp_path, **hooked(other, hook, events=["message"])) as node,
-        ):
-            people = [await V1Client(name).start(node.record.url) for name in ("bad", "good")]
-            for number in range(5):
-                for client in people:
-                    await client.say(str(number))
-            expected = [str(number) for number in range(5)]
-            await until("the others", lambda: hook.texts("good") == expected, lambda: hook.taken)
-            assert hook.texts("bad") == []
-            await until("all", lambda: hook.texts("bad") == expected, lambda: hook.taken)
+    (tmp_path / "other").mkdir()
+    hook, other = Hook(tmp_path), Hook(tmp_path / "other")
+    failures = iter((HANG, DROP, 500, 302))
+    hook.answer = lambda event: 200 if event["conversation"] != "bad" else next(failures, 200)
+    other.answer = lambda _: HANG
+    async with (
+        hook.serving(),
+        other.serving(),
+        one_node(tmp_path, **hooked(other, hook, events=["message"])) as node,
+    ):
+        people = [await V1Client(name).start(node.record.url) for name in ("bad", "good")]
+        for number in range(5):
             for client in people:
-                await client.close()
-        ids = Counter(post.event["id"] for post in hook.posts)
-        assert sorted(ids.values()) == [1] * 9 + [5]
-        assert {post.path for post in hook.posts} == {"/hook"}
-        assert other.posts
+                await client.say(str(number))
+        expected = [str(number) for number in range(5)]
+        await until("the others", lambda: hook.texts("good") == expected, lambda: hook.taken)
+        assert hook.texts("bad") == []
+        await until("all", lambda: hook.texts("bad") == expected, lambda: hook.taken)
+        for client in people:
+            await client.close()
+    ids = Counter(post.event["id"] for post in hook.posts)
+    assert sorted(ids.values()) == [1] * 9 + [5]
+    assert {post.path for post in hook.posts} == {"/hook"}
+    assert other.posts
 
-    asyncio.run(main())
 
-
-def test_a_dead_receiver_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_dead_receiver_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """To operators by the status and the metrics, for as long as every attempt fails."""
     monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
     monkeypatch.setattr(node_status, "REPORTED_AFTER_S", 0)
+    hook = Hook(tmp_path)
+    hook.answer = lambda _: 500
+    async with hook.serving(), one_node(tmp_path, **hooked(hook)) as node:
+        services, (sender,) = node.services, node._outbound.senders
+        watching = node_status.Vitals(
+            services.config,
+            services.store,
+            services.clock,
+            services.chat,
+            node._bus,
+            node._outbound,
+        )
 
-    async def main() -> None:
-        hook = Hook(tmp_path)
-        hook.answer = lambda _: 500
-        async with hook.serving(), one_node(tmp_path, **hooked(hook)) as node:
-            services, (sender,) = node.services, node._outbound.senders
-            watching = node_status.Vitals(
-                services.config,
-                services.store,
-                services.clock,
-                services.chat,
-                node._bus,
-                node._outbound,
-            )
+        async def troubles() -> list[tuple[Kind, str]]:
+            found = judge({"n1": await watching.status()})
+            return [(one.kind, one.subject) for one in found if one.kind is Kind.RECEIVER]
 
-            async def troubles() -> list[tuple[Kind, str]]:
-                found = judge({"n1": await watching.status()})
-                return [(one.kind, one.subject) for one in found if one.kind is Kind.RECEIVER]
-
-            assert await troubles() == []
-            zoe = await V1Client("zoe").start(node.record.url)
-            await zoe.say("help")
-            await until("a failure", lambda: sender.failing_s > 0, lambda: hook.posts)
-            assert await troubles() == [(Kind.RECEIVER, sender.shown)]
-            metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
-            assert (
-                f'zmqchat_events_failing_seconds{{receiver="{sender.shown}"}} 0.0\n' not in metrics
-            )
-            hook.answer = lambda _: 200
-            await until("a success", lambda: sender.failing_s == 0, lambda: hook.posts)
-            assert await troubles() == []
-            await zoe.close()
-
-    asyncio.run(main())
+        assert await troubles() == []
+        zoe = await V1Client("zoe").start(node.record.url)
+        await zoe.say("help")
+        await until("a failure", lambda: sender.failing_s > 0, lambda: hook.posts)
+        assert await troubles() == [(Kind.RECEIVER, sender.shown)]
+        metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
+        assert f'zmqchat_events_failing_seconds{{receiver="{sender.shown}"}} 0.0\n' not in metrics
+        hook.answer = lambda _: 200
+        await until("a success", lambda: sender.failing_s == 0, lambda: hook.posts)
+        assert await troubles() == []
+        await zoe.close()
 
 
 @pytest.mark.cluster
-def test_another_node_goes_on(tmp_path: Path) -> None:
+async def test_another_node_goes_on(tmp_path: Path) -> None:
     """The one that sends is killed while a receiver fails: all arrives in order, hardly twice."""
+    hook = Hook(tmp_path)
+    settings = [hook.settings(events=["message"])]
+    with ClusterProcesses(tmp_path, nodes=2, webhooks=settings) as cluster:
 
-    async def main(hook: Hook, cluster: ClusterProcesses) -> None:
         def sending() -> list[str]:
             return [
                 name for name in cluster.nodes if "this node sends the events" in cluster.log(name)
@@ -191,11 +178,6 @@ def test_another_node_goes_on(tmp_path: Path) -> None:
             hook.answer = lambda _: 200
             await until("all", lambda: told() == expected, told)
 
-    hook = Hook(tmp_path)
-    settings = [hook.settings(events=["message"])]
-    with ClusterProcesses(tmp_path, nodes=2, webhooks=settings) as cluster:
-        asyncio.run(main(hook, cluster))
-
 
 @pytest.mark.parametrize(
     "address",
@@ -224,7 +206,9 @@ def test_public_addresses() -> None:
     assert all(map(is_public, ("1.1.1.1", "2606:4700::1111", "64:ff9b::101:101")))
 
 
-def test_a_name_that_means_an_internal_address_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_name_that_means_an_internal_address_is_refused(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """When it is connected to, whatever it meant before; what is public of it may be used."""
     found = ["1.1.1.1"]
 
@@ -232,17 +216,13 @@ def test_a_name_that_means_an_internal_address_is_refused(monkeypatch: pytest.Mo
         return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", (ip, port)) for ip in found]
 
     monkeypatch.setattr(socket, "getaddrinfo", look)
-
-    async def main() -> None:
-        public, internal = CheckedResolver(internal=False), CheckedResolver(internal=True)
-        assert await public.resolve("a.example", 443) == [(socket.AF_INET, ("1.1.1.1", 443))]
-        found.append("10.0.0.1")
-        assert len(await public.resolve("a.example", 443)) == 1
-        found.remove("1.1.1.1")
-        with pytest.raises(OSError, match=r"a\.example is 10\.0\.0\.1, which is not public"):
-            await public.resolve("a.example", 443)
-        assert len(await internal.resolve("a.example", 443)) == 1
-        public.close()
-        internal.close()
-
-    asyncio.run(main())
+    public, internal = CheckedResolver(internal=False), CheckedResolver(internal=True)
+    assert await public.resolve("a.example", 443) == [(socket.AF_INET, ("1.1.1.1", 443))]
+    found.append("10.0.0.1")
+    assert len(await public.resolve("a.example", 443)) == 1
+    found.remove("1.1.1.1")
+    with pytest.raises(OSError, match=r"a\.example is 10\.0\.0\.1, which is not public"):
+        await public.resolve("a.example", 443)
+    assert len(await internal.resolve("a.example", 443)) == 1
+    public.close()
+    internal.close()

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, opened, store_it
+from tests.store.stores import Place, draft, opened, store_it
 from zmqchat.protocol.customer_profile import Facts
 from zmqchat.store import accounts, customer_profile, customer_search, privacy
 from zmqchat.store.customer_search import words_of
@@ -50,7 +50,6 @@ def test_where_words_begin(text: str, words: set[str]) -> None:
     assert words_of(text) == words
 
 
-@in_loop
 async def test_customers_are_found_by_name_and_address(place: Place) -> None:
     """By the beginning of any word, those who wrote last first."""
     async with opened(place) as store:
@@ -83,7 +82,6 @@ async def test_customers_are_found_by_name_and_address(place: Place) -> None:
             assert await found(store, q) == expected, q
 
 
-@in_loop
 async def test_words_follow_what_changes(place: Place) -> None:
     """A new name, another address, and nothing of who was erased."""
     async with opened(place) as store, opened(place, "n2") as other:
@@ -100,7 +98,6 @@ async def test_words_follow_what_changes(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM user_word") == [(0,)]
 
 
-@in_loop
 async def test_an_index_that_is_up_to_date_is_left_alone(place: Place) -> None:
     """So that idle nodes leave each other and the disk alone."""
     async with opened(place) as store:
@@ -110,7 +107,6 @@ async def test_an_index_that_is_up_to_date_is_left_alone(place: Place) -> None:
             await index(store)
 
 
-@in_loop
 async def test_nothing_reads_all_customers(place: Place) -> None:
     """However many there are, each step of a search goes by an index."""
     async with opened(place) as store:

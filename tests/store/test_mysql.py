@@ -20,7 +20,6 @@ import zmqchat.store.database
 from tests.store.stores import (
     ServerPlace,
     draft,
-    in_loop,
     log_in,
     mark,
     opened,
@@ -162,7 +161,6 @@ def _global(server: Server, name: str, value: int, *, otherwise: int) -> Iterato
         server.run(f"SET GLOBAL {name} = {otherwise}")
 
 
-@in_loop
 async def test_a_node_may_do_without_the_right_to_make_tables(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -278,7 +276,6 @@ def test_a_cluster_that_changes_its_leader_refuses_nothing(code: int, lost: bool
     assert (dialect.error_kind(error), dialect.lost(error)) == (ErrorKind.PASSING, lost)
 
 
-@in_loop
 async def test_connections_that_the_server_ended_are_made_anew(place: ServerPlace) -> None:
     """Neither a write nor a read fails for it, as after a night without traffic."""
     async with opened(place) as store:
@@ -291,7 +288,6 @@ async def test_connections_that_the_server_ended_are_made_anew(place: ServerPlac
         assert set((await store.problems()).values()) == {None}
 
 
-@in_loop
 async def test_a_server_that_falls_silent_counts_as_lost(
     tmp_path: Path, server_type: type[Server], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -341,7 +337,6 @@ def test_a_long_statement_ends_only_if_its_server_hangs(
             place.server.send(signal.SIGCONT)
 
 
-@in_loop
 async def test_a_query_that_takes_too_long_is_ended_and_not_repeated(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -370,7 +365,6 @@ async def test_a_query_that_takes_too_long_is_ended_and_not_repeated(
         assert place.run(running) == []
 
 
-@in_loop
 async def test_writes_wait_for_a_server_that_takes_them(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -398,7 +392,6 @@ def test_a_missing_driver_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
 # -- the clock ----------------------------------------------------------------------------------
 
 
-@in_loop
 async def test_all_times_are_the_servers(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -438,7 +431,6 @@ class MeetingCursor:
         return getattr(self._cursor, name)
 
 
-@in_loop
 async def test_two_batches_never_wait_for_each_other_in_a_circle(place: ServerPlace) -> None:
     """Each writes where the other has read; rows are held in one order, without a deadlock."""
     meeting = threading.Barrier(2)
@@ -466,7 +458,6 @@ async def test_two_batches_never_wait_for_each_other_in_a_circle(place: ServerPl
     assert all(head.desk_read_seq >= 1 for head in heads)
 
 
-@in_loop
 async def test_an_erasure_waits_for_a_batch_that_knew_nothing_of_it(place: ServerPlace) -> None:
     """What the batch was about to commit is found, and erased with the rest."""
     async with opened(place) as store:
@@ -490,7 +481,6 @@ def _erase(place: ServerPlace, name: str) -> dict[str, int]:
         return {table: n for table, n in privacy.left_of(transactions, name).items() if n}
 
 
-@in_loop
 async def test_a_batch_waits_for_an_erasure_that_is_under_way(place: ServerPlace) -> None:
     """It does not begin a conversation anew whose name will be erased when it commits."""
     async with opened(place) as store:
@@ -515,7 +505,6 @@ async def test_a_batch_waits_for_an_erasure_that_is_under_way(place: ServerPlace
             assert not any(privacy.left_of(transactions, "u1").values())
 
 
-@in_loop
 async def test_a_name_that_begins_two_lives_at_once_begins_them_in_turn(
     place: ServerPlace,
 ) -> None:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from tests.store.stores import Place, in_loop, opened
+from tests.store.stores import Place, opened
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import To
 from zmqchat.store import announcements, audit_log, purge
 from zmqchat.store.transactions import open_database
 
 
-@in_loop
 async def test_who_announced_what_is_noted(place: Place) -> None:
     """And nothing of what is refused."""
     async with opened(place) as store:
@@ -29,7 +28,6 @@ async def test_who_announced_what_is_noted(place: Place) -> None:
         assert entry.detail == "to customers: Closed <today>"
 
 
-@in_loop
 async def test_what_was_stored_late_is_found(place: Place) -> None:
     """Of two transactions the one that began first may end last."""
     async with opened(place) as store:
@@ -41,7 +39,6 @@ async def test_what_was_stored_late_is_found(place: Place) -> None:
         assert [one.id for one, _ in await store.read(announcements.unknown, known)] == [late]
 
 
-@in_loop
 async def test_after_a_purge_a_new_one_is_found(place: Place) -> None:
     """It gets no id that nodes know."""
     async with opened(place, clock=lambda: 0) as store:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, opened, store_it
+from tests.store.stores import Place, draft, opened, store_it
 from tests.store.test_store_files import CHUNK, upload, with_file
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.store import accounts, backup, files, privacy
@@ -17,7 +17,6 @@ from zmqchat.store.transactions import open_database
 DESK = "super_admin"
 
 
-@in_loop
 async def test_who_was_erased_since_does_not_come_back(place: Place, tmp_path: Path) -> None:
     """Their name stays used up as well; everybody else is there again, and can be found."""
     file = tmp_path / "chat.backup"
@@ -54,7 +53,6 @@ async def test_who_was_erased_since_does_not_come_back(place: Place, tmp_path: P
             assert refused.value.code is ErrorCode.ERASED
 
 
-@in_loop
 async def test_damage_is_found(place: Place, tmp_path: Path) -> None:
     """A changed text, a lost message and half a file are each told."""
     file = tmp_path / "chat.backup"

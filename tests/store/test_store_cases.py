@@ -8,7 +8,7 @@ import itertools
 import msgspec
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, one_batch, opened, send, store_it
+from tests.store.stores import Place, draft, one_batch, opened, send, store_it
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Status
 from zmqchat.protocol.client_events import Role, iso_time
@@ -85,7 +85,6 @@ def _shown(case: Case) -> tuple[Status, str | None, str | None]:
 
 
 @pytest.mark.parametrize("story", STORIES)
-@in_loop
 async def test_a_case_goes_by_the_table(place: Place, story: str) -> None:
     """After each step the database, and what is told to agents, have the state of the table."""
     time_ms = itertools.count(1_000_000, 1000)
@@ -120,7 +119,6 @@ async def test_a_case_goes_by_the_table(place: Place, story: str) -> None:
             assignee = whose
 
 
-@in_loop
 async def test_answers_within_a_batch_count_in_their_order(place: Place) -> None:
     """Question, answer, question in one transaction: the customer waits; the answer took it."""
     async with opened(place) as store:
@@ -132,7 +130,6 @@ async def test_answers_within_a_batch_count_in_their_order(place: Place) -> None
         assert _shown(last.case) == (OPEN, last.message.create_time, "anna")
 
 
-@in_loop
 async def test_of_two_who_take_a_case_one_has_it(place: Place) -> None:
     """The second is told so, and neither the case nor its entries know of the attempt."""
     async with opened(place) as store:
@@ -152,7 +149,6 @@ async def test_of_two_who_take_a_case_one_has_it(place: Place) -> None:
         ]
 
 
-@in_loop
 async def test_what_the_agent_has_not_seen_is_not_done(place: Place) -> None:
     """Done again after it succeeded, or after a colleague has answered, it is no question lost."""
     async with opened(place) as store:
@@ -170,7 +166,6 @@ async def test_what_the_agent_has_not_seen_is_not_done(place: Place) -> None:
             await store.write(cases.act, "u1", Act.DONE, ANNA, seq=2)
 
 
-@in_loop
 async def test_a_case_is_given_to_agents_only(place: Place) -> None:
     """Not to a customer, to nobody, or about somebody who never wrote."""
     async with opened(place) as store:
@@ -182,7 +177,6 @@ async def test_a_case_is_given_to_agents_only(place: Place) -> None:
             await store.write(cases.act, "u2", Act.DONE, ANNA)
 
 
-@in_loop
 async def test_a_note_is_kept_once_and_changes_nothing_else(place: Place) -> None:
     """Sent again under its client id it is the same one; the customer goes on to wait."""
     async with opened(place) as store:
@@ -196,7 +190,6 @@ async def test_a_note_is_kept_once_and_changes_nothing_else(place: Place) -> Non
         assert await store.read(cases.entries, "u1", entry.id) == []
 
 
-@in_loop
 async def test_who_waits_longest_stands_first(place: Place) -> None:
     """Page by page, each once; who was answered is not there, and mine are those I have."""
     time_ms = itertools.count(1_000_000, 1000)
@@ -213,7 +206,6 @@ async def test_who_waits_longest_stands_first(place: Place) -> None:
         assert await store.read(conversations.heads, before=None, limit=9, assignee="anna") == []
 
 
-@in_loop
 async def test_what_an_older_node_stored_lets_its_customer_wait(place: Place) -> None:
     """It knew of no cases: whoever wrote last waits, whoever was answered does not."""
     async with opened(place) as store:
@@ -228,7 +220,6 @@ async def test_what_an_older_node_stored_lets_its_customer_wait(place: Place) ->
             assert (case.status, case.waiting_since is None) == (status, status is DONE)
 
 
-@in_loop
 async def test_who_is_blocked_writes_on_no_node(place: Place) -> None:
     """At once, until somebody unblocks them; others write on, and the audit tells who did it."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -251,7 +242,6 @@ async def test_who_is_blocked_writes_on_no_node(place: Place) -> None:
         ]
 
 
-@in_loop
 async def test_an_agent_is_not_blocked(place: Place) -> None:
     """Nor the case changed of somebody who is one."""
     async with opened(place) as store:
@@ -265,7 +255,6 @@ async def test_an_agent_is_not_blocked(place: Place) -> None:
         assert state.case.status is OPEN
 
 
-@in_loop
 async def test_what_is_urgent_is_so_until_it_is_done(place: Place) -> None:
     """An answer does not end it."""
     async with opened(place) as store:
@@ -285,7 +274,6 @@ async def test_what_is_urgent_is_so_until_it_is_done(place: Place) -> None:
         assert not await after(Act.NOT_URGENT)
 
 
-@in_loop
 async def test_what_is_addressed_to_an_agent(place: Place) -> None:
     """Assigned conversations and notes with an @, until the agent has acted there."""
     async with opened(place) as store:

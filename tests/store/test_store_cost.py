@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, opened, send
+from tests.store.stores import Place, draft, opened, send
 from zmqchat.store import accounts, conversations, erased_names, logins
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
@@ -50,7 +50,6 @@ def some_jobs(count: int) -> list[Job]:
     return jobs + [Mark(f"c{n}", Side.DESK, 3, print, 0) for n in range(1, 4)]
 
 
-@in_loop
 async def test_a_batch_finds_everything_by_an_index(place: Place) -> None:
     """No statement of a batch reads a whole table, and their number hardly grows."""
     async with opened(place):
@@ -72,7 +71,6 @@ async def test_a_batch_finds_everything_by_an_index(place: Place) -> None:
     assert numbers[-1] < 4 * numbers[0], "many times the drafts"
 
 
-@in_loop
 async def test_reads_find_everything_by_an_index(place: Place) -> None:
     """Neither a page nor a head nor a list reads a whole table or sorts it."""
     async with opened(place) as store:
@@ -110,7 +108,6 @@ async def test_reads_find_everything_by_an_index(place: Place) -> None:
 
 
 @pytest.mark.long
-@in_loop
 async def test_a_batch_costs_the_same_however_much_is_stored(
     make_place: Callable[[Path], Place], tmp_path: Path
 ) -> None:

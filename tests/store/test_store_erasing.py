@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, log_in, mark, opened, send, store_it
+from tests.store.stores import Place, draft, log_in, mark, opened, send, store_it
 from tests.support.client import until
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.protocol.client_events import Role
@@ -76,7 +76,6 @@ async def everything_of(store: Store, place: Place) -> None:
 # -- export -------------------------------------------------------------------------------------
 
 
-@in_loop
 async def test_an_export_has_all_that_is_kept(place: Place) -> None:
     """Account, conversation with every message, login and audit, each an object with its kind."""
     async with opened(place) as store:
@@ -114,7 +113,6 @@ async def test_an_export_has_all_that_is_kept(place: Place) -> None:
     assert (newest.action, newest.actor, newest.subject) == ("export", "operator", "Ann")
 
 
-@in_loop
 async def test_an_export_of_many_messages_leaves_none_out(place: Place) -> None:
     """They are read some hundred at a time, in their order."""
     async with opened(place) as store:
@@ -125,7 +123,6 @@ async def test_an_export_of_many_messages_leaves_none_out(place: Place) -> None:
     assert texts == [f"text {n}" for n in range(1203)]
 
 
-@in_loop
 async def test_nobody_is_exported(place: Place) -> None:
     """Who is not known is told so, and leaves no trace in the audit."""
     async with opened(place):
@@ -137,7 +134,6 @@ async def test_nobody_is_exported(place: Place) -> None:
 # -- erase --------------------------------------------------------------------------------------
 
 
-@in_loop
 async def test_nothing_is_left_of_an_erased_customer(place: Place) -> None:
     """No row holds the name, the name cannot be taken again, and others keep all of theirs."""
     async with opened(place) as store:
@@ -172,7 +168,6 @@ async def test_nothing_is_left_of_an_erased_customer(place: Place) -> None:
     assert (entry.action, entry.subject) == ("erase", f"erased-{found.name_hash[:8]}")
 
 
-@in_loop
 async def test_an_erased_agent_loses_the_name_in_all_conversations(place: Place) -> None:
     """What was written stays, as nobody's; customers' seqs and client ids stay as they are."""
     async with opened(place) as store:
@@ -193,7 +188,6 @@ async def test_an_erased_agent_loses_the_name_in_all_conversations(place: Place)
     assert entries["user_added"].subject == pseudonym
 
 
-@in_loop
 async def test_who_cannot_be_erased(place: Place) -> None:
     """The desk, for which all others write, and who is not known; neither leaves a tombstone."""
     async with opened(place) as store:
@@ -203,7 +197,6 @@ async def test_who_cannot_be_erased(place: Place) -> None:
         assert await store.read(erased_names.erased_since, 0) == []
 
 
-@in_loop
 async def test_an_erasure_that_fails_can_be_done_again(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -231,7 +224,6 @@ async def test_an_erasure_that_fails_can_be_done_again(
             assert left(place, name) == {}
 
 
-@in_loop
 async def test_an_erasure_in_the_middle_of_a_stream_leaves_no_row(place: Place) -> None:
     """Two nodes write as fast as they can: after it nothing of the person is stored any more."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -266,7 +258,6 @@ async def test_an_erasure_in_the_middle_of_a_stream_leaves_no_row(place: Place) 
         assert await one.read(conversations.last_seq, "u2") == len(outcomes["u2"])
 
 
-@in_loop
 async def test_an_agent_erased_in_the_middle_of_a_stream_leaves_no_name(place: Place) -> None:
     """What they write until then is nobody's, what they write after it is refused."""
     async with opened(place) as store:
@@ -326,7 +317,6 @@ PLANTED = {
 }
 
 
-@in_loop
 async def test_a_row_that_was_left_is_found(place: Place) -> None:
     """In every table that may hold a name; a table of the future is looked into by itself."""
     async with opened(place) as store:
@@ -377,7 +367,6 @@ async def old_and_new(place: Place) -> None:
         await store_it(store, draft("u2", "new"))
 
 
-@in_loop
 async def test_a_purge_deletes_what_is_old(place: Place) -> None:
     """Messages, notes and customers who never wrote; a dry run counts the same and does nothing."""
     await old_and_new(place)
@@ -406,7 +395,6 @@ async def test_a_purge_deletes_what_is_old(place: Place) -> None:
     assert notes[0] == f"older than 30 days: {counts}"
 
 
-@in_loop
 async def test_after_a_purge_a_conversation_goes_on_with_its_next_number(place: Place) -> None:
     """Its head stays, also where agents begin: nothing is looked for that is gone."""
     await old_and_new(place)
@@ -431,7 +419,6 @@ async def test_after_a_purge_a_conversation_goes_on_with_its_next_number(place: 
         assert [one.seq for one in (await store.read(conversations.page, "u1")).messages] == [2501]
 
 
-@in_loop
 async def test_nodes_write_on_while_a_purge_runs(place: Place) -> None:
     """Between its transactions, of a thousand rows at most, everybody else has a turn."""
     await old_and_new(place)
@@ -450,7 +437,6 @@ async def test_nodes_write_on_while_a_purge_runs(place: Place) -> None:
     assert left_over == [2503, 1503, 503, 0, 0, 0, 0]
 
 
-@in_loop
 async def test_long_messages_are_purged_one_by_one(place: Place) -> None:
     """What they are found by takes long to delete, and nobody writes to SQLite meanwhile."""
     async with opened(place, clock=lambda: DAY_MS) as store:

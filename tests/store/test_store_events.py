@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, one_batch, opened, send, store_it
+from tests.store.stores import Place, draft, one_batch, opened, send, store_it
 from tests.store.test_store_cost import WatchedCursor, some_jobs
 from tests.store.test_store_erasing import erase, exported
 from zmqchat.protocol.cases import Act, Rating
@@ -45,7 +45,6 @@ async def kinds(store: Store, receiver: str = "all") -> list[str]:
     return [str(event.event and event.event.kind) for event in found]
 
 
-@in_loop
 async def test_what_happens_is_kept_once(place: Place) -> None:
     """Each change by whoever makes it, in its order; what changes nothing is no event."""
     tell, now = clock()
@@ -88,7 +87,6 @@ async def test_what_happens_is_kept_once(place: Place) -> None:
         assert await kinds(store) == [*["opened", "waiting", "message"] * 2, *["message"] * 2]
 
 
-@in_loop
 async def test_messages_cost_one_more_statement(place: Place) -> None:
     """However many there are, and none where nobody wants to know."""
     async with opened(place):
@@ -109,7 +107,6 @@ async def test_messages_cost_one_more_statement(place: Place) -> None:
         assert asked[1] - asked[0] == 1
 
 
-@in_loop
 async def test_after_a_failure_a_conversation_pauses(place: Place) -> None:
     """With what comes meanwhile, longer each time; others go on. After a day it is given up."""
     tell, now = clock()
@@ -136,7 +133,6 @@ async def test_after_a_failure_a_conversation_pauses(place: Place) -> None:
         assert [event.tries for event in left] == [0] * 4
 
 
-@in_loop
 async def test_one_node_delivers_until_it_leaves_or_dies(place: Place) -> None:
     """Of two only the one with the lease, which the other gets when it is given back or ends."""
     tell, now = clock()
@@ -155,7 +151,6 @@ async def test_one_node_delivers_until_it_leaves_or_dies(place: Place) -> None:
         assert [await holds(owner) for owner in ("n1", "n2")] == [True, False]
 
 
-@in_loop
 async def test_the_id_of_an_event_is_never_given_again(place: Place) -> None:
     """Not even when nothing waits any more: whoever was slow would delete another event."""
     async with opened(place, receivers=[ALL]) as store:
@@ -168,7 +163,6 @@ async def test_the_id_of_an_event_is_never_given_again(place: Place) -> None:
         assert all(before < after for before, after in itertools.pairwise(rows))
 
 
-@in_loop
 async def test_nothing_is_told_of_who_was_erased(place: Place) -> None:
     """What waits goes with the person; until then it is exported."""
     async with opened(place, receivers=[ALL]) as store:

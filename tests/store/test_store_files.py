@@ -10,7 +10,7 @@ import msgspec
 import pytest
 from peewee import Value
 
-from tests.store.stores import Place, draft, in_loop, one_batch, opened, send, store_it
+from tests.store.stores import Place, draft, one_batch, opened, send, store_it
 from tests.store.test_store_cost import WatchedCursor
 from tests.store.test_store_erasing import erase, exported, left
 from zmqchat.errors import ErrorCode, Refused
@@ -50,7 +50,6 @@ def code_of(outcome: Outcome) -> ErrorCode | None:
     return outcome.code if isinstance(outcome, Refused) else None
 
 
-@in_loop
 async def test_a_file_is_read_as_it_was_written(place: Place) -> None:
     """Chunk by chunk, by its id and in its conversation only."""
     async with opened(place) as store:
@@ -65,7 +64,6 @@ async def test_a_file_is_read_as_it_was_written(place: Place) -> None:
         assert await store.read(files.find, "u1", "0" * 32) is None
 
 
-@in_loop
 async def test_a_file_is_there_when_it_is_whole(place: Place) -> None:
     """Until then it is neither found nor sent, and what is dropped leaves nothing behind."""
     async with opened(place) as store:
@@ -88,7 +86,6 @@ async def test_a_file_is_there_when_it_is_whole(place: Place) -> None:
         assert await store.read(files.find, "u1", whole.id) is not None
 
 
-@in_loop
 async def test_a_deleted_file_is_not_taken_for_a_newer_one(place: Place) -> None:
     """Neither by who reads it, nor by who uploads it; SQLite gives its id again."""
     async with opened(place) as store:
@@ -104,7 +101,6 @@ async def test_a_deleted_file_is_not_taken_for_a_newer_one(place: Place) -> None
             await store.add_chunk(dropped, 0, CHUNK)
 
 
-@in_loop
 async def test_a_message_has_its_file_wherever_it_is_read(place: Place) -> None:
     """In the answer, in the history and the list; without words its text is the file's name."""
     async with opened(place) as store:
@@ -122,7 +118,6 @@ async def test_a_message_has_its_file_wherever_it_is_read(place: Place) -> None:
         assert found.message == spoken
 
 
-@in_loop
 async def test_a_message_that_is_sent_again_keeps_its_file(place: Place) -> None:
     """The same client id with the same file is the same message, with another one it is not."""
     async with opened(place) as store:
@@ -141,7 +136,6 @@ async def test_a_message_that_is_sent_again_keeps_its_file(place: Place) -> None
         assert code_of(elsewhere) is ErrorCode.NO_FILE
 
 
-@in_loop
 async def test_a_file_is_sent_by_whose_it_is(place: Place) -> None:
     """In its own conversation, by its uploader, once; one batch makes no difference."""
     async with opened(place) as store:
@@ -166,7 +160,6 @@ async def test_a_file_is_sent_by_whose_it_is(place: Place) -> None:
         assert [(one.seq, one.msg) for one in messages] == [(1, "yes"), (2, "just text")]
 
 
-@in_loop
 async def test_a_lost_answer_stores_a_file_once(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -187,7 +180,6 @@ async def test_a_lost_answer_stores_a_file_once(
         assert len((await store.read(conversations.page, "u1")).messages) == 1
 
 
-@in_loop
 async def test_files_cost_a_batch_two_statements_and_texts_none(place: Place) -> None:
     """However many there are, and all of them find their rows by an index."""
     async with opened(place) as store:
@@ -218,7 +210,6 @@ async def test_files_cost_a_batch_two_statements_and_texts_none(place: Place) ->
         assert numbers == [numbers[0], numbers[0] + 2, numbers[0] + 2]
 
 
-@in_loop
 async def test_what_nobody_sends_is_deleted_after_an_hour(place: Place) -> None:
     """Whole or not, and nothing else is, by nodes and by the command."""
     now_ms = 10 * HOUR_MS
@@ -242,7 +233,6 @@ async def test_what_nobody_sends_is_deleted_after_an_hour(place: Place) -> None:
     assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-@in_loop
 async def test_a_purge_takes_the_files_of_old_messages(place: Place) -> None:
     """With all that is in them."""
     async with opened(place, clock=lambda: HOUR_MS) as store:
@@ -258,7 +248,6 @@ async def test_a_purge_takes_the_files_of_old_messages(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-@in_loop
 async def test_an_erasure_takes_the_files(place: Place) -> None:
     """Those of the customer's conversation; an agent's elsewhere stay, without the name."""
     async with opened(place) as store:
@@ -291,7 +280,6 @@ async def test_an_erasure_takes_the_files(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-@in_loop
 async def test_a_conversation_has_room_for_so_many_bytes(place: Place) -> None:
     """Whoever uploads them, on whatever node, sent or not; what is gone leaves room for others."""
     room = 4 * len(CHUNK)
@@ -313,7 +301,6 @@ async def test_a_conversation_has_room_for_so_many_bytes(place: Place) -> None:
         await one.add_chunk(late, 1, CHUNK)
 
 
-@in_loop
 async def test_files_leave_room_for_messages(place: Place) -> None:
     """Where the disk is this machine's; elsewhere nobody here knows how full it is."""
     async with opened(place, left_free=10**15) as store:
@@ -326,7 +313,6 @@ async def test_files_leave_room_for_messages(place: Place) -> None:
         await store_it(store, draft("u1", "text"))
 
 
-@in_loop
 async def test_small_files_take_room_as_well(place: Place) -> None:
     """So that nobody can have more of them than are added up quickly."""
     async with opened(place, file_room=3 * MIN_BYTES) as store:
@@ -339,7 +325,6 @@ async def test_small_files_take_room_as_well(place: Place) -> None:
             await store.add_chunk(begun, 0, b"1")
 
 
-@in_loop
 async def test_room_is_found_by_an_index(place: Place) -> None:
     """However many files others have."""
     async with opened(place, file_room=10**9) as store:
@@ -365,7 +350,6 @@ async def test_room_is_found_by_an_index(place: Place) -> None:
         assert not any(scans), scans
 
 
-@in_loop
 async def test_who_is_disabled_uploads_nothing(place: Place) -> None:
     """It is said why."""
     async with opened(place) as store:
@@ -377,7 +361,6 @@ async def test_who_is_disabled_uploads_nothing(place: Place) -> None:
         assert refused.value.code is ErrorCode.DISABLED
 
 
-@in_loop
 async def test_a_message_and_the_deletion_of_its_file_do_not_meet(place: Place) -> None:
     """Either it is sent with all that is in it, or it is gone."""
     now_ms = HOUR_MS

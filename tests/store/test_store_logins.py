@@ -7,13 +7,12 @@ import itertools
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, log_in, one_batch, opened, send, store_it
+from tests.store.stores import Place, draft, log_in, one_batch, opened, send, store_it
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.store import conversations, logins, nodes
 from zmqchat.store.records import Login, Stored
 
 
-@in_loop
 async def test_each_login_takes_the_next_epoch_of_its_user(place: Place) -> None:
     """Epochs are 1, 2, 3 for each user, also when several log in in one batch."""
     async with opened(place) as store:
@@ -40,7 +39,6 @@ async def test_each_login_takes_the_next_epoch_of_its_user(place: Place) -> None
         ]
 
 
-@in_loop
 async def test_going_on_with_a_login_ends_when_somebody_else_logs_in(place: Place) -> None:
     """It takes the next epoch under the same name; once replaced, it gets the other's login."""
     async with opened(place) as store:
@@ -53,7 +51,6 @@ async def test_going_on_with_a_login_ends_when_somebody_else_logs_in(place: Plac
         assert await store.read(logins.newest, ["Ann"]) == [other]
 
 
-@in_loop
 async def test_going_on_in_the_batch_of_another_login(place: Place) -> None:
     """The order of the queue decides, as if each login had a batch of its own."""
     async with opened(place) as store:
@@ -73,14 +70,12 @@ async def test_going_on_in_the_batch_of_another_login(place: Place) -> None:
         ]
 
 
-@in_loop
 async def test_who_goes_on_where_no_login_is_known_logs_in(place: Place) -> None:
     """After a restore an old proof is as good as a new login."""
     async with opened(place) as store:
         assert await log_in(store, "Ann", "s1", continues=True) == Login("Ann", 1, "s1", 7)
 
 
-@in_loop
 async def test_late_authors_are_refused_inside_the_batch(place: Place) -> None:
     """Who has logged in since writes nothing under the old epoch; the others are stored."""
     async with opened(place) as store:
@@ -110,7 +105,6 @@ async def test_late_authors_are_refused_inside_the_batch(place: Place) -> None:
     assert store.counts.refused == 2
 
 
-@in_loop
 async def test_what_is_written_in_the_batch_of_the_next_login_is_not_late(place: Place) -> None:
     """A login ends what comes after it, not what is committed together with it."""
     async with opened(place) as store:
@@ -125,7 +119,6 @@ async def test_what_is_written_in_the_batch_of_the_next_login_is_not_late(place:
         assert isinstance(late, Refused)
 
 
-@in_loop
 async def test_what_was_stored_before_a_lost_answer_is_not_late(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -153,7 +146,6 @@ async def test_what_was_stored_before_a_lost_answer_is_not_late(
         assert await store.read(conversations.last_seq, "u1") == 1
 
 
-@in_loop
 async def test_who_may_have_many_sessions_leaves_no_login(place: Place) -> None:
     """A draft without an epoch is stored whoever has logged in, and makes no row."""
     async with opened(place) as store:
@@ -163,7 +155,6 @@ async def test_who_may_have_many_sessions_leaves_no_login(place: Place) -> None:
     assert place.run("SELECT user FROM login") == [("Ann",)]
 
 
-@in_loop
 async def test_a_login_is_given_up_when_the_store_closes(place: Place) -> None:
     """Neither a full queue nor a database that is busy to the end leaves anybody waiting."""
     async with opened(place, max_queued_jobs=2) as store:
@@ -176,7 +167,6 @@ async def test_a_login_is_given_up_when_the_store_closes(place: Place) -> None:
                 await task
 
 
-@in_loop
 async def test_the_cluster_has_one_secret(place: Place) -> None:
     """Who asks first makes it, and all others get the same, in another life too."""
     async with opened(place) as one, opened(place, "n2") as two:

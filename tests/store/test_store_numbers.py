@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, one_batch, opened, send, store_it
+from tests.store.stores import Place, draft, one_batch, opened, send, store_it
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.client_events import Role
@@ -144,7 +144,6 @@ def told(found: statistics.Numbers, now: int) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-@in_loop
 async def test_the_numbers_are_what_happened(place: Place, seed: int) -> None:
     """In any span of days, wherever that is, also where clocks are changed meanwhile."""
     events = await live(place, random.Random(seed))
@@ -160,7 +159,6 @@ async def test_the_numbers_are_what_happened(place: Place, seed: int) -> None:
             assert told(found, now) == expected
 
 
-@in_loop
 async def test_waits_that_end_in_one_batch(place: Place) -> None:
     """Who waited before it is noted once, with who answered first, whatever else is said in it."""
     now = 1000
@@ -181,7 +179,6 @@ async def test_waits_that_end_in_one_batch(place: Place) -> None:
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")]
 
 
-@in_loop
 async def test_a_rating_can_be_changed_while_the_case_is_done(place: Place) -> None:
     """Each time that it was done has one; nobody rates what is open."""
     async with opened(place) as store:
@@ -204,7 +201,6 @@ async def test_a_rating_can_be_changed_while_the_case_is_done(place: Place) -> N
         assert [(one.kind, one.msg) for one in entries] == [("done", ""), ("good", "sorry")] * 2
 
 
-@in_loop
 async def test_a_wait_that_goes_on_counts_once(place: Place) -> None:
     """An answer that was none, or a case that is reopened, ends no wait; a handover begins none."""
     now = 1000

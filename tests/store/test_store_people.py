@@ -10,7 +10,6 @@ import pytest
 from tests.store.stores import (
     Place,
     draft,
-    in_loop,
     log_in,
     mark,
     one_batch,
@@ -55,7 +54,6 @@ def code_of(outcome: Outcome) -> ErrorCode | None:
 # -- accounts -----------------------------------------------------------------------------------
 
 
-@in_loop
 async def test_a_customer_is_kept_and_renamed(place: Place) -> None:
     """The account is made once; another display name is shown from then on."""
     async with opened(place, clock=lambda: 5000) as store:
@@ -71,7 +69,6 @@ async def test_a_customer_is_kept_and_renamed(place: Place) -> None:
     assert place.run("SELECT name FROM user") == [("v-1",)]
 
 
-@in_loop
 async def test_a_customer_who_comes_twice_at_once_is_one(place: Place) -> None:
     """Twenty requests of a new visitor at the same moment make one account."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -82,7 +79,6 @@ async def test_a_customer_who_comes_twice_at_once_is_one(place: Place) -> None:
         assert len(set(found)) == 1
 
 
-@in_loop
 async def test_who_is_not_kept_as_a_customer(place: Place) -> None:
     """Neither a disabled account, nor an erased name, nor an agent's account, nor half a name."""
     async with opened(place) as store:
@@ -103,7 +99,6 @@ async def test_who_is_not_kept_as_a_customer(place: Place) -> None:
         assert (await store.is_erased("v-2"), await store.is_erased("v-1")) == (True, False)
 
 
-@in_loop
 async def test_the_desk_has_an_account_of_its_own(place: Place) -> None:
     """It is made once, as an admin's, and a customer of that name becomes one."""
     async with opened(place) as store:
@@ -114,7 +109,6 @@ async def test_the_desk_has_an_account_of_its_own(place: Place) -> None:
         assert (await store.write(accounts.make_desk, "desk", "Desk")).role is Role.ADMIN
 
 
-@in_loop
 async def test_display_names_are_told_where_they_differ(place: Place) -> None:
     """Who has no account, or is shown by the account's own name, is left out."""
     async with opened(place) as store:
@@ -124,7 +118,6 @@ async def test_display_names_are_told_where_they_differ(place: Place) -> None:
         assert await store.read(accounts.display_names, many) == {"v-1": "Zoe", "V-1": "Other"}
 
 
-@in_loop
 async def test_changes_are_found_and_new_accounts_are_not(place: Place) -> None:
     """Thousands of new visitors are no news; a new password, a disabling and a rename are."""
     async with opened(place) as store:
@@ -149,7 +142,6 @@ async def test_changes_are_found_and_new_accounts_are_not(place: Place) -> None:
 # -- one-time links -----------------------------------------------------------------------------
 
 
-@in_loop
 async def test_a_link_lets_in_once(place: Place) -> None:
     """Of many who use it at the same moment one gets in; it is nowhere stored as it is."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -164,7 +156,6 @@ async def test_a_link_lets_in_once(place: Place) -> None:
         assert await one.write(accounts.use_link, link) is None
 
 
-@in_loop
 async def test_a_link_ends(place: Place) -> None:
     """After a quarter of an hour, with a new password, and when the account is disabled."""
     async with opened(place) as store:
@@ -188,7 +179,6 @@ async def test_a_link_ends(place: Place) -> None:
 # -- admins -------------------------------------------------------------------------------------
 
 
-@in_loop
 async def test_the_last_admin_stays(place: Place) -> None:
     """Whoever could sign in as the last admin is not shut out by another, but by a command."""
     async with opened(place) as store:
@@ -216,7 +206,6 @@ async def test_the_last_admin_stays(place: Place) -> None:
         assert [one.name for one in await store.read(accounts.agents)] == ["Bob"]
 
 
-@in_loop
 async def test_two_admins_disable_each_other(place: Place) -> None:
     """At the same moment, on two nodes: one of them stays."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -232,7 +221,6 @@ async def test_two_admins_disable_each_other(place: Place) -> None:
         assert len(await one.read(accounts.agents)) == 1
 
 
-@in_loop
 async def test_an_invitation_replaces_the_password(place: Place) -> None:
     """It works for a day; with it another password is set, as after the first link."""
     async with opened(place) as store:
@@ -249,7 +237,6 @@ async def test_an_invitation_replaces_the_password(place: Place) -> None:
 # -- who is kept out of what is written ---------------------------------------------------------
 
 
-@in_loop
 async def test_what_disabled_people_write_is_refused(place: Place) -> None:
     """Customers and agents alike, others of the batch are stored; once enabled they may again."""
     async with opened(place) as store:
@@ -283,7 +270,6 @@ async def test_what_disabled_people_write_is_refused(place: Place) -> None:
         await store_it(store, draft("u1", "again", client_id="c1"))
 
 
-@in_loop
 async def test_a_conversation_of_an_erased_name_is_never_begun(place: Place) -> None:
     """Whoever writes to it is refused, copies too, and no row is left; others are stored."""
     async with opened(place) as store:
@@ -307,7 +293,6 @@ async def test_a_conversation_of_an_erased_name_is_never_begun(place: Place) -> 
     assert (store.counts.stored, store.counts.refused) == (2, 4)
 
 
-@in_loop
 async def test_an_erased_agent_writes_and_logs_in_no_more(place: Place) -> None:
     """Also into conversations that go on, and no login is left behind."""
     async with opened(place) as store:
@@ -326,7 +311,6 @@ async def test_an_erased_agent_writes_and_logs_in_no_more(place: Place) -> None:
     assert place.run("SELECT user FROM login") == [("Bob",)]
 
 
-@in_loop
 async def test_erasures_are_known_by_a_hash_that_all_nodes_share(place: Place) -> None:
     """It tells names apart, and does not depend on who asks; the newest are found by their time."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -342,7 +326,6 @@ async def test_erasures_are_known_by_a_hash_that_all_nodes_share(place: Place) -
 # -- the audit ----------------------------------------------------------------------------------
 
 
-@in_loop
 async def test_entries_are_kept_with_their_time_and_node(place: Place) -> None:
     """The newest come first, all of them or those that name a person."""
     async with opened(place, clock=lambda: 7000) as store:
@@ -359,7 +342,6 @@ async def test_entries_are_kept_with_their_time_and_node(place: Place) -> None:
         assert [one.detail for one in anns] == ["disabled"]
 
 
-@in_loop
 async def test_an_entry_takes_whatever_somebody_called_themselves(place: Place) -> None:
     """What is too long is cut off, what is no text is replaced; nothing is lost for it."""
     async with opened(place) as store:
@@ -372,7 +354,6 @@ async def test_an_entry_takes_whatever_somebody_called_themselves(place: Place) 
     assert (entry.address, entry.detail) == ("x" * 64, "y" * 255)
 
 
-@in_loop
 async def test_erased_people_are_noted_by_a_pseudonym(place: Place) -> None:
     """An entry that comes late does not bring the name back."""
     async with opened(place) as store:
@@ -384,7 +365,6 @@ async def test_erased_people_are_noted_by_a_pseudonym(place: Place) -> None:
     assert rows == [("n1", pseudonym), (pseudonym, None)]
 
 
-@in_loop
 async def test_what_an_operator_does_is_noted(place: Place) -> None:
     """Every change of an account leaves an entry; what fails leaves none."""
     async with opened(place):

@@ -9,7 +9,7 @@ import sys
 from collections import Counter
 from typing import Any
 
-from tests.store.stores import Place, in_loop, opened
+from tests.store.stores import Place, opened
 from tests.support.processes import PATIENCE_S
 from zmqchat.store import conversations
 from zmqchat.store.migrate import SCRIPTS, TABLES
@@ -47,7 +47,6 @@ def run_together(place: Place, drafts_of: dict[str, list[Any]]) -> dict[str, lis
         return answers
 
 
-@in_loop
 async def test_the_same_client_ids_from_two_processes_at_once(place: Place) -> None:
     """Each message is stored once; both get it, one of them as a duplicate."""
     drafts = [["u1", f"text {n}", f"c{n}"] for n in range(300)]
@@ -62,7 +61,6 @@ async def test_the_same_client_ids_from_two_processes_at_once(place: Place) -> N
     assert [message.seq for message in messages] == list(range(1, 301))
 
 
-@in_loop
 async def test_two_processes_leave_no_hole_in_what_both_write(place: Place) -> None:
     """Seqs of shared conversations are 1, 2, 3; each writer's own stay in its order."""
     answers = run_together(

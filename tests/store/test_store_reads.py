@@ -10,7 +10,6 @@ import pytest
 from tests.store.stores import (
     Place,
     draft,
-    in_loop,
     mark,
     one_batch,
     opened,
@@ -63,7 +62,6 @@ PAGES: list[tuple[dict[str, int], list[int], bool]] = [
 ]
 
 
-@in_loop
 async def test_a_page_is_next_to_its_bound_and_tells_if_there_is_more(place: Place) -> None:
     """Pages are oldest first, and ``has_more`` is exact in the direction asked."""
     async with opened(place) as store:
@@ -76,7 +74,6 @@ async def test_a_page_is_next_to_its_bound_and_tells_if_there_is_more(place: Pla
             ), bounds
 
 
-@in_loop
 async def test_a_page_is_as_long_as_it_is_asked_for(place: Place) -> None:
     """However many rows are read at a time."""
     async with opened(place) as store:
@@ -99,7 +96,6 @@ async def test_a_page_is_as_long_as_it_is_asked_for(place: Place) -> None:
         )
 
 
-@in_loop
 async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
     """At least one, however long it is as JSON; and who goes on gets them all, both ways."""
     lengths = [MAX_MESSAGE_BYTES, 1, *[PAGE_BYTES // 24] * 9]  # a control character is 6 bytes
@@ -115,7 +111,6 @@ async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
         assert shown(await store.read(conversations.page, "u1", after=8)) == ([9, 10, 11], False)
 
 
-@in_loop
 async def test_a_page_of_nothing_is_a_mistake(place: Place) -> None:
     """A limit below one is refused, a conversation that does not exist has an empty page."""
     async with opened(place) as store:
@@ -124,7 +119,6 @@ async def test_a_page_of_nothing_is_a_mistake(place: Place) -> None:
             await store.read(conversations.page, "nobody", limit=0)
 
 
-@in_loop
 async def test_a_range_holds_what_exists_of_it(place: Place) -> None:
     """A ranged read includes both ends and leaves out what is not there."""
     async with opened(place) as store:
@@ -135,7 +129,6 @@ async def test_a_range_holds_what_exists_of_it(place: Place) -> None:
         assert await store.read(conversations.between, "nobody", 1, 9) == []
 
 
-@in_loop
 async def test_the_head_may_be_that_of_an_earlier_time(place: Place) -> None:
     """Without a time the head is the newest seq, with one the newest of what is older."""
     now = [1_000_000_000_000]
@@ -153,7 +146,6 @@ async def test_the_head_may_be_that_of_an_earlier_time(place: Place) -> None:
         assert await store.read(conversations.last_seq, "nobody", 1_000_000_000_000) == 0
 
 
-@in_loop
 async def test_what_changed_comes_oldest_first_from_a_moment_of_the_stores_clock(
     place: Place,
 ) -> None:
@@ -180,7 +172,6 @@ async def test_what_changed_comes_oldest_first_from_a_moment_of_the_stores_clock
         assert await store.read(conversations.changed, FAR, 10) == []
 
 
-@in_loop
 async def test_states_are_of_the_conversations_asked_for(place: Place) -> None:
     """More of them than one statement takes are found, and strangers are not."""
     async with opened(place) as store:
@@ -192,7 +183,6 @@ async def test_states_are_of_the_conversations_asked_for(place: Place) -> None:
         assert await store.read(conversations.states, []) == []
 
 
-@in_loop
 async def test_read_marks_only_rise_and_never_pass_the_head(place: Place) -> None:
     """A mark answers where it stands now, or nothing when it did not move."""
     async with opened(place) as store:
@@ -206,7 +196,6 @@ async def test_read_marks_only_rise_and_never_pass_the_head(place: Place) -> Non
         assert (row.customer_read_seq, row.desk_read_seq, row.unread) == (5, 5, 0)
 
 
-@in_loop
 async def test_read_marks_in_one_batch_are_taken_one_after_the_other(place: Place) -> None:
     """Marks of both sides and of several conversations in a batch do not mix."""
     async with opened(place) as store:
@@ -229,7 +218,6 @@ async def test_read_marks_in_one_batch_are_taken_one_after_the_other(place: Plac
         assert (rows["u2"].customer_read_seq, rows["u2"].desk_read_seq) == (4, 3)
 
 
-@in_loop
 async def test_ones_own_message_is_no_news(place: Place) -> None:
     """Who had read everything has read what they write, and nobody else has."""
 
@@ -249,7 +237,6 @@ async def test_ones_own_message_is_no_news(place: Place) -> None:
         assert await marks() == (1, 4, 0)
 
 
-@in_loop
 async def test_a_mixed_batch_marks_nothing_unseen_as_read(place: Place) -> None:
     """Where both sides write at once, no mark moves by itself."""
     async with opened(place) as store:
@@ -264,7 +251,6 @@ async def test_a_mixed_batch_marks_nothing_unseen_as_read(place: Place) -> None:
         assert [row.desk_read_seq for row in rows if row.conversation == "u1"] == [1]
 
 
-@in_loop
 async def test_reading_and_answering_at_once_leaves_nothing_unread(place: Place) -> None:
     """A mark and the reader's own answer in one batch count as one after the other."""
     async with opened(place) as store:
@@ -278,7 +264,6 @@ async def test_reading_and_answering_at_once_leaves_nothing_unread(place: Place)
         assert [row.unread for row in rows if row.conversation == "u1"] == [0]
 
 
-@in_loop
 async def test_conversations_come_in_pages_newest_first(place: Place) -> None:
     """Pages meet exactly, also among rows that changed in the same millisecond."""
     now = [1_000_000_000_000]
@@ -307,7 +292,6 @@ async def test_conversations_come_in_pages_newest_first(place: Place) -> None:
         assert found[0].last_message.msg == "the newest"
 
 
-@in_loop
 async def test_a_foreign_cursor_is_refused(place: Place) -> None:
     """What is not a row's cursor is the client's mistake."""
     async with opened(place) as store:
@@ -316,7 +300,6 @@ async def test_a_foreign_cursor_is_refused(place: Place) -> None:
                 await store.read(conversations.heads, before=cursor, limit=4)
 
 
-@in_loop
 async def test_customers_are_those_who_wrote_newest_first(place: Place) -> None:
     """A customer whom only the desk has written to is not among them."""
     now = [1_000_000_000_000]
@@ -329,7 +312,6 @@ async def test_customers_are_those_who_wrote_newest_first(place: Place) -> None:
         assert await store.read(conversations.customers, limit=0) == ["u1", "u3"]
 
 
-@in_loop
 async def test_a_node_keeps_its_number_and_begins_a_higher_incarnation(place: Place) -> None:
     """Numbers belong to names; a life is newer than the last one whatever the clock says."""
     now = 2_000_000_000_000
@@ -348,7 +330,6 @@ async def test_a_node_keeps_its_number_and_begins_a_higher_incarnation(place: Pl
         ]
 
 
-@in_loop
 async def test_a_life_that_is_over_is_marked_and_a_newer_one_is_not(place: Place) -> None:
     """Who has left listens nowhere; a late word about an earlier life changes nothing."""
     async with opened(place) as store:
@@ -364,7 +345,6 @@ async def test_a_life_that_is_over_is_marked_and_a_newer_one_is_not(place: Place
         assert third in await store.read(nodes.registered)
 
 
-@in_loop
 async def test_a_replaced_instance_of_any_name_is_remembered(place: Place) -> None:
     """Names may be as long as the column for keys, and differ in their last character only."""
     async with opened(place) as store:
@@ -378,7 +358,6 @@ async def test_a_replaced_instance_of_any_name_is_remembered(place: Place) -> No
             assert found.http == f"h:{number}"
 
 
-@in_loop
 async def test_when_no_number_is_left_that_of_a_node_that_is_gone_is_given(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -405,7 +384,6 @@ async def test_when_no_number_is_left_that_of_a_node_that_is_gone_is_given(
         ]
 
 
-@in_loop
 async def test_a_database_that_fails_is_unavailable_and_may_come_back(place: Place) -> None:
     """Reads raise `StoreUnavailable` while they cannot be answered, and work again later."""
     async with opened(place) as store:

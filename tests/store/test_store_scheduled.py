@@ -7,7 +7,7 @@ import asyncio
 import msgspec
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, opened, store_it
+from tests.store.stores import Place, draft, opened, store_it
 from tests.store.test_store_files import upload, with_file
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_frames import Receipt
@@ -41,7 +41,6 @@ def took(found: list[Due]) -> list[Draft]:
     return [due.draft for due in found]
 
 
-@in_loop
 async def test_its_node_delivers_a_message_and_others_do_if_it_is_late(place: Place) -> None:
     """Not before its time; whoever takes it has as long as the first one had."""
     now_ms = DUE_MS - 2000
@@ -66,7 +65,6 @@ async def test_its_node_delivers_a_message_and_others_do_if_it_is_late(place: Pl
     assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
-@in_loop
 async def test_what_is_overdue_comes_in_its_order(place: Place) -> None:
     """Whichever was scheduled first; what is due at the same time as it was scheduled."""
     async with opened(place, clock=lambda: DUE_MS) as store:
@@ -77,7 +75,6 @@ async def test_what_is_overdue_comes_in_its_order(place: Place) -> None:
         assert [one.msg for one in took(found)] == ["1", "2", "3"]
 
 
-@in_loop
 async def test_who_deletes_what_was_delivered_deletes_nothing_new(place: Place) -> None:
     """Another node may have deleted it before, and SQLite given its id again."""
     now_ms = DUE_MS
@@ -94,7 +91,6 @@ async def test_who_deletes_what_was_delivered_deletes_nothing_new(place: Place) 
         assert took(await store.write(scheduled.take, 1, [])) == [ANSWER]
 
 
-@in_loop
 async def test_nodes_that_look_at_the_same_time_share_what_is_due(place: Place) -> None:
     """Each message is taken by one of them."""
     now_ms = DUE_MS + LATE_MS
@@ -112,7 +108,6 @@ async def test_nodes_that_look_at_the_same_time_share_what_is_due(place: Place) 
         assert sorted(texts) == sorted(message.msg for message in sent)
 
 
-@in_loop
 async def test_a_client_id_stands_for_one_message(place: Place) -> None:
     """Whether it is to come or was delivered; others of its author and of other people do not."""
     async with opened(place, clock=lambda: 0) as store:
@@ -132,7 +127,6 @@ async def test_a_client_id_stands_for_one_message(place: Place) -> None:
         assert await store.read(scheduled.of_author, "u1", "c1", 9) == []
 
 
-@in_loop
 async def test_what_is_held_is_let_go_or_given_up(place: Place) -> None:
     """Nobody delivers it by themselves."""
     now_ms = 0
@@ -153,7 +147,6 @@ async def test_what_is_held_is_let_go_or_given_up(place: Place) -> None:
     assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
-@in_loop
 async def test_nothing_is_cancelled_that_is_on_its_way(place: Place) -> None:
     """Nor what was delivered; what is not there any more is cancelled."""
     async with opened(place, clock=lambda: DUE_MS) as store:
@@ -175,7 +168,6 @@ async def cancelling(store: Store) -> ErrorCode:
     return refused.value.code
 
 
-@in_loop
 async def test_a_file_waits_with_its_message(place: Place) -> None:
     """It is not deleted as one that nobody sends; only who uploaded it can schedule it."""
     now_ms = 0
@@ -189,7 +181,6 @@ async def test_a_file_waits_with_its_message(place: Place) -> None:
         assert took(await store.write(scheduled.take, 1, [])) == [message]
 
 
-@in_loop
 async def test_who_is_erased_has_nothing_to_come(place: Place) -> None:
     """Neither of theirs nor for them, and nothing can be scheduled any more."""
     async with opened(place, clock=lambda: 0) as store:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, in_loop, opened, store_it
+from tests.store.stores import Place, draft, opened, store_it
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import paging, privacy, purge, search, search_index
 from zmqchat.store.database import Store
@@ -96,7 +96,6 @@ FOUND = [
 
 
 @pytest.mark.parametrize("indexed", [False, True])
-@in_loop
 async def test_what_is_found(place: Place, indexed: bool) -> None:
     """Parts of words of any script, without case; nobody's operators; before and after indexing."""
     async with opened(place) as store:
@@ -112,7 +111,6 @@ async def test_what_is_found(place: Place, indexed: bool) -> None:
                 assert await texts(store, q) == expected, q
 
 
-@in_loop
 async def test_an_index_alone_finds_the_same(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
     """Also where nothing is looked through beside it."""
     async with opened(place) as store:
@@ -125,7 +123,6 @@ async def test_an_index_alone_finds_the_same(place: Place, monkeypatch: pytest.M
                 assert await texts(store, q) == expected, q
 
 
-@in_loop
 async def test_a_hit_tells_where_it_is(place: Place) -> None:
     """The message as everybody sees it, and its conversation."""
     async with opened(place) as store:
@@ -135,7 +132,6 @@ async def test_a_hit_tells_where_it_is(place: Place) -> None:
         assert (hit.message, hit.conversation) == (stored.message, "张三")
 
 
-@in_loop
 async def test_pages_go_from_the_newest_back(place: Place) -> None:
     """Each message once, also while some of them get indexed and others arrive in between."""
     async with opened(place) as store:
@@ -157,7 +153,6 @@ async def test_pages_go_from_the_newest_back(place: Place) -> None:
         assert seen == [f"hello {number}" for number in reversed(range(30))]
 
 
-@in_loop
 async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
     """And the search goes on after the last of them."""
     async with opened(place) as store:
@@ -169,7 +164,6 @@ async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
         assert ([hit.message.seq for hit in rest.hits], rest.next) == ([1], None)
 
 
-@in_loop
 async def test_long_messages_are_indexed_one_by_one(place: Place) -> None:
     """With SQLite nobody writes meanwhile."""
     async with opened(place) as store:
@@ -179,7 +173,6 @@ async def test_long_messages_are_indexed_one_by_one(place: Place) -> None:
         assert len(await texts(store, "hello")) == 5
 
 
-@in_loop
 async def test_what_has_no_tokens_is_looked_through_piece_by_piece(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -196,7 +189,6 @@ async def test_what_has_no_tokens_is_looked_through_piece_by_piece(
             tracemalloc.stop()
 
 
-@in_loop
 async def test_a_page_that_compares_much_goes_on_where_it_stopped(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -225,7 +217,6 @@ async def test_a_page_that_compares_much_goes_on_where_it_stopped(
 @pytest.mark.parametrize(
     "cursor", ["x", "0" * 15, "f" * 16, "0x00000000000000", "000000000000000_"]
 )
-@in_loop
 async def test_a_cursor_that_is_none_is_refused(place: Place, cursor: str) -> None:
     """By its name."""
     async with opened(place) as store:
@@ -234,7 +225,6 @@ async def test_a_cursor_that_is_none_is_refused(place: Place, cursor: str) -> No
         assert refused.value.code is ErrorCode.BAD_ARGUMENT
 
 
-@in_loop
 async def test_what_is_not_indexed_is_looked_through_up_to_a_bound(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -251,7 +241,6 @@ async def test_what_is_not_indexed_is_looked_through_up_to_a_bound(
         assert len(await texts(store, "hello")) == 5
 
 
-@in_loop
 async def test_a_crowd_of_conversations_that_are_not_indexed(place: Place) -> None:
     """They are looked through as a few are."""
     async with opened(place) as store:
@@ -259,7 +248,6 @@ async def test_a_crowd_of_conversations_that_are_not_indexed(place: Place) -> No
         assert len((await store.search("an old message", None, 100)).hits) == 100
 
 
-@in_loop
 async def test_messages_from_before_are_indexed_step_by_step(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -282,7 +270,6 @@ async def test_messages_from_before_are_indexed_step_by_step(
         assert await index(one) == 1
 
 
-@in_loop
 async def test_a_look_that_finds_nothing_writes_nothing(place: Place) -> None:
     """So that idle nodes leave each other and the disk alone."""
     async with opened(place) as store:
@@ -293,7 +280,6 @@ async def test_a_look_that_finds_nothing_writes_nothing(place: Place) -> None:
             assert await store.index_some() >= 1
 
 
-@in_loop
 async def test_the_index_waits_while_many_messages_are_stored(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -313,7 +299,6 @@ async def test_the_index_waits_while_many_messages_are_stored(
         assert place.run(count) == [(5,)]
 
 
-@in_loop
 async def test_progress_is_shown(place: Place) -> None:
     """`db status` counts what is left, for as long as anything is."""
     async with opened(place) as store:
@@ -324,7 +309,6 @@ async def test_progress_is_shown(place: Place) -> None:
         assert left not in inspect_database(place.url).rows
 
 
-@in_loop
 async def test_an_idle_machine_is_used(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
     """After the first new message the index rests between its steps, and takes smaller ones."""
     monkeypatch.setattr(search_index, "IDLE_SHARE", 1)
@@ -338,7 +322,6 @@ async def test_an_idle_machine_is_used(place: Place, monkeypatch: pytest.MonkeyP
         assert 0 < place.run(count)[0][0] - at_once < at_once
 
 
-@in_loop
 async def test_two_nodes_index_at_the_same_time(place: Place) -> None:
     """Nothing is left out, and nothing fails."""
     async with opened(place) as one, opened(place, "n2") as two:
@@ -347,7 +330,6 @@ async def test_two_nodes_index_at_the_same_time(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM search_text") == [(2000,)]
 
 
-@in_loop
 async def test_what_was_erased_or_purged_is_not_found(place: Place) -> None:
     """Nothing of it is left in the index either."""
     day_ms = 24 * 3600 * 1000
@@ -372,7 +354,6 @@ async def test_what_was_erased_or_purged_is_not_found(place: Place) -> None:
         assert await texts(store, "hello") == ["hello u3", "hello new"]
 
 
-@in_loop
 async def test_a_node_of_the_previous_release_may_delete_messages(place: Place) -> None:
     """It knows other tables than this one, and nothing is left in either."""
     async with opened(place) as store:
@@ -395,7 +376,6 @@ async def test_a_node_of_the_previous_release_may_delete_messages(place: Place) 
 
 
 @pytest.mark.long
-@in_loop
 async def test_a_search_is_quick_among_many_messages(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:

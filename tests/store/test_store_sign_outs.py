@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.store.stores import Place, in_loop, opened
+from tests.store.stores import Place, opened
 from zmqchat.store import accounts
 from zmqchat.store.accounts import KEPT_MS
 from zmqchat.store.database import Store
@@ -15,7 +15,6 @@ async def ended(store: Store, *sign_ins: str) -> list[str]:
     return [one for one, standing in standings.items() if standing.is_signed_out]
 
 
-@in_loop
 async def test_a_sign_in_is_ended_for_all_nodes(place: Place) -> None:
     """At once, however often it is said, and no other one."""
     async with opened(place, "n1") as one, opened(place, "n2") as other:
@@ -27,7 +26,6 @@ async def test_a_sign_in_is_ended_for_all_nodes(place: Place) -> None:
         assert await other.read(accounts.signed_out_since, await other.time_ms() + 1000) == set()
 
 
-@in_loop
 async def test_a_sign_out_is_kept_until_all_tokens_have_ended(place: Place) -> None:
     """The next one takes away what is not needed any more."""
     assert 1000 * (max(COOKIE_S, RENEWAL_S) + 60) < KEPT_MS

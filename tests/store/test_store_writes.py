@@ -11,7 +11,6 @@ import pytest
 from tests.store.stores import (
     Place,
     draft,
-    in_loop,
     log_in,
     mark,
     one_batch,
@@ -28,7 +27,6 @@ from zmqchat.store.ids import EPOCH_MS, MessageIds
 from zmqchat.store.records import Side, Stored
 
 
-@in_loop
 async def test_a_message_comes_back_as_it_was_stored(place: Place) -> None:
     """The answer to a write and the history show the same message, with all its fields."""
     text = "你好 <b>hi</b>\n\0 👋"
@@ -44,7 +42,6 @@ async def test_a_message_comes_back_as_it_was_stored(place: Place) -> None:
         assert (await store.read(conversations.page, "u1")).messages == [message]
 
 
-@in_loop
 async def test_the_longest_message_is_stored_whole(place: Place) -> None:
     """64 KiB of UTF-8, in characters of one byte and of four."""
     async with opened(place) as store:
@@ -56,7 +53,6 @@ async def test_the_longest_message_is_stored_whole(place: Place) -> None:
         ] == texts
 
 
-@in_loop
 async def test_each_conversation_counts_for_itself(place: Place) -> None:
     """Seqs are 1, 2, 3 in each conversation, in the order the messages were queued."""
     async with opened(place) as store:
@@ -74,7 +70,6 @@ async def test_each_conversation_counts_for_itself(place: Place) -> None:
     assert store.counts.stored == 90
 
 
-@in_loop
 async def test_the_same_client_id_twice_in_one_batch_is_one_message(place: Place) -> None:
     """A copy in the same batch gets the first one's message, as a duplicate."""
     async with opened(place) as store:
@@ -89,7 +84,6 @@ async def test_the_same_client_id_twice_in_one_batch_is_one_message(place: Place
     assert (store.counts.batches, store.counts.stored, store.counts.duplicates) == (2, 2, 1)
 
 
-@in_loop
 async def test_the_same_client_id_later_is_the_same_message(place: Place) -> None:
     """A message sent again, also in another life of the node, is answered with the first one."""
     async with opened(place) as store:
@@ -100,7 +94,6 @@ async def test_the_same_client_id_later_is_the_same_message(place: Place) -> Non
         assert await store.read(conversations.last_seq, "u1") == 1
 
 
-@in_loop
 async def test_a_client_id_with_another_text_is_refused(place: Place) -> None:
     """In one batch as later, the first text stays, and its copies are told from others."""
     async with opened(place) as store:
@@ -116,7 +109,6 @@ async def test_a_client_id_with_another_text_is_refused(place: Place) -> None:
     assert store.counts.refused == 3
 
 
-@in_loop
 async def test_a_copy_behind_another_text_still_finds_the_stored_one(place: Place) -> None:
     """Copies in a batch are compared with what the database has, not with the batch's first."""
     async with opened(place) as store:
@@ -128,7 +120,6 @@ async def test_a_copy_behind_another_text_still_finds_the_stored_one(place: Plac
         assert copy == Stored(first.message, duplicate=True)
 
 
-@in_loop
 async def test_a_client_id_belongs_to_its_author_and_conversation(place: Place) -> None:
     """Two agents may use one client id, in two conversations and in the same one."""
     async with opened(place) as store:
@@ -145,7 +136,6 @@ async def test_a_client_id_belongs_to_its_author_and_conversation(place: Place) 
         ]
 
 
-@in_loop
 async def test_names_and_client_ids_are_compared_byte_by_byte(place: Place) -> None:
     """What differs in case or accent only stays apart."""
     names = ["Zoe", "zoe", "zoé"]
@@ -161,7 +151,6 @@ async def test_names_and_client_ids_are_compared_byte_by_byte(place: Place) -> N
 
 
 @pytest.mark.parametrize("bad", ["surrogate \ud800", "unwanted"])
-@in_loop
 async def test_only_the_row_that_the_database_refuses_is_refused(place: Place, bad: str) -> None:
     """The others of its batch are stored in their order, without a hole where it stood."""
     async with opened(place) as store:
@@ -182,7 +171,6 @@ async def test_only_the_row_that_the_database_refuses_is_refused(place: Place, b
     assert (store.counts.stored, store.counts.refused) == (20, 1)
 
 
-@in_loop
 async def test_a_commit_whose_answer_is_lost_is_no_duplicate(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -218,7 +206,6 @@ async def test_a_commit_whose_answer_is_lost_is_no_duplicate(
     assert (store.counts.retries, store.counts.stored, store.counts.duplicates) == (1, 4, 2)
 
 
-@in_loop
 async def test_no_commit_holds_the_event_loop_up(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -249,7 +236,6 @@ async def test_no_commit_holds_the_event_loop_up(
         assert went_on == [True] * 3, "an account"
 
 
-@in_loop
 async def test_a_connection_that_breaks_is_opened_again(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -272,7 +258,6 @@ async def test_a_connection_that_breaks_is_opened_again(
     assert store.counts.retries == 1
 
 
-@in_loop
 async def test_writes_wait_for_a_database_that_is_busy(place: Place) -> None:
     """While the database takes no writes they wait in the queue, then all are stored in order."""
     async with opened(place) as store:
@@ -288,7 +273,6 @@ async def test_writes_wait_for_a_database_that_is_busy(place: Place) -> None:
         assert [isinstance(o, Stored) and o.message.seq for o in outcomes] == list(range(1, 51))
 
 
-@in_loop
 async def test_a_full_queue_takes_no_more(place: Place) -> None:
     """Past its number of jobs or its bytes the queue says no, and yes again later."""
     async with opened(place, max_queued_jobs=3, max_queued_bytes=10_000) as store:
@@ -307,7 +291,6 @@ async def test_a_full_queue_takes_no_more(place: Place) -> None:
     assert store.counts.stored == 5
 
 
-@in_loop
 async def test_closing_finishes_what_is_queued(place: Place) -> None:
     """Everything queued before the close is stored and answered; nothing is taken after it."""
     async with opened(place) as store:
@@ -319,7 +302,6 @@ async def test_closing_finishes_what_is_queued(place: Place) -> None:
         assert await store.read(conversations.last_seq, "u1") == 1200
 
 
-@in_loop
 async def test_what_cannot_be_stored_by_the_deadline_is_refused_as_busy(place: Place) -> None:
     """A close does not wait for ever: what is left may be sent to another node."""
     async with opened(place) as store:
@@ -333,7 +315,6 @@ async def test_what_cannot_be_stored_by_the_deadline_is_refused_as_busy(place: P
         assert answer.result() is None
 
 
-@in_loop
 async def test_a_receiver_that_fails_costs_nobody_else_an_answer(
     place: Place, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -350,7 +331,6 @@ async def test_a_receiver_that_fails_costs_nobody_else_an_answer(
     assert "LookupError: a mistake" in caplog.text
 
 
-@in_loop
 async def test_appending_before_registering_is_a_mistake(place: Place) -> None:
     """Message ids need the number of the node, so the order of calls matters."""
     store = Store.open(place.url, asyncio.get_running_loop())
@@ -361,7 +341,6 @@ async def test_appending_before_registering_is_a_mistake(place: Place) -> None:
         await store.close()
 
 
-@in_loop
 async def test_ids_and_times_only_grow(place: Place) -> None:
     """Neither a clock that is set back nor a new life of the node brings an old id or time."""
     now = [2_000_000_000_000]
@@ -382,7 +361,6 @@ class StoppedClock(MessageIds):
         return super().take(EPOCH_MS + 1, count)
 
 
-@in_loop
 async def test_a_message_whose_id_is_taken_gets_another(place: Place) -> None:
     """Two instances of one node may make the same ids until the older one stops."""
     async with opened(place) as one, opened(place) as two:

@@ -12,32 +12,28 @@ from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 
 
-def test_a_node_tells_the_time_of_the_database(tmp_path: Path) -> None:
+async def test_a_node_tells_the_time_of_the_database(tmp_path: Path) -> None:
     """Its own clock is corrected by what was measured last, also while nobody answers."""
-
-    async def main() -> None:
-        wall = ahead = 0
-        loop = asyncio.get_running_loop()
-        store = Store.open(f"sqlite:///{tmp_path}/chat.db", loop, clock=lambda: wall + ahead)
-        clock = StoreClock(store, lambda: wall)
-        try:
-            wall, ahead = 1000, 250
-            assert clock.now_ms() == 1000
-            await clock.measure()
-            wall = 2000
-            assert clock.now_ms() == 2250
-            ahead = -40
-            await clock.measure()
-            assert clock.now_ms() == 1960
-        finally:
-            await store.close()
-
-        async def unavailable() -> int:
-            raise StoreUnavailable("closed")
-
-        store.time_ms = unavailable  # type: ignore[method-assign]
-        with pytest.raises(StoreUnavailable):
-            await clock.measure()
+    wall = ahead = 0
+    loop = asyncio.get_running_loop()
+    store = Store.open(f"sqlite:///{tmp_path}/chat.db", loop, clock=lambda: wall + ahead)
+    clock = StoreClock(store, lambda: wall)
+    try:
+        wall, ahead = 1000, 250
+        assert clock.now_ms() == 1000
+        await clock.measure()
+        wall = 2000
+        assert clock.now_ms() == 2250
+        ahead = -40
+        await clock.measure()
         assert clock.now_ms() == 1960
+    finally:
+        await store.close()
 
-    asyncio.run(main())
+    async def unavailable() -> int:
+        raise StoreUnavailable("closed")
+
+    store.time_ms = unavailable  # type: ignore[method-assign]
+    with pytest.raises(StoreUnavailable):
+        await clock.measure()
+    assert clock.now_ms() == 1960

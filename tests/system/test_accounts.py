@@ -68,13 +68,14 @@ async def refused(address: str, user: str) -> bool:
     return client.close_code == SIGN_IN_AGAIN and client.events == []
 
 
-def test_people_move_between_nodes_that_are_killed(tmp_path: Path) -> None:
+async def test_people_move_between_nodes_that_are_killed(tmp_path: Path) -> None:
     """An agent by the renewal token, a visitor by the identity; nothing acknowledged is lost.
 
     Tickets of a life that is over open nothing: neither on other nodes nor in the next life.
     """
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=3, auth={"mode": "accounts"}) as cluster:
+        with open_database(f"sqlite:///{cluster.database}") as transactions:
+            accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
         async with (
             Client.connect(cluster.urls, Visitor("Ann"), retries=PATIENT) as ann,
             Client.connect(cluster.urls, Account("anna", PASSWORD), retries=PATIENT) as anna,
@@ -96,11 +97,6 @@ def test_people_move_between_nodes_that_are_killed(tmp_path: Path) -> None:
             rows = await history(cluster.urls[0], both[0])
             assert rows == {message.client_id: message.seq for message in stored}
             assert len(rows) == 4 * ROUNDS
-
-    with ClusterProcesses(tmp_path, nodes=3, auth={"mode": "accounts"}) as cluster:
-        with open_database(f"sqlite:///{cluster.database}") as transactions:
-            accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
-        asyncio.run(main(cluster))
 
 
 async def history(url: str, person: Person) -> dict[str, int]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -28,10 +27,9 @@ from zmqchat.store.transactions import open_database
 pytestmark = pytest.mark.cluster
 
 
-def test_a_bot_works_and_is_nobody_at_the_desk(tmp_path: Path) -> None:
+async def test_a_bot_works_and_is_nobody_at_the_desk(tmp_path: Path) -> None:
     """On any node; it learns of everything, also that a person has taken over."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, auth={"mode": "accounts"}) as cluster:
         first, second = cluster.urls
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
@@ -92,6 +90,3 @@ def test_a_bot_works_and_is_nobody_at_the_desk(tmp_path: Path) -> None:
         assert data_of(await ask(f"{second}/api/me", newer))["role"] == "bot"
         for customer in (zoe, yan):
             await customer.close()
-
-    with ClusterProcesses(tmp_path, auth={"mode": "accounts"}) as cluster:
-        asyncio.run(main(cluster))

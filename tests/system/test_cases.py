@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from pathlib import Path
 from typing import Any
@@ -46,10 +45,10 @@ def newest(agent: V1Client) -> dict[str, Any]:
     return case
 
 
-def test_colleagues_know_whose_a_conversation_is(tmp_path: Path) -> None:
+async def test_colleagues_know_whose_a_conversation_is(tmp_path: Path) -> None:
     """On every node; and no way that serves the customer tells of it, nor of notes."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    auth = {"mode": "accounts"}
+    with ClusterProcesses(tmp_path, nodes=2, auth=auth, sessions={"agent": "many"}) as cluster:
         first, second = cluster.urls
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             for name in ("anna", "ben"):
@@ -91,7 +90,3 @@ def test_colleagues_know_whose_a_conversation_is(tmp_path: Path) -> None:
         assert not told & {Key.CASE, Key.TEAM}
         for client in (*desks, zoe, original):
             await client.close()
-
-    auth = {"mode": "accounts"}
-    with ClusterProcesses(tmp_path, nodes=2, auth=auth, sessions={"agent": "many"}) as cluster:
-        asyncio.run(main(cluster))

@@ -38,10 +38,9 @@ async def read(desk: Client, counts: dict[str, int]) -> None:
             assert event.msg == f"{counts[event.conversation]}"
 
 
-def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
+async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
     """They go where the node that leaves tells them to, and go on."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(CUSTOMERS, 0)
         async with contextlib.AsyncExitStack() as stack, asyncio.TaskGroup() as group:
@@ -63,14 +62,10 @@ def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
             await until("all is read", lambda: counts == written, lambda: (counts, written))
             reading.cancel()
 
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> None:
+async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> None:
     """Messages are stored by another one, whether they go by WebSocket or by REST."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2) as cluster:
         async with (
             Client.connect(cluster.urls, Name("u1"), retries=3) as first,
             Client.connect(cluster.urls, Name("u2")) as second,
@@ -82,9 +77,6 @@ def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> None:
             await asyncio.to_thread(cluster.await_whole)
             with frozen(functools.partial(cluster.send, second.welcome.node)):
                 assert (await second.send("later", delay=3600)).due_at is not None
-
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(main(cluster))
 
 
 def test_the_first_example_works_as_it_stands(

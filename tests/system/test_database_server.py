@@ -32,12 +32,15 @@ async def _crash(server: Server) -> None:
     server.launch()
 
 
-def test_a_database_server_that_goes_away_loses_nothing(
+async def test_a_database_server_that_goes_away_loses_nothing(
     tmp_path: Path, server_type: type[Server]
 ) -> None:
     """It is restarted and killed while four customers write; nodes say so, and go on."""
-
-    async def main(server: Server, urls: list[str]) -> None:
+    with (
+        server_type(tmp_path / "server") as server,
+        ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster,
+    ):
+        urls = cluster.urls
         desk = await V1Client(DESK).start(urls[0])
         clients = [
             await V1Client(user).start(urls[n % len(urls)]) for n, user in enumerate(CUSTOMERS)
@@ -66,12 +69,6 @@ def test_a_database_server_that_goes_away_loses_nothing(
         assert len(set(seen)) == len(seen)
         for client in (desk, *clients):
             await client.close()
-
-    with (
-        server_type(tmp_path / "server") as server,
-        ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster,
-    ):
-        asyncio.run(main(server, cluster.urls))
 
 
 async def _all_go_on(writers: list[Writer]) -> None:
@@ -139,10 +136,10 @@ def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> None:
 
 
 @pytest.mark.long
-def test_of_two_logins_at_the_same_moment_one_stays(tmp_path: Path, server: Server) -> None:
+async def test_of_two_logins_at_the_same_moment_one_stays(tmp_path: Path, server: Server) -> None:
     """The server's rows decide: of two nodes that ask at once, one gives the newer login."""
-
-    async def main(urls: list[str]) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster:
+        urls = cluster.urls
         last = None
         for turn in range(1, 4):
             pair = await asyncio.gather(*(V1Client(DESK).start(url) for url in urls))
@@ -154,9 +151,6 @@ def test_of_two_logins_at_the_same_moment_one_stays(tmp_path: Path, server: Serv
             assert last.of(4) == []
         assert last is not None
         await last.close()
-
-    with ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster:
-        asyncio.run(main(cluster.urls))
 
 
 async def _stays(pair: list[V1Client]) -> V1Client:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 from pathlib import Path
 
@@ -24,12 +23,13 @@ VICTIMS = ("n5", "n4", "n5")
     ("topology", "forwarders", "most_s"),
     [pytest.param("direct", 0, 10.0, marks=pytest.mark.long), ("forwarder", 2, 30.0)],
 )
-def test_users_of_a_killed_node_are_soon_not_online(
+async def test_users_of_a_killed_node_are_soon_not_online(
     tmp_path: Path, topology: str, forwarders: int, most_s: float
 ) -> None:
     """On no desk; who has come elsewhere is never told as offline; a new life brings no ghosts."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=5, topology=topology, forwarders=forwarders, **SETTINGS
+    ) as cluster:
         scene = await Scene(cluster).start()
         assert max([await scene.kill(victim) for victim in VICTIMS]) < most_s
         await scene.enters("newcomer", VICTIMS[-1])
@@ -38,30 +38,21 @@ def test_users_of_a_killed_node_are_soon_not_online(
         assert not scene.closed_wrongly()
         await scene.close()
 
-    with ClusterProcesses(
-        tmp_path, nodes=5, topology=topology, forwarders=forwarders, **SETTINGS
-    ) as cluster:
-        asyncio.run(main(cluster))
-
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
+async def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
     """Then everybody agrees again, the frozen node too."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=3, topology=topology, forwarders=forwarders, **SETTINGS
+    ) as cluster:
         scene = await Scene(cluster).start()
         assert await scene.freeze("frozen", "n3") < 30.0
         await scene.agrees()
         assert await scene.listed() == dict.fromkeys(scene.desks, (scene.online, []))
         assert not scene.closed_wrongly()
         await scene.close()
-
-    with ClusterProcesses(
-        tmp_path, nodes=3, topology=topology, forwarders=forwarders, **SETTINGS
-    ) as cluster:
-        asyncio.run(main(cluster))
 
 
 @pytest.mark.long

@@ -350,13 +350,9 @@ def test_a_thousand_sign_ins(tmp_path: Path) -> None:
         assert statuses[429] > 900
 
 
-def test_no_request_holds_a_node_up(tmp_path: Path) -> None:
+async def test_no_request_holds_a_node_up(tmp_path: Path) -> None:
     """The dearest of each kind takes milliseconds of the event loop before others have a turn."""
-
-    async def main() -> None:
+    with watched_node(tmp_path) as (cluster, times):
         world = await furnished(cluster)
         spent = {ask: await cost(world, ask, times) for ask in ASKS}
         assert not {ask: one for ask, one in spent.items() if one.longest_ms > MOST_LOOP_MS}
-
-    with watched_node(tmp_path) as (cluster, times):
-        asyncio.run(main())

@@ -19,10 +19,11 @@ pytestmark = pytest.mark.cluster
 AWAY_S = 7.0  # longer than a node may be silent, and than users linger
 
 
-def test_with_one_of_two_nothing_changes(tmp_path: Path) -> None:
+async def test_with_one_of_two_nothing_changes(tmp_path: Path) -> None:
     """No desk is told anything but that somebody left; messages arrive; and so with the other."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=2, topology="forwarder", forwarders=2, **SETTINGS
+    ) as cluster:
         scene = await Scene(cluster).start()
         writer = await scene.enters("writer", "n2")
         for name in cluster.forwarders:
@@ -44,16 +45,12 @@ def test_with_one_of_two_nothing_changes(tmp_path: Path) -> None:
             await all_connected(cluster, name)
         await scene.close()
 
-    with ClusterProcesses(
-        tmp_path, nodes=2, topology="forwarder", forwarders=2, **SETTINGS
-    ) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_while_the_only_one_is_away_the_others_are_unknown(tmp_path: Path) -> None:
+async def test_while_the_only_one_is_away_the_others_are_unknown(tmp_path: Path) -> None:
     """Nobody is told offline who was not, and soon after its return all is right again."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=2, topology="forwarder", forwarders=1, **SETTINGS
+    ) as cluster:
         scene = await Scene(cluster).start()
         found = await take_away(scene, AWAY_S)
         assert found.unknown_s < 10.0
@@ -61,8 +58,3 @@ def test_while_the_only_one_is_away_the_others_are_unknown(tmp_path: Path) -> No
         assert found.left_s < 15.0
         assert found.wrong == set()
         await scene.close()
-
-    with ClusterProcesses(
-        tmp_path, nodes=2, topology="forwarder", forwarders=1, **SETTINGS
-    ) as cluster:
-        asyncio.run(main(cluster))

@@ -54,12 +54,11 @@ def _await_answers_but(url: str, silent: str) -> None:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_what_a_node_that_is_ready_publishes_is_heard_by_all(
+async def test_what_a_node_that_is_ready_publishes_is_heard_by_all(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
     """The first message of a conversation, of which nothing follows, both ways; again and again."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=3, topology=topology, forwarders=forwarders) as cluster:
         desk = await V1Client(DESK).start(cluster.url_of["n1"])
         await desk.wait_for(0)
         for number in range(ROUNDS):
@@ -79,9 +78,6 @@ def test_what_a_node_that_is_ready_publishes_is_heard_by_all(
             await elsewhere.close()
         await desk.close()
         assert NO_ANSWER not in cluster.log("n3")
-
-    with ClusterProcesses(tmp_path, nodes=3, topology=topology, forwarders=forwarders) as cluster:
-        asyncio.run(main(cluster))
 
 
 def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:

@@ -32,10 +32,9 @@ class Mover(V1Client):
         return await V1Client(self.user).start(drain["url"])
 
 
-def test_clients_move_to_a_living_node_and_no_desk_hears_of_it(tmp_path: Path) -> None:
+async def test_clients_move_to_a_living_node_and_no_desk_hears_of_it(tmp_path: Path) -> None:
     """Pages follow DRAIN, the original's clients are closed and connect again by themselves."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2) as cluster:
         first, second = cluster.urls
         desk = await V1Client(DESK).start(first)
         movers = [await Mover(f"u{number}").start(second) for number in range(20)]
@@ -67,6 +66,3 @@ def test_clients_move_to_a_living_node_and_no_desk_hears_of_it(tmp_path: Path) -
         assert desk.of(2) == []
         for client in [*moved, desk]:
             await client.close()
-
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(main(cluster))

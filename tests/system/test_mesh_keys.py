@@ -81,13 +81,19 @@ class Talker:
 
 @pytest.mark.long
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_a_key_is_replaced_under_load(tmp_path: Path, topology: str, forwarders: int) -> None:
+async def test_a_key_is_replaced_under_load(tmp_path: Path, topology: str, forwarders: int) -> None:
     """In each step all restart in turn: nothing acknowledged is lost, nobody is told offline."""
     old, new = new_key(), new_key()
     keys = tmp_path / "mesh.keys"
     keys.write_text(f"{old}\n")
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path,
+        nodes=2,
+        topology=topology,
+        forwarders=forwarders,
+        keys_file=keys,
+        **SETTINGS,
+    ) as cluster:
         crowd = Crowd(cluster, CUSTOMERS)
         await crowd.start()
         talker = Talker(cluster)
@@ -110,27 +116,18 @@ def test_a_key_is_replaced_under_load(tmp_path: Path, topology: str, forwarders:
         assert len(talker.acknowledged) > 100
         await crowd.stop()
 
-    with ClusterProcesses(
-        tmp_path,
-        nodes=2,
-        topology=topology,
-        forwarders=forwarders,
-        keys_file=keys,
-        **SETTINGS,
-    ) as cluster:
-        asyncio.run(main(cluster))
-
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
 @pytest.mark.parametrize("has_key", [False, True], ids=["without", "wrong"])
-def test_a_stranger_hears_nothing_and_is_not_heard(
+async def test_a_stranger_hears_nothing_and_is_not_heard(
     tmp_path: Path, topology: str, forwarders: int, has_key: bool
 ) -> None:
     """On every port of the mesh, with no key or with another, while customers and desk talk."""
     keys = tmp_path / "mesh.keys"
     keys.write_text(new_key())
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=2, topology=topology, forwarders=forwarders, keys_file=keys
+    ) as cluster:
         context = zmq.Context()
         try:
             ears = [_stranger(context, zmq.SUB, end, has_key) for end in _publishing(cluster)]
@@ -155,11 +152,6 @@ def test_a_stranger_hears_nothing_and_is_not_heard(
             await asyncio.gather(desk.close(), customer.close())
         finally:
             context.destroy(linger=0)
-
-    with ClusterProcesses(
-        tmp_path, nodes=2, topology=topology, forwarders=forwarders, keys_file=keys
-    ) as cluster:
-        asyncio.run(main(cluster))
 
 
 def _publishing(cluster: ClusterProcesses) -> list[str]:

@@ -32,12 +32,13 @@ async def _unknown(url: str, user: str, expected: bool) -> None:
     ("topology", "forwarders", "frozen"),
     [("forwarder", 1, "f1"), pytest.param("direct", 0, "n3", marks=pytest.mark.long)],
 )
-def test_it_and_its_healing_kick_nobody_who_logged_in_once(
+async def test_it_and_its_healing_kick_nobody_who_logged_in_once(
     tmp_path: Path, topology: str, forwarders: int, frozen: str
 ) -> None:
     """Neither who was there before nor who came meanwhile; a second login still ends the first."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=3, topology=topology, forwarders=forwarders, sessions=ONE_EACH
+    ) as cluster:
         first, second, third = cluster.urls
         desk = await V1Client(DESK).start(first)
         before = [
@@ -74,8 +75,3 @@ def test_it_and_its_healing_kick_nobody_who_logged_in_once(
         for client in (*everybody, desk, again):
             assert (client.close_code, client.of(RE_OPEN)) == (None, [])
             await client.close()
-
-    with ClusterProcesses(
-        tmp_path, nodes=3, topology=topology, forwarders=forwarders, sessions=ONE_EACH
-    ) as cluster:
-        asyncio.run(main(cluster))

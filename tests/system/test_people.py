@@ -55,10 +55,9 @@ async def forgotten(url: str) -> None:
     assert (await answer(f"{url}/chatMsg/getUserList"))["data"] == ["u2"]
 
 
-def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path) -> None:
+async def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path) -> None:
     """Also from a node that was frozen meanwhile, and from one that was down; others chat on."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=3, **SETTINGS) as cluster:
         first, second, third = cluster.urls
         person, tab = await V1Client("u1").start(first), await V1Client("u1").start(third)
         other = await V1Client("u2").start(first)
@@ -100,14 +99,10 @@ def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path) -> No
         for client in (late, *desks):
             await client.close()
 
-    with ClusterProcesses(tmp_path, nodes=3, **SETTINGS) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_a_disabled_account_is_shut_out_of_every_node(tmp_path: Path) -> None:
+async def test_a_disabled_account_is_shut_out_of_every_node(tmp_path: Path) -> None:
     """All its sessions are closed for good within seconds, and the audit tells where."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
         await operate(cluster, "user", "add", "u1", "--role", "customer")
         tabs = [await V1Client("u1").start(url) for url in cluster.urls]
         other = await V1Client("u2").start(cluster.urls[0])
@@ -119,6 +114,3 @@ def test_a_disabled_account_is_shut_out_of_every_node(tmp_path: Path) -> None:
         entries = json.loads(await operate(cluster, "audit", "--json", "--user", "u1"))
         closed = {entry["node"] for entry in entries if entry["action"] == "session_closed"}
         assert closed == {"n1", "n2"}
-
-    with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
-        asyncio.run(main(cluster))

@@ -25,12 +25,11 @@ async def _desk_at(url: str) -> OriginalClient:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_customers_of_every_node_come_and_go(
+async def test_customers_of_every_node_come_and_go(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
     """A desk that opens late gets all of them, a killed node takes its own along."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=3, topology=topology, forwarders=forwarders) as cluster:
         first, second, third = cluster.urls
         u1 = await V1Client("u1").start(first)
         u2 = await V1Client("u2").start(second)
@@ -51,6 +50,3 @@ def test_customers_of_every_node_come_and_go(
         await _online(desk, {"both", "u3"})
         for client in (both[1], u3, desk):
             await client.close()
-
-    with ClusterProcesses(tmp_path, nodes=3, topology=topology, forwarders=forwarders) as cluster:
-        asyncio.run(main(cluster))

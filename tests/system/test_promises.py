@@ -84,42 +84,34 @@ def test_one_forwarder_dies(site: Site, victim: str) -> None:
     asyncio.run(one_forwarder_dies(site, victim))
 
 
-def test_the_same_client_id_from_two_nodes_at_once(site: Site) -> None:
+async def test_the_same_client_id_from_two_nodes_at_once(site: Site) -> None:
     """A thousand copies are one message, and every acknowledgement names it."""
-
-    async def main() -> None:
-        async with pair(site) as (phone, _desk):
-            laptop = await Timed(phone.user).start(site.cluster.url_of["n2"])
-            await asyncio.gather(
-                *(
-                    client.say("the same", client_id="same")
-                    for _ in range(COPIES // 2)
-                    for client in (phone, laptop)
-                )
+    async with pair(site) as (phone, _desk):
+        laptop = await Timed(phone.user).start(site.cluster.url_of["n2"])
+        await asyncio.gather(
+            *(
+                client.say("the same", client_id="same")
+                for _ in range(COPIES // 2)
+                for client in (phone, laptop)
             )
-            acks: list[Event] = []
-            for client in (phone, laptop):
-                await until(
-                    f"{COPIES // 2} acknowledgements",
-                    functools.partial(_all_acknowledged, client),
-                    lambda: [len(client.of(Key.ACK)) for client in (phone, laptop)],
-                )
-                acks += [ack["data"] for ack in _acks(client)]
-            assert len({(ack["id"], ack["seq"]) for ack in acks}) == 1
-            assert sum(not ack["duplicate"] for ack in acks) == 1
-            stored = await answer(
-                f"{site.cluster.url_of['n2']}/chatMsg/getHistoryChat/{phone.user}"
+        )
+        acks: list[Event] = []
+        for client in (phone, laptop):
+            await until(
+                f"{COPIES // 2} acknowledgements",
+                functools.partial(_all_acknowledged, client),
+                lambda: [len(client.of(Key.ACK)) for client in (phone, laptop)],
             )
-            assert [row["id"] for row in stored["data"] if row["clientId"] == "same"] == [
-                acks[0]["id"]
-            ]
-            for client in (phone, laptop):
-                await client.shows("the same")
-                shown = [event["data"]["msg"] for event in client.of(Key.MESSAGE)]
-                assert shown.count("the same") == 1
-            await laptop.close()
-
-    asyncio.run(main())
+            acks += [ack["data"] for ack in _acks(client)]
+        assert len({(ack["id"], ack["seq"]) for ack in acks}) == 1
+        assert sum(not ack["duplicate"] for ack in acks) == 1
+        stored = await answer(f"{site.cluster.url_of['n2']}/chatMsg/getHistoryChat/{phone.user}")
+        assert [row["id"] for row in stored["data"] if row["clientId"] == "same"] == [acks[0]["id"]]
+        for client in (phone, laptop):
+            await client.shows("the same")
+            shown = [event["data"]["msg"] for event in client.of(Key.MESSAGE)]
+            assert shown.count("the same") == 1
+        await laptop.close()
 
 
 def _acks(client: Timed) -> list[Event]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import itertools
 from pathlib import Path
 
@@ -40,10 +39,10 @@ async def _reload(page: Connection, url: str) -> Connection:
     return again
 
 
-def test_two_hundred_in_a_row_make_no_offline_notice(tmp_path: Path) -> None:
+async def test_two_hundred_in_a_row_make_no_offline_notice(tmp_path: Path) -> None:
     """Pages of both kinds go from node to node; only who really leaves afterwards is gone."""
-
-    async def main(urls: list[str]) -> None:
+    with ClusterProcesses(tmp_path, nodes=3, sessions={"agent": "many"}) as cluster:
+        urls = cluster.urls
         desks = [await V1Client(DESK).start(url) for url in urls]
         original = await OriginalDesk(urls[0]).start()
         leaver = await V1Client("leaver").start(urls[1])
@@ -67,6 +66,3 @@ def test_two_hundred_in_a_row_make_no_offline_notice(tmp_path: Path) -> None:
         assert [sorted(left) for left in original.closes] == [["old", "v1"]]
         for client in (*desks, original, *pages):
             await client.close()
-
-    with ClusterProcesses(tmp_path, nodes=3, sessions={"agent": "many"}) as cluster:
-        asyncio.run(main(cluster.urls))

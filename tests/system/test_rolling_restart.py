@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -22,12 +21,13 @@ BACK_WITHIN_S = 30.0
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_every_client_is_soon_back_and_no_desk_misses_anybody(
+async def test_every_client_is_soon_back_and_no_desk_misses_anybody(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
     """Pages follow DRAIN, the original's come back by themselves; every node ends with 0."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(
+        tmp_path, nodes=3, topology=topology, forwarders=forwarders, **SETTINGS
+    ) as cluster:
         crowd = Crowd(cluster, CUSTOMERS)
         await crowd.start()
         rolled = await crowd.roll()
@@ -35,8 +35,3 @@ def test_every_client_is_soon_back_and_no_desk_misses_anybody(
         assert max(rolled.outages_s) < BACK_WITHIN_S
         assert rolled.mistakes == []
         await crowd.stop()
-
-    with ClusterProcesses(
-        tmp_path, nodes=3, topology=topology, forwarders=forwarders, **SETTINGS
-    ) as cluster:
-        asyncio.run(main(cluster))

@@ -28,10 +28,9 @@ def _run(cluster: ClusterProcesses, *command: str) -> str:
     return subprocess.run(argv, capture_output=True, text=True, check=False).stdout
 
 
-def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> None:
+async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> None:
     """Its exit code keeps a supervisor from starting it again; `status` reports it for a while."""
-
-    async def main(cluster: ClusterProcesses, second: Process) -> None:
+    with ClusterProcesses(tmp_path) as cluster, _second(cluster) as second:
         old = await V1Client("u1").start(cluster.url_of["n1"])
         await old.wait_for(0)
         for number in range(3):
@@ -47,9 +46,6 @@ def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> None:
         await desk.wait_for(3, 1)
         for client in (old, new, desk):
             await client.close()
-
-    with ClusterProcesses(tmp_path) as cluster, _second(cluster) as second:
-        asyncio.run(main(cluster, second))
         log = cluster.log("n1")
         assert "another instance of node n1 was started at 127.0.0.1:" in log
         assert "Traceback" not in log

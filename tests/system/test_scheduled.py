@@ -71,7 +71,7 @@ def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
         assert max(late_ms) < LONGEST_S * 1000
 
 
-def test_a_transaction_whose_node_is_killed(tmp_path: Path) -> None:
+async def test_a_transaction_whose_node_is_killed(tmp_path: Path) -> None:
     """Before it is let go, or while that is asked for: another node delivers it, once."""
 
     async def hold(url: str, client_id: str) -> None:
@@ -82,7 +82,7 @@ def test_a_transaction_whose_node_is_killed(tmp_path: Path) -> None:
         body = {"act": "deliver", "sender": "u1"}
         return data_of(await ask(f"{url}/scheduled/{client_id}", body=body))
 
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=3) as cluster:
         for number, pause_s in enumerate((None, 0, 0.002, 0.005, 0.02)):
             first, second, third = (f"{url}/api/messages" for url in cluster.urls)
             await hold(first, f"c{number}")
@@ -100,6 +100,3 @@ def test_a_transaction_whose_node_is_killed(tmp_path: Path) -> None:
             cluster.start("n1")
         history = await answer(f"{cluster.urls[1]}/chatMsg/getHistoryChat/u1")
         assert [row["msg"] for row in history["data"]] == ["c0", "c1", "c2", "c3", "c4"]
-
-    with ClusterProcesses(tmp_path, nodes=3) as cluster:
-        asyncio.run(main(cluster))

@@ -59,12 +59,12 @@ async def _works(desk: V1Client) -> None:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_of_two_logins_at_the_same_moment_one_stays(
+async def test_of_two_logins_at_the_same_moment_one_stays(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
     """Again and again two pages connect at once to two nodes: one is told to go, the other not."""
-
-    async def main(urls: list[str]) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, topology=topology, forwarders=forwarders) as cluster:
+        urls = cluster.urls
         last = await V1Client(DESK).start(urls[0])
         for _ in range(ROUNDS):
             pair = await asyncio.gather(*(V1Client(DESK).start(url) for url in urls))
@@ -78,14 +78,11 @@ def test_of_two_logins_at_the_same_moment_one_stays(
         assert last.of(4) == []
         await last.close()
 
-    with ClusterProcesses(tmp_path, nodes=2, topology=topology, forwarders=forwarders) as cluster:
-        asyncio.run(main(cluster.urls))
 
-
-def test_an_original_client_is_told_and_closed(tmp_path: Path) -> None:
+async def test_an_original_client_is_told_and_closed(tmp_path: Path) -> None:
     """It does not know key 4, and is closed all the same; the other goes on."""
-
-    async def main(first: str, second: str) -> None:
+    with ClusterProcesses(tmp_path, nodes=2) as cluster:
+        first, second = cluster.urls
         desk = await OriginalClient(DESK, first).start()
         other = await V1Client(DESK).start(second)
         await desk.ended()
@@ -93,14 +90,11 @@ def test_an_original_client_is_told_and_closed(tmp_path: Path) -> None:
         await _works(other)
         await other.close()
 
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(main(*cluster.urls))
 
-
-def test_a_page_that_reconnects_takes_nothing_over(tmp_path: Path) -> None:
+async def test_a_page_that_reconnects_takes_nothing_over(tmp_path: Path) -> None:
     """Its old session closes with 1000 and no key 4, on the same node and on another."""
-
-    async def main(first: str, second: str) -> None:
+    with ClusterProcesses(tmp_path, nodes=2) as cluster:
+        first, second = cluster.urls
         page = await V1Client(DESK).start(first)
         for url in (second, second, first):
             again = await _come_back(page, url)
@@ -116,14 +110,10 @@ def test_a_page_that_reconnects_takes_nothing_over(tmp_path: Path) -> None:
         await _works(other)
         await other.close()
 
-    with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(main(*cluster.urls))
 
-
-def test_a_ghost_cannot_write(tmp_path: Path) -> None:
+async def test_a_ghost_cannot_write(tmp_path: Path) -> None:
     """With no word between the nodes the older session writes in vain, and then is told."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, topology="forwarder", forwarders=1) as cluster:
         first, second = cluster.urls
         ghost = await V1Client(DESK).start(first)
         await _works(ghost)
@@ -138,14 +128,11 @@ def test_a_ghost_cannot_write(tmp_path: Path) -> None:
         assert [message["msg"] for message in history["data"]] == ["message 0", "message 0"]
         await desk.close()
 
-    with ClusterProcesses(tmp_path, nodes=2, topology="forwarder", forwarders=1) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_customers_and_agents_who_may_have_many_keep_all(tmp_path: Path) -> None:
+async def test_customers_and_agents_who_may_have_many_keep_all(tmp_path: Path) -> None:
     """Two sessions of a customer by default, and of the desk where the file says so."""
-
-    async def main(urls: list[str]) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, sessions={"agent": "many"}) as cluster:
+        urls = cluster.urls
         clients = [await V1Client(user).start(url) for user in ("u1", DESK) for url in urls]
         await clients[0].say("hello")
         for client in clients:
@@ -154,6 +141,3 @@ def test_customers_and_agents_who_may_have_many_keep_all(tmp_path: Path) -> None
             assert welcome["data"]["continue"] is None
             assert client.of(4) == []
             await client.close()
-
-    with ClusterProcesses(tmp_path, nodes=2, sessions={"agent": "many"}) as cluster:
-        asyncio.run(main(cluster.urls))

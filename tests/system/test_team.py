@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -44,10 +43,9 @@ async def is_told(customer: V1Client, *, here: bool) -> None:
     await until(f"here={here}", known, lambda: customer.events)
 
 
-def test_customers_know_whether_anybody_is_there(tmp_path: Path) -> None:
+async def test_customers_know_whether_anybody_is_there(tmp_path: Path) -> None:
     """On each node, and from the first moment."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, auth={"mode": "accounts"}) as cluster:
         first, second = cluster.urls
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
@@ -68,6 +66,3 @@ def test_customers_know_whether_anybody_is_there(tmp_path: Path) -> None:
         cluster.kill("n2")
         await is_told(zoe, here=False)
         await zoe.close()
-
-    with ClusterProcesses(tmp_path, auth={"mode": "accounts"}) as cluster:
-        asyncio.run(main(cluster))

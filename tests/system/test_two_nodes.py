@@ -40,10 +40,9 @@ def _told_at(desk: Desk, user: str, name: str) -> float:
     return at
 
 
-def test_a_killed_node_is_down_when_its_port_refuses(tmp_path: Path) -> None:
+async def test_a_killed_node_is_down_when_its_port_refuses(tmp_path: Path) -> None:
     """Its users are unknown, it is down after two seconds, and they are offline 5 s later."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
         scene = await Scene(cluster).start()
         gone = await scene.enters("gone", "n2")
         await scene.agrees()
@@ -62,14 +61,10 @@ def test_a_killed_node_is_down_when_its_port_refuses(tmp_path: Path) -> None:
         await scene.agrees()
         await scene.close()
 
-    with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
-        asyncio.run(main(cluster))
 
-
-def test_a_link_that_is_merely_cut_is_given_until_the_deadline(tmp_path: Path) -> None:
+async def test_a_link_that_is_merely_cut_is_given_until_the_deadline(tmp_path: Path) -> None:
     """The port of a frozen node does not refuse: it is unknown soon, and down not before 5 s."""
-
-    async def main(cluster: ClusterProcesses) -> None:
+    with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
         scene = await Scene(cluster).start()
         await scene.enters("frozen", "n2")
         await scene.agrees()
@@ -84,6 +79,3 @@ def test_a_link_that_is_merely_cut_is_given_until_the_deadline(tmp_path: Path) -
         await scene.agrees()
         assert not scene.closed_wrongly()
         await scene.close()
-
-    with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
-        asyncio.run(main(cluster))

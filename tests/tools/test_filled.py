@@ -6,13 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import SqlitePlace, draft, in_loop, opened, store_it
+from tests.store.stores import SqlitePlace, draft, opened, store_it
 from tests.tools.bench.filled import TEXT, fill
 from zmqchat.store import conversations
 
 
 @pytest.mark.parametrize("random_ids", [False, True])
-@in_loop
 async def test_a_store_goes_on_with_a_filled_database(tmp_path: Path, random_ids: bool) -> None:
     """Its messages are read and found, nothing is left to be indexed, and new ones come behind."""
     place = SqlitePlace(tmp_path)

@@ -45,46 +45,39 @@ async def ask(url: str, tls: Tls) -> Answer:
     return answer
 
 
-def test_a_private_certificate_is_trusted_if_configured(tmp_path: Path) -> None:
+async def test_a_private_certificate_is_trusted_if_configured(tmp_path: Path) -> None:
     """By its authority, or as the certificate of this cluster; else the answer says why not."""
     make_certificates(tmp_path)
-
-    async def main() -> None:
-        async with listening(tmp_path) as port:
-            url = f"https://localhost:{port}"
-            for tls in (
-                Tls(ca=str(tmp_path / "ca.pem")),
-                Tls(cert=str(tmp_path / "server.pem"), key=str(tmp_path / "server.key")),
-            ):
-                assert (await ask(url, tls)).data == "fine"
-            assert (await ask(url, Tls(ca=str(tmp_path / "stranger.pem")))).problem == (
-                "its certificate is not trusted: unable to get local issuer certificate;"
-                " see tls.ca in nodes.yaml"
-            )
-            elsewhere = await ask(f"https://127.0.0.1:{port}", Tls(ca=str(tmp_path / "ca.pem")))
-            assert elsewhere.problem == (
-                "its certificate is not trusted: IP address mismatch, certificate is not valid for"
-                " '127.0.0.1'"
-            )
-
-    asyncio.run(main())
+    async with listening(tmp_path) as port:
+        url = f"https://localhost:{port}"
+        for tls in (
+            Tls(ca=str(tmp_path / "ca.pem")),
+            Tls(cert=str(tmp_path / "server.pem"), key=str(tmp_path / "server.key")),
+        ):
+            assert (await ask(url, tls)).data == "fine"
+        assert (await ask(url, Tls(ca=str(tmp_path / "stranger.pem")))).problem == (
+            "its certificate is not trusted: unable to get local issuer certificate;"
+            " see tls.ca in nodes.yaml"
+        )
+        elsewhere = await ask(f"https://127.0.0.1:{port}", Tls(ca=str(tmp_path / "ca.pem")))
+        assert elsewhere.problem == (
+            "its certificate is not trusted: IP address mismatch, certificate is not valid for"
+            " '127.0.0.1'"
+        )
 
 
-def test_a_node_that_speaks_no_tls_is_no_missing_permission() -> None:
+async def test_a_node_that_speaks_no_tls_is_no_missing_permission() -> None:
     """OpenSSL numbers its errors by itself."""
 
-    async def main() -> None:
-        def serve(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
-            writer.close()
+    def serve(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+        writer.close()
 
-        server = await asyncio.start_server(serve, "127.0.0.1", 0)
-        async with server:
-            port = server.sockets[0].getsockname()[1]
-            problem = (await ask(f"https://127.0.0.1:{port}", Tls())).problem
-        assert problem == "TLS connection failed: wrong version number"
-
-    asyncio.run(main())
+    server = await asyncio.start_server(serve, "127.0.0.1", 0)
+    async with server:
+        port = server.sockets[0].getsockname()[1]
+        problem = (await ask(f"https://127.0.0.1:{port}", Tls())).problem
+    assert problem == "TLS connection failed: wrong version number"
 
 
 def test_an_authority_that_cannot_be_read_is_named(tmp_path: Path) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from pathlib import Path
 from typing import Any
@@ -26,49 +25,43 @@ def token(**claims: Any) -> str:
     return jwt.encode(whole, SITE_SECRET, algorithm="HS256")
 
 
-def test_what_is_told_is_kept_apart(tmp_path: Path) -> None:
+async def test_what_is_told_is_kept_apart(tmp_path: Path) -> None:
     """By who told it; each part replaces what was there of it, and agents hear of news only."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            signed = token(
-                email="zoe@example.com", fields={"Plan": "pro", "Orders": 3, "VIP": True}
-            )
-            granted = data_of(await ask(f"{here.url}/api/identity", body={"token": signed}))
-            zoe = bearer(granted["user"], granted["token"])
-            anna = await connected(here.url, here["anna"])
-            address = f"{here.url}/api/customers/{zoe.user}"
-            visit = {"title": "Tents", "address": PAGE, "timeZone": "Europe/Zurich"}
-            said = {"fields": {"Cart": 2}}
-            told = {"visit": visit, "said": said, "token": signed}
-            for _ in range(2):
-                assert data_of(await ask(address, zoe, told)) == {"email": "zoe@example.com"}
-            others = token(sub="43", fields={"Plan": "free"})
-            data_of(await ask(address, zoe, {"token": others}))  # proves nothing of her
-            assert data_of(await ask(address, zoe, {"email": "z@example.com"})) == {
-                "email": "z@example.com"
-            }
-            proven = {
-                "email": "zoe@example.com",
-                "fields": {"Plan": "pro", "Orders": "3", "VIP": "true"},
-            }
-            assert data_of(await ask(address, here["anna"])) == {
-                "blocked": False,
-                "email": "z@example.com",
-                "visit": visit,
-                "said": {"fields": {"Cart": "2"}},
-                "proven": proven,
-            }
-            await anna.wait_for(Key.CUSTOMER, 2)
-            assert [event["data"] for event in anna.of(Key.CUSTOMER)] == [
-                {"conversation": zoe.user, "displayName": "Zoé"}
-            ] * 2
-            await anna.close()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        signed = token(email="zoe@example.com", fields={"Plan": "pro", "Orders": 3, "VIP": True})
+        granted = data_of(await ask(f"{here.url}/api/identity", body={"token": signed}))
+        zoe = bearer(granted["user"], granted["token"])
+        anna = await connected(here.url, here["anna"])
+        address = f"{here.url}/api/customers/{zoe.user}"
+        visit = {"title": "Tents", "address": PAGE, "timeZone": "Europe/Zurich"}
+        said = {"fields": {"Cart": 2}}
+        told = {"visit": visit, "said": said, "token": signed}
+        for _ in range(2):
+            assert data_of(await ask(address, zoe, told)) == {"email": "zoe@example.com"}
+        others = token(sub="43", fields={"Plan": "free"})
+        data_of(await ask(address, zoe, {"token": others}))  # proves nothing of her
+        assert data_of(await ask(address, zoe, {"email": "z@example.com"})) == {
+            "email": "z@example.com"
+        }
+        proven = {
+            "email": "zoe@example.com",
+            "fields": {"Plan": "pro", "Orders": "3", "VIP": "true"},
+        }
+        assert data_of(await ask(address, here["anna"])) == {
+            "blocked": False,
+            "email": "z@example.com",
+            "visit": visit,
+            "said": {"fields": {"Cart": "2"}},
+            "proven": proven,
+        }
+        await anna.wait_for(Key.CUSTOMER, 2)
+        assert [event["data"] for event in anna.of(Key.CUSTOMER)] == [
+            {"conversation": zoe.user, "displayName": "Zoé"}
+        ] * 2
+        await anna.close()
 
 
-def test_what_is_not_taken(tmp_path: Path) -> None:
+async def test_what_is_not_taken(tmp_path: Path) -> None:
     """Each with what was expected; nothing of it is kept."""
     bad: tuple[tuple[dict[str, Any], str], ...] = (
         ({"email": "zoe"}, "email: expected an e-mail address"),
@@ -78,21 +71,17 @@ def test_what_is_not_taken(tmp_path: Path) -> None:
         ({"visit": {"address": "javascript:alert(1)"}}, "address: expected the address of a page"),
         ({"visit": {"address": "https://shop.example@evil.example/"}}, "the address of a page"),
     )
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            ann = here["ann"]
-            address = f"{here.url}/api/customers/{ann.user}"
-            for told, why in bad:
-                answer = await ask(address, ann, told)
-                assert error_of(answer) == (400, "bad_argument"), told
-                assert why in answer.body.decode()
-            assert data_of(await ask(address, here["anna"])) == {"blocked": False}
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        ann = here["ann"]
+        address = f"{here.url}/api/customers/{ann.user}"
+        for told, why in bad:
+            answer = await ask(address, ann, told)
+            assert error_of(answer) == (400, "bad_argument"), told
+            assert why in answer.body.decode()
+        assert data_of(await ask(address, here["anna"])) == {"blocked": False}
 
 
-def test_a_wrong_fact_is_left_out_alone(tmp_path: Path) -> None:
+async def test_a_wrong_fact_is_left_out_alone(tmp_path: Path) -> None:
     """The others are stored, and the answer names the one that is not."""
     facts: tuple[tuple[dict[str, Any], dict[str, Any], str], ...] = (
         ({"email": None, "fields": None}, {}, ""),
@@ -111,51 +100,39 @@ def test_a_wrong_fact_is_left_out_alone(tmp_path: Path) -> None:
             "fields: expected at most 20",
         ),
     )
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            ann = here["ann"]
-            address = f"{here.url}/api/customers/{ann.user}"
-            for said, stored, problem in facts:
-                answer = data_of(await ask(address, ann, {"said": said}))
-                ignored = answer.get("ignored", [])
-                assert len(ignored) == bool(problem)
-                assert problem in "".join(ignored)
-                known = data_of(await ask(address, here["anna"]))
-                assert known.get("said", {}) == stored
-
-    asyncio.run(main())
-
-
-def test_a_token_may_have_wrong_facts(tmp_path: Path) -> None:
-    """It proves the others, and half an emoji is no reason to store nothing."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            signed = token(email="zoe", fields={"Plan": "pro \ud83d", "Cart": []})
-            granted = data_of(await ask(f"{here.url}/api/identity", body={"token": signed}))
-            zoe = bearer(granted["user"], granted["token"])
-            address = f"{here.url}/api/customers/{zoe.user}"
-            answer = data_of(await ask(address, zoe, {"token": signed}))
-            assert [one.partition(", got")[0] for one in answer["ignored"]] == [
-                "token: email: expected an e-mail address of at most 254 characters",
-                "token: fields: Cart: expected text, a number or a boolean",
-            ]
+    async with world(tmp_path) as here:
+        ann = here["ann"]
+        address = f"{here.url}/api/customers/{ann.user}"
+        for said, stored, problem in facts:
+            answer = data_of(await ask(address, ann, {"said": said}))
+            ignored = answer.get("ignored", [])
+            assert len(ignored) == bool(problem)
+            assert problem in "".join(ignored)
             known = data_of(await ask(address, here["anna"]))
-            assert known["proven"] == {"fields": {"Plan": "pro ?"}}
-
-    asyncio.run(main())
+            assert known.get("said", {}) == stored
 
 
-def test_visits_may_be_off(tmp_path: Path) -> None:
+async def test_a_token_may_have_wrong_facts(tmp_path: Path) -> None:
+    """It proves the others, and half an emoji is no reason to store nothing."""
+    async with world(tmp_path) as here:
+        signed = token(email="zoe", fields={"Plan": "pro \ud83d", "Cart": []})
+        granted = data_of(await ask(f"{here.url}/api/identity", body={"token": signed}))
+        zoe = bearer(granted["user"], granted["token"])
+        address = f"{here.url}/api/customers/{zoe.user}"
+        answer = data_of(await ask(address, zoe, {"token": signed}))
+        assert [one.partition(", got")[0] for one in answer["ignored"]] == [
+            "token: email: expected an e-mail address of at most 254 characters",
+            "token: fields: Cart: expected text, a number or a boolean",
+        ]
+        known = data_of(await ask(address, here["anna"]))
+        assert known["proven"] == {"fields": {"Plan": "pro ?"}}
+
+
+async def test_visits_may_be_off(tmp_path: Path) -> None:
     """Then a node takes none."""
-
-    async def main() -> None:
-        async with world(tmp_path, {"support": Support(visits=False)}) as here:
-            ann = here["ann"]
-            address = f"{here.url}/api/customers/{ann.user}"
-            refused = await ask(address, ann, {"visit": {"address": PAGE}})
-            assert error_of(refused) == (403, "forbidden")
-            assert data_of(await ask(address, ann, {})) == {"email": ""}
-
-    asyncio.run(main())
+    async with world(tmp_path, {"support": Support(visits=False)}) as here:
+        ann = here["ann"]
+        address = f"{here.url}/api/customers/{ann.user}"
+        refused = await ask(address, ann, {"visit": {"address": PAGE}})
+        assert error_of(refused) == (403, "forbidden")
+        assert data_of(await ask(address, ann, {})) == {"email": ""}

@@ -57,183 +57,155 @@ async def rows(node: RunningNode, table: str) -> int:
     return int(count)
 
 
-def test_a_picture_goes_from_customer_to_desk(tmp_path: Path) -> None:
+async def test_a_picture_goes_from_customer_to_desk(tmp_path: Path) -> None:
     """Uploaded, sent, delivered, read in the history, and downloaded as it was."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = node.record.url
-            customer, desk = await V1Client("u1").start(url), await V1Client(DESK).start(url)
-            await desk.wait_for(0)
-            content = PNG + bytes(MIB)
-            file = data_of(await put(url, "u1", content, name="../图 1.png"))
-            assert file | {"id": ""} == {
-                "id": "",
-                "name": "图 1.png",
-                "type": "image/png",
-                "bytes": len(content),
-            }
-            data = {"msg": "", "sender": "u1", "receiver": DESK, "clientId": "c1"}
-            await customer.send({"key": 3, "data": {**data, "file": file["id"]}})
-            await customer.wait_for(5)
-            (event,) = await desk.wait_for(3)
-            assert (event["data"]["kind"], event["data"]["msg"]) == ("file", "图 1.png")
-            assert event["data"]["file"] == file
-            (message,) = (await answer(f"{url}/chatMsg/getHistoryChat/u1"))["data"]
-            assert message == event["data"]
-            await customer.say("text")
-            events = await desk.wait_for(3, 2)
-            assert "file" not in events[1]["data"]
-            address = f"{url}/api/files/u1/{file['id']}"
-            got = await fetch(address)
-            assert got.body == content
-            assert got.headers["Content-Type"] == "image/png"
-            assert got.headers["Content-Disposition"] == (
-                "inline; filename=\"_ 1.png\"; filename*=UTF-8''%E5%9B%BE%201.png"
-            )
-            assert got.headers["X-Content-Type-Options"] == "nosniff"
-            assert "sandbox" in got.headers["Content-Security-Policy"]
-            assert got.headers["Cache-Control"] == "private, no-cache"
-            again = await fetch(address, **{"If-None-Match": got.headers["ETag"]})
-            assert (again.code, again.body) == (304, b"")
-            await customer.close()
-            await desk.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = node.record.url
+        customer, desk = await V1Client("u1").start(url), await V1Client(DESK).start(url)
+        await desk.wait_for(0)
+        content = PNG + bytes(MIB)
+        file = data_of(await put(url, "u1", content, name="../图 1.png"))
+        assert file | {"id": ""} == {
+            "id": "",
+            "name": "图 1.png",
+            "type": "image/png",
+            "bytes": len(content),
+        }
+        data = {"msg": "", "sender": "u1", "receiver": DESK, "clientId": "c1"}
+        await customer.send({"key": 3, "data": {**data, "file": file["id"]}})
+        await customer.wait_for(5)
+        (event,) = await desk.wait_for(3)
+        assert (event["data"]["kind"], event["data"]["msg"]) == ("file", "图 1.png")
+        assert event["data"]["file"] == file
+        (message,) = (await answer(f"{url}/chatMsg/getHistoryChat/u1"))["data"]
+        assert message == event["data"]
+        await customer.say("text")
+        events = await desk.wait_for(3, 2)
+        assert "file" not in events[1]["data"]
+        address = f"{url}/api/files/u1/{file['id']}"
+        got = await fetch(address)
+        assert got.body == content
+        assert got.headers["Content-Type"] == "image/png"
+        assert got.headers["Content-Disposition"] == (
+            "inline; filename=\"_ 1.png\"; filename*=UTF-8''%E5%9B%BE%201.png"
+        )
+        assert got.headers["X-Content-Type-Options"] == "nosniff"
+        assert "sandbox" in got.headers["Content-Security-Policy"]
+        assert got.headers["Cache-Control"] == "private, no-cache"
+        again = await fetch(address, **{"If-None-Match": got.headers["ETag"]})
+        assert (again.code, again.body) == (304, b"")
+        await customer.close()
+        await desk.close()
 
 
-def test_what_is_no_picture_is_only_saved(tmp_path: Path) -> None:
+async def test_what_is_no_picture_is_only_saved(tmp_path: Path) -> None:
     """And a picture says nothing of its camera."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = node.record.url
-            page = data_of(await put(url, "u1", b"<script>", name="a.html", type_="text/plain"))
-            assert page["name"] == "a.html.txt"
-            got = await fetch(f"{url}/api/files/u1/{page['id']}")
-            assert got.headers["Content-Disposition"].startswith("attachment;")
-            assert got.headers["Content-Type"] == "text/plain; charset=utf-8"
-            photo = data_of(await put(url, "u1", JPEG, name="a.jpg", type_="image/jpeg"))
-            got = await fetch(f"{url}/api/files/u1/{photo['id']}")
-            assert b"GPS" not in got.body
-            assert (len(got.body), photo["type"]) == (photo["bytes"], "image/jpeg")
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = node.record.url
+        page = data_of(await put(url, "u1", b"<script>", name="a.html", type_="text/plain"))
+        assert page["name"] == "a.html.txt"
+        got = await fetch(f"{url}/api/files/u1/{page['id']}")
+        assert got.headers["Content-Disposition"].startswith("attachment;")
+        assert got.headers["Content-Type"] == "text/plain; charset=utf-8"
+        photo = data_of(await put(url, "u1", JPEG, name="a.jpg", type_="image/jpeg"))
+        got = await fetch(f"{url}/api/files/u1/{photo['id']}")
+        assert b"GPS" not in got.body
+        assert (len(got.body), photo["type"]) == (photo["bytes"], "image/jpeg")
 
 
-def test_an_original_client_shows_the_name_of_a_file(tmp_path: Path) -> None:
+async def test_an_original_client_shows_the_name_of_a_file(tmp_path: Path) -> None:
     """It knows no files, but a message has a text."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = node.record.url
-            desk = await OriginalClient(DESK, url).start()
-            customer = await V1Client("u1").start(url)
-            file = data_of(await put(url, "u1", PNG))
-            data = {"msg": "", "sender": "u1", "receiver": DESK, "file": file["id"]}
-            await customer.send({"key": 3, "data": data})
-            await customer.wait_for(3)
-            history = (await answer(f"{url}/chatMsg/getHistoryChat/u1"))["data"]
-            assert [message["msg"] for message in history] == ["图.png"]
-            await customer.close()
-            await desk.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = node.record.url
+        desk = await OriginalClient(DESK, url).start()
+        customer = await V1Client("u1").start(url)
+        file = data_of(await put(url, "u1", PNG))
+        data = {"msg": "", "sender": "u1", "receiver": DESK, "file": file["id"]}
+        await customer.send({"key": 3, "data": data})
+        await customer.wait_for(3)
+        history = (await answer(f"{url}/chatMsg/getHistoryChat/u1"))["data"]
+        assert [message["msg"] for message in history] == ["图.png"]
+        await customer.close()
+        await desk.close()
 
 
-def test_who_may_do_what_with_files(tmp_path: Path) -> None:
+async def test_who_may_do_what_with_files(tmp_path: Path) -> None:
     """A customer in the own conversation, and nobody who is nobody."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, auth=Auth()) as node:
-            url = node.record.url
-            ann, bob = await visitor(url, "Ann"), await visitor(url, "Bob")
-            file = data_of(await put(url, ann.user, PNG, ann))
-            address = f"{url}/api/files/{ann.user}/{file['id']}"
-            assert (await ask(address, ann)).body == PNG
-            assert error_of(await ask(address, bob)) == (403, "forbidden")
-            assert error_of(await ask(address)) == (401, "unauthenticated")
-            own = address.replace(ann.user, bob.user)
-            assert error_of(await ask(own, bob)) == (404, "not_found")
-            assert error_of(await put(url, ann.user, PNG, bob)) == (403, "forbidden")
-            assert error_of(await put(url, ann.user, PNG)) == (401, "unauthenticated")
-            customer = await connected(url, bob)
-            data = {"msg": "", "sender": bob.user, "receiver": DESK, "clientId": "c1"}
-            await customer.send({"key": 3, "data": {**data, "file": file["id"]}})
-            (refused,) = await customer.wait_for(6)
-            assert (refused["data"]["code"], refused["data"]["clientId"]) == ("no_file", "c1")
-            await customer.send({"key": 3, "data": {**data, "file": "x"}})
-            assert (await customer.wait_for(6, 2))[1]["data"]["code"] == "no_file"
-            await customer.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path, auth=Auth()) as node:
+        url = node.record.url
+        ann, bob = await visitor(url, "Ann"), await visitor(url, "Bob")
+        file = data_of(await put(url, ann.user, PNG, ann))
+        address = f"{url}/api/files/{ann.user}/{file['id']}"
+        assert (await ask(address, ann)).body == PNG
+        assert error_of(await ask(address, bob)) == (403, "forbidden")
+        assert error_of(await ask(address)) == (401, "unauthenticated")
+        own = address.replace(ann.user, bob.user)
+        assert error_of(await ask(own, bob)) == (404, "not_found")
+        assert error_of(await put(url, ann.user, PNG, bob)) == (403, "forbidden")
+        assert error_of(await put(url, ann.user, PNG)) == (401, "unauthenticated")
+        customer = await connected(url, bob)
+        data = {"msg": "", "sender": bob.user, "receiver": DESK, "clientId": "c1"}
+        await customer.send({"key": 3, "data": {**data, "file": file["id"]}})
+        (refused,) = await customer.wait_for(6)
+        assert (refused["data"]["code"], refused["data"]["clientId"]) == ("no_file", "c1")
+        await customer.send({"key": 3, "data": {**data, "file": "x"}})
+        assert (await customer.wait_for(6, 2))[1]["data"]["code"] == "no_file"
+        await customer.close()
 
 
-def test_files_that_are_refused_leave_nothing_behind(tmp_path: Path) -> None:
+async def test_files_that_are_refused_leave_nothing_behind(tmp_path: Path) -> None:
     """Too large as told or as it turns out, of another type, damaged in the end, too many."""
     limits = Limits(file_bytes=MIB, files_per_min=6)
+    async with one_node(tmp_path, limits=limits, files=Files(["image/png", "text/plain"])) as n:
+        url = n.record.url
 
-    async def main() -> None:
-        async with one_node(tmp_path, limits=limits, files=Files(["image/png", "text/plain"])) as n:
-            url = n.record.url
+        async def in_pieces(content: bytes) -> AsyncIterator[bytes]:
+            for start in range(0, len(content), 100_000):
+                yield content[start : start + 100_000]
 
-            async def in_pieces(content: bytes) -> AsyncIterator[bytes]:
-                for start in range(0, len(content), 100_000):
-                    yield content[start : start + 100_000]
-
-            large = PNG + bytes(MIB)
-            assert error_of(await put(url, "u1", large)) == (413, "file_too_large")
-            assert error_of(await put(url, "u1", JPEG)) == (415, "file_type")
-            assert error_of(await put(url, "u1", JPEG, type_="image/jpeg")) == (415, "file_type")
-            late = PNG[:-8] + b"\0\0\0\1ID4T" + bytes(600_000)
-            assert error_of(await put(url, "u1", late)) == (415, "file_type")
-            assert error_of(await put(url, "u1", b"")) == (415, "file_type")
-            assert await chunked(url, in_pieces(large)) == (413, "file_too_large")
-            ok = [data_of(await put(url, "u1", PNG)) for _ in range(1)]
-            assert len(ok) == 1
-            limited = await put(url, "u1", PNG)
-            assert error_of(limited) == (429, "rate_limited")
-            assert 1 <= int(limited.headers["Retry-After"]) <= 11
-            assert n.services.limiter.counts["files_per_min"] == 1
-            assert n.services.limiter.counts["file_bytes"] == 2
-            assert (await rows(n, "file"), await rows(n, "file_chunk")) == (1, 1)
-
-    asyncio.run(main())
+        large = PNG + bytes(MIB)
+        assert error_of(await put(url, "u1", large)) == (413, "file_too_large")
+        assert error_of(await put(url, "u1", JPEG)) == (415, "file_type")
+        assert error_of(await put(url, "u1", JPEG, type_="image/jpeg")) == (415, "file_type")
+        late = PNG[:-8] + b"\0\0\0\1ID4T" + bytes(600_000)
+        assert error_of(await put(url, "u1", late)) == (415, "file_type")
+        assert error_of(await put(url, "u1", b"")) == (415, "file_type")
+        assert await chunked(url, in_pieces(large)) == (413, "file_too_large")
+        ok = [data_of(await put(url, "u1", PNG)) for _ in range(1)]
+        assert len(ok) == 1
+        limited = await put(url, "u1", PNG)
+        assert error_of(limited) == (429, "rate_limited")
+        assert 1 <= int(limited.headers["Retry-After"]) <= 11
+        assert n.services.limiter.counts["files_per_min"] == 1
+        assert n.services.limiter.counts["file_bytes"] == 2
+        assert (await rows(n, "file"), await rows(n, "file_chunk")) == (1, 1)
 
 
-def test_a_conversation_is_full(tmp_path: Path) -> None:
+async def test_a_conversation_is_full(tmp_path: Path) -> None:
     """One file more is refused and counted, however small it is, and others have their room."""
     limits = Limits(file_bytes=MIB, file_bytes_per_conversation=MIB)
-
-    async def main() -> None:
-        async with one_node(tmp_path, limits=limits) as node:
-            url = node.record.url
-            data_of(await put(url, "u1", b"a" * (MIB - 4096), type_="text/plain"))
-            data_of(await put(url, "u1", b"a", type_="text/plain"))
-            refused = await put(url, "u1", b"a", type_="text/plain")
-            assert error_of(refused) == (413, "no_room")
-            assert node.services.limiter.counts["file_bytes_per_conversation"] == 1
-            assert (await rows(node, "file"), await rows(node, "file_chunk")) == (2, 5)
-            data_of(await put(url, "u2", b"a", type_="text/plain"))
-
-    asyncio.run(main())
+    async with one_node(tmp_path, limits=limits) as node:
+        url = node.record.url
+        data_of(await put(url, "u1", b"a" * (MIB - 4096), type_="text/plain"))
+        data_of(await put(url, "u1", b"a", type_="text/plain"))
+        refused = await put(url, "u1", b"a", type_="text/plain")
+        assert error_of(refused) == (413, "no_room")
+        assert node.services.limiter.counts["file_bytes_per_conversation"] == 1
+        assert (await rows(node, "file"), await rows(node, "file_chunk")) == (2, 5)
+        data_of(await put(url, "u2", b"a", type_="text/plain"))
 
 
-def test_the_disk_is_nearly_full(tmp_path: Path) -> None:
+async def test_the_disk_is_nearly_full(tmp_path: Path) -> None:
     """Files are refused in words and counted, while messages are stored."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, limits=Limits(free_disk_bytes=10**15)) as node:
-            url = node.record.url
-            assert error_of(await put(url, "u1", PNG)) == (413, "disk_full")
-            assert node.services.limiter.counts["free_disk_bytes"] == 1
-            assert (await rows(node, "file"), await rows(node, "file_chunk")) == (0, 0)
-            customer = await V1Client("u1").start(url)
-            await customer.say("hello", client_id="c1")
-            await customer.wait_for(5)
-            await customer.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path, limits=Limits(free_disk_bytes=10**15)) as node:
+        url = node.record.url
+        assert error_of(await put(url, "u1", PNG)) == (413, "disk_full")
+        assert node.services.limiter.counts["free_disk_bytes"] == 1
+        assert (await rows(node, "file"), await rows(node, "file_chunk")) == (0, 0)
+        customer = await V1Client("u1").start(url)
+        await customer.say("hello", client_id="c1")
+        await customer.wait_for(5)
+        await customer.close()
 
 
 async def chunked(url: str, pieces: AsyncIterator[bytes]) -> tuple[int, str]:
@@ -258,34 +230,26 @@ async def upload_stream(url: str, *headers: str) -> IOStream:
     return stream
 
 
-def test_an_upload_that_is_cut_off_leaves_nothing_behind(tmp_path: Path) -> None:
+async def test_an_upload_that_is_cut_off_leaves_nothing_behind(tmp_path: Path) -> None:
     """When the client leaves in the middle."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            stream = await upload_stream(node.record.url, f"Content-Length: {5 * MIB}")
-            await stream.write(PNG + bytes(MIB))
-            await seen(node, lambda count: count > 0)
-            stream.close()
-            await seen(node, lambda count: count == 0)
-            assert await rows(node, "file_chunk") == 0
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        stream = await upload_stream(node.record.url, f"Content-Length: {5 * MIB}")
+        await stream.write(PNG + bytes(MIB))
+        await seen(node, lambda count: count > 0)
+        stream.close()
+        await seen(node, lambda count: count == 0)
+        assert await rows(node, "file_chunk") == 0
 
 
-def test_an_upload_that_takes_too_long_leaves_nothing_behind(tmp_path: Path) -> None:
+async def test_an_upload_that_takes_too_long_leaves_nothing_behind(tmp_path: Path) -> None:
     """It is told so, and counted."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, limits=Limits(upload_timeout_s=0.5)) as node:
-            stream = await upload_stream(node.record.url, f"Content-Length: {5 * MIB}")
-            await stream.write(PNG + bytes(MIB))
-            assert b"408" in await stream.read_until_close()
-            await seen(node, lambda count: count == 0)
-            assert node.services.limiter.counts["upload_timeout_s"] == 1
-            assert await rows(node, "file_chunk") == 0
-
-    asyncio.run(main())
+    async with one_node(tmp_path, limits=Limits(upload_timeout_s=0.5)) as node:
+        stream = await upload_stream(node.record.url, f"Content-Length: {5 * MIB}")
+        await stream.write(PNG + bytes(MIB))
+        assert b"408" in await stream.read_until_close()
+        await seen(node, lambda count: count == 0)
+        assert node.services.limiter.counts["upload_timeout_s"] == 1
+        assert await rows(node, "file_chunk") == 0
 
 
 async def seen(node: RunningNode, condition: Callable[[int], bool]) -> None:
@@ -296,62 +260,44 @@ async def seen(node: RunningNode, condition: Callable[[int], bool]) -> None:
         await asyncio.sleep(0.01)
 
 
-def test_only_uploads_may_have_large_bodies(tmp_path: Path) -> None:
+async def test_only_uploads_may_have_large_bodies(tmp_path: Path) -> None:
     """Everything else is refused by its length, as before."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            request = HTTPRequest(
-                f"{node.record.url}/api/identity", method="POST", body=bytes(100_000)
-            )
-            response = await AsyncHTTPClient().fetch(request, raise_error=False)
-            assert response.code == 413
-            wrong = await ask(f"{node.record.url}/api/files/u1")
-            assert wrong.code == 405
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        request = HTTPRequest(f"{node.record.url}/api/identity", method="POST", body=bytes(100_000))
+        response = await AsyncHTTPClient().fetch(request, raise_error=False)
+        assert response.code == 413
+        wrong = await ask(f"{node.record.url}/api/files/u1")
+        assert wrong.code == 405
 
 
-def test_a_body_where_none_belongs_is_dropped(tmp_path: Path) -> None:
+async def test_a_body_where_none_belongs_is_dropped(tmp_path: Path) -> None:
     """Other methods than POST are answered as they are without one."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            for method, status in (("OPTIONS", 204), ("PUT", 405), ("GET", 405)):
-                request = HTTPRequest(
-                    f"{node.record.url}/api/files/u1",
-                    method=method,
-                    body=b"x",
-                    allow_nonstandard_methods=True,
-                )
-                assert (await AsyncHTTPClient().fetch(request, raise_error=False)).code == status
-
-    asyncio.run(main())
-
-
-def test_pages_of_other_nodes_may_send_names(tmp_path: Path) -> None:
-    """The browser asks first whether the header is allowed."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
+    async with one_node(tmp_path) as node:
+        for method, status in (("OPTIONS", 204), ("PUT", 405), ("GET", 405)):
             request = HTTPRequest(
                 f"{node.record.url}/api/files/u1",
-                method="OPTIONS",
-                headers={"Origin": "https://shop.example"},
+                method=method,
+                body=b"x",
+                allow_nonstandard_methods=True,
             )
-            response = await AsyncHTTPClient().fetch(request, raise_error=False)
-            assert response.code == 204
-            assert "X-File-Name" in response.headers["Access-Control-Allow-Headers"]
-
-    asyncio.run(main())
+            assert (await AsyncHTTPClient().fetch(request, raise_error=False)).code == status
 
 
-def test_a_picture_may_be_shown_by_pages(tmp_path: Path) -> None:
+async def test_pages_of_other_nodes_may_send_names(tmp_path: Path) -> None:
+    """The browser asks first whether the header is allowed."""
+    async with one_node(tmp_path) as node:
+        request = HTTPRequest(
+            f"{node.record.url}/api/files/u1",
+            method="OPTIONS",
+            headers={"Origin": "https://shop.example"},
+        )
+        response = await AsyncHTTPClient().fetch(request, raise_error=False)
+        assert response.code == 204
+        assert "X-File-Name" in response.headers["Access-Control-Allow-Headers"]
+
+
+async def test_a_picture_may_be_shown_by_pages(tmp_path: Path) -> None:
     """A page fetches it with its token, and shows what it has got."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            page: Any = await fetch(f"{node.record.url}/")
-            assert "img-src 'self' data: blob:;" in page.headers["Content-Security-Policy"]
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        page: Any = await fetch(f"{node.record.url}/")
+        assert "img-src 'self' data: blob:;" in page.headers["Content-Security-Policy"]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import csv
 import io
 from pathlib import Path
@@ -18,43 +17,39 @@ from zmqchat.store.transactions import Transactions
 BAD = (400, "bad_argument")
 
 
-def test_a_visitor_of_a_site_is_counted_there(tmp_path: Path) -> None:
+async def test_a_visitor_of_a_site_is_counted_there(tmp_path: Path) -> None:
     """In JSON and in a table for a spreadsheet, in which no name is a formula."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            body = {"displayName": "Zoe", "site": "shop"}
-            granted = data_of(await ask(f"{here.url}/api/identity", body=body))
-            assert granted["user"].endswith("@shop")
-            unknown = await ask(f"{here.url}/api/identity", body=body | {"site": "elsewhere"})
-            assert error_of(unknown) == BAD
-            zoe = await connected(here.url, bearer(granted["user"], granted["token"]))
-            anna = await connected(here.url, here["anna"])
-            await zoe.say("hello", to=DESK, client_id="c1")
-            await zoe.wait_for(5)
-            await anna.say("hello", to=zoe.user, client_id="c1")
-            await anna.wait_for(5)
-            address = f"{here.url}/api/numbers?zone=Asia/Shanghai"
-            found = data_of(await ask(address, here["root"]))
-            assert [(one["name"], one["answers"]) for one in found["sites"]] == [("shop", 1)]
-            assert (len(found["days"]), found["waiting"]) == (7, 0)
-            shown = {"=1+1": "'=1+1", "0012": "'0012", "1/2": "'1/2", "4 you": "4 you"}
-            for display_name, cell in shown.items():
-                await here.node.services.store.write(rename_anna, display_name)
-                saved = await ask(f"{address}&format=csv", here["root"])
-                assert "numbers-" in saved.headers["Content-Disposition"]
-                rows = list(csv.DictReader(io.StringIO(saved.body.decode("utf-8-sig"))))
-                assert [one["name"] for one in rows if one["by"] == "agent"] == [cell]
-                assert "'" not in "".join(one["name"] for one in rows if one["by"] == "day")
-            saved = await ask(f"{address}&format=csv&separator=%3B", here["root"])
-            text = io.StringIO(saved.body.decode("utf-8-sig"))
-            total = next(csv.DictReader(text, delimiter=";"))
-            assert (total["by"], total["answers"]) == ("total", "1")
-            assert "," in total["median_s"]
-            for client in (zoe, anna):
-                await client.close()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        body = {"displayName": "Zoe", "site": "shop"}
+        granted = data_of(await ask(f"{here.url}/api/identity", body=body))
+        assert granted["user"].endswith("@shop")
+        unknown = await ask(f"{here.url}/api/identity", body=body | {"site": "elsewhere"})
+        assert error_of(unknown) == BAD
+        zoe = await connected(here.url, bearer(granted["user"], granted["token"]))
+        anna = await connected(here.url, here["anna"])
+        await zoe.say("hello", to=DESK, client_id="c1")
+        await zoe.wait_for(5)
+        await anna.say("hello", to=zoe.user, client_id="c1")
+        await anna.wait_for(5)
+        address = f"{here.url}/api/numbers?zone=Asia/Shanghai"
+        found = data_of(await ask(address, here["root"]))
+        assert [(one["name"], one["answers"]) for one in found["sites"]] == [("shop", 1)]
+        assert (len(found["days"]), found["waiting"]) == (7, 0)
+        shown = {"=1+1": "'=1+1", "0012": "'0012", "1/2": "'1/2", "4 you": "4 you"}
+        for display_name, cell in shown.items():
+            await here.node.services.store.write(rename_anna, display_name)
+            saved = await ask(f"{address}&format=csv", here["root"])
+            assert "numbers-" in saved.headers["Content-Disposition"]
+            rows = list(csv.DictReader(io.StringIO(saved.body.decode("utf-8-sig"))))
+            assert [one["name"] for one in rows if one["by"] == "agent"] == [cell]
+            assert "'" not in "".join(one["name"] for one in rows if one["by"] == "day")
+        saved = await ask(f"{address}&format=csv&separator=%3B", here["root"])
+        text = io.StringIO(saved.body.decode("utf-8-sig"))
+        total = next(csv.DictReader(text, delimiter=";"))
+        assert (total["by"], total["answers"]) == ("total", "1")
+        assert "," in total["median_s"]
+        for client in (zoe, anna):
+            await client.close()
 
 
 def rename_anna(transactions: Transactions, display_name: str) -> None:
@@ -75,13 +70,9 @@ def rename_anna(transactions: Transactions, display_name: str) -> None:
         "from=2000-01-01&to=2026-01-01",
     ],
 )
-def test_what_is_no_span_of_days(tmp_path: Path, query: str) -> None:
+async def test_what_is_no_span_of_days(tmp_path: Path, query: str) -> None:
     """The answer names what is wrong."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            answer = await ask(f"{here.url}/api/numbers?{query}", here["root"])
-            assert error_of(answer) == BAD
-            assert query.partition("=")[0] in answer.body.decode()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        answer = await ask(f"{here.url}/api/numbers?{query}", here["root"])
+        assert error_of(answer) == BAD
+        assert query.partition("=")[0] in answer.body.decode()

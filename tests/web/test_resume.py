@@ -64,23 +64,19 @@ def shown(came: Sequence[int], after: int = 0) -> list[int]:
     return result
 
 
-def test_the_missed_messages_come_in_order_and_then_the_answer(tmp_path: Path) -> None:
+async def test_the_missed_messages_come_in_order_and_then_the_answer(tmp_path: Path) -> None:
     """Everything after the seq a client names, then up to where that is."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, 40)
-            client = await V1Client("u1").start(node.record.url)
-            for number, (after, count) in enumerate(((0, 40), (37, 3), (40, 0)), start=1):
-                client.events.clear()
-                await client.resume("u1", after)
-                (answer,) = await client.wait_for(9)
-                assert seqs(client) == list(range(after + 1, after + 1 + count)), number
-                assert client.events[-1] is answer
-                assert answer["data"] == {"conversation": "u1", "upTo": 40, "complete": True}
-            await client.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        await store(node, 40)
+        client = await V1Client("u1").start(node.record.url)
+        for number, (after, count) in enumerate(((0, 40), (37, 3), (40, 0)), start=1):
+            client.events.clear()
+            await client.resume("u1", after)
+            (answer,) = await client.wait_for(9)
+            assert seqs(client) == list(range(after + 1, after + 1 + count)), number
+            assert client.events[-1] is answer
+            assert answer["data"] == {"conversation": "u1", "upTo": 40, "complete": True}
+        await client.close()
 
 
 @pytest.mark.parametrize(
@@ -98,46 +94,38 @@ def test_the_missed_messages_come_in_order_and_then_the_answer(tmp_path: Path) -
         (DESK, {}, "bad_event"),
     ],
 )
-def test_what_may_not_be_asked_is_refused(
+async def test_what_may_not_be_asked_is_refused(
     tmp_path: Path, user: str, data: dict[str, Any], code: str
 ) -> None:
     """Each mistake gets its error code, and nothing is told."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            client = await V1Client(user).start(node.record.url)
-            await client.send({"key": 9, "data": data})
-            (error,) = await client.wait_for(6)
-            assert error["data"]["code"] == code
-            assert client.of(9) == []
-            await client.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        client = await V1Client(user).start(node.record.url)
+        await client.send({"key": 9, "data": data})
+        (error,) = await client.wait_for(6)
+        assert error["data"]["code"] == code
+        assert client.of(9) == []
+        await client.close()
 
 
-def test_more_than_is_worth_sending_is_to_be_loaded_anew(tmp_path: Path) -> None:
+async def test_more_than_is_worth_sending_is_to_be_loaded_anew(tmp_path: Path) -> None:
     """500 missing messages are sent, of 501 none; nor where a client has seen what is not there."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, 501)
-            client = await V1Client("u1").start(node.record.url)
-            for after in (0, 502):
-                await client.resume("u1", after)
-                answers = await client.wait_for(9, 1 + (after > 0))
-                assert answers[-1]["data"] == {
-                    "conversation": "u1",
-                    "upTo": after,
-                    "complete": False,
-                }
-            assert seqs(client) == []
-            await client.resume("u1", 1)
-            answers = await client.wait_for(9, 3)
-            assert answers[-1]["data"]["complete"]
-            assert seqs(client) == list(range(2, 502))
-            await client.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        await store(node, 501)
+        client = await V1Client("u1").start(node.record.url)
+        for after in (0, 502):
+            await client.resume("u1", after)
+            answers = await client.wait_for(9, 1 + (after > 0))
+            assert answers[-1]["data"] == {
+                "conversation": "u1",
+                "upTo": after,
+                "complete": False,
+            }
+        assert seqs(client) == []
+        await client.resume("u1", 1)
+        answers = await client.wait_for(9, 3)
+        assert answers[-1]["data"]["complete"]
+        assert seqs(client) == list(range(2, 502))
+        await client.close()
 
 
 async def _resume_with_live_messages(folder: Path, monkeypatch: pytest.MonkeyPatch) -> list[int]:
@@ -261,38 +249,32 @@ async def reading_slowly(node: RunningNode, last_seq: int) -> AsyncIterator[None
         await reading
 
 
-def test_a_slow_reader_resumes_without_being_closed(tmp_path: Path) -> None:
+async def test_a_slow_reader_resumes_without_being_closed(tmp_path: Path) -> None:
     """100 messages of 60 KiB reach who reads 500 kB/s, and live ones meanwhile in their turn."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, 100, LARGE)
-            slow = SlowReader()
-            reading = asyncio.create_task(slow.run(node.record.url, "u1", 111))
-            desk = await V1Client(DESK).start(node.record.url)
-            await until("the first page", lambda: len(slow.events) > 5, lambda: slow.events[:1])
-            for number in range(10):  # at once: all are stored long before the reader is through
-                await desk.say(LARGE, to="u1", client_id=f"c{number}")
-            await desk.wait_for(5, 10)
-            await until(
-                "the answer", lambda: slow.events[-1]["key"] == 9, lambda: len(slow.events), 40
-            )
-            assert slow.events[-1]["data"] == {
-                "conversation": "u1",
-                "upTo": 110,
-                "complete": True,
-            }
-            await desk.say("live again", to="u1")
-            await reading
-            assert slow.close_code is None
-            came = [event["data"]["seq"] for event in slow.events if event["key"] == 3]
-            assert shown(came) == list(range(1, 112))
-            await desk.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        await store(node, 100, LARGE)
+        slow = SlowReader()
+        reading = asyncio.create_task(slow.run(node.record.url, "u1", 111))
+        desk = await V1Client(DESK).start(node.record.url)
+        await until("the first page", lambda: len(slow.events) > 5, lambda: slow.events[:1])
+        for number in range(10):  # at once: all are stored long before the reader is through
+            await desk.say(LARGE, to="u1", client_id=f"c{number}")
+        await desk.wait_for(5, 10)
+        await until("the answer", lambda: slow.events[-1]["key"] == 9, lambda: len(slow.events), 40)
+        assert slow.events[-1]["data"] == {
+            "conversation": "u1",
+            "upTo": 110,
+            "complete": True,
+        }
+        await desk.say("live again", to="u1")
+        await reading
+        assert slow.close_code is None
+        came = [event["data"]["seq"] for event in slow.events if event["key"] == 3]
+        assert shown(came) == list(range(1, 112))
+        await desk.close()
 
 
-def test_without_pages_a_slow_reader_would_be_closed(
+async def test_without_pages_a_slow_reader_would_be_closed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """All at once is more than may wait for a client: so the pages are what keeps it."""
@@ -300,172 +282,149 @@ def test_without_pages_a_slow_reader_would_be_closed(
     async def no_waiting(_outbox: object) -> None:
         pass
 
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, TOO_MANY, LARGE)
-            async with reading_slowly(node, TOO_MANY):
-                await until("it is sent away", lambda: not node._sockets, lambda: node._sockets)
-            closes = node._sockets.closes
-            too_slow = str(int(CloseCode.TOO_SLOW))
-            await until("it is closed", lambda: closes[too_slow] == 1, lambda: closes)
-
     monkeypatch.setattr(resume, "room_in", no_waiting)
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        await store(node, TOO_MANY, LARGE)
+        async with reading_slowly(node, TOO_MANY):
+            await until("it is sent away", lambda: not node._sockets, lambda: node._sockets)
+        closes = node._sockets.closes
+        too_slow = str(int(CloseCode.TOO_SLOW))
+        await until("it is closed", lambda: closes[too_slow] == 1, lambda: closes)
 
 
-def test_a_client_that_leaves_during_a_resume_leaves_nothing(tmp_path: Path) -> None:
+async def test_a_client_that_leaves_during_a_resume_leaves_nothing(tmp_path: Path) -> None:
     """The rest of its messages is sent to nobody, and nothing of it is kept."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, TOO_MANY, LARGE)
-            async with reading_slowly(node, TOO_MANY):
-                assert len(node.services.chat.resumes._workers) == 1
-            resumes = node.services.chat.resumes
-            await until(
-                "nothing kept",
-                lambda: (
-                    not (node.services.chat.resumes._workers or node.services.chat.resumes._queues)
-                ),
-                lambda: resumes._workers,
-            )
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        await store(node, TOO_MANY, LARGE)
+        async with reading_slowly(node, TOO_MANY):
+            assert len(node.services.chat.resumes._workers) == 1
+        resumes = node.services.chat.resumes
+        await until(
+            "nothing kept",
+            lambda: not (node.services.chat.resumes._workers or node.services.chat.resumes._queues),
+            lambda: resumes._workers,
+        )
 
 
-def test_another_node_resumes(tmp_path: Path) -> None:
+async def test_another_node_resumes(tmp_path: Path) -> None:
     """What came in at one node is resumed at the other, and is live there afterwards."""
-
-    async def main() -> None:
-        config = config_of(tmp_path)
-        both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
-        config = msgspec.structs.replace(config, nodes=both)
-        async with running(config, both[0]) as first, running(config, both[1]) as second:
-            await asyncio.gather(first.join(), second.join())
-            desk = await V1Client(DESK).start(first.record.url)
-            for number in range(5):
-                await desk.say(f"{number}", to="u1", client_id=f"c{number}")
-            await desk.wait_for(5, 5)
-            client = await V1Client("u1").start(second.record.url)
-            await client.resume("u1", 2)
-            (answer,) = await client.wait_for(9)
-            assert answer["data"] == {"conversation": "u1", "upTo": 5, "complete": True}
-            await client.say("and back", client_id="c")
-            await until("the last", lambda: shown(seqs(client), 2) == [3, 4, 5, 6], lambda: client)
-            await client.close()
-            await desk.close()
-
-    asyncio.run(main())
+    config = config_of(tmp_path)
+    both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
+    config = msgspec.structs.replace(config, nodes=both)
+    async with running(config, both[0]) as first, running(config, both[1]) as second:
+        await asyncio.gather(first.join(), second.join())
+        desk = await V1Client(DESK).start(first.record.url)
+        for number in range(5):
+            await desk.say(f"{number}", to="u1", client_id=f"c{number}")
+        await desk.wait_for(5, 5)
+        client = await V1Client("u1").start(second.record.url)
+        await client.resume("u1", 2)
+        (answer,) = await client.wait_for(9)
+        assert answer["data"] == {"conversation": "u1", "upTo": 5, "complete": True}
+        await client.say("and back", client_id="c")
+        await until("the last", lambda: shown(seqs(client), 2) == [3, 4, 5, 6], lambda: client)
+        await client.close()
+        await desk.close()
 
 
-def test_a_flood_is_answered_a_few_at_a_time(tmp_path: Path) -> None:
+async def test_a_flood_is_answered_a_few_at_a_time(tmp_path: Path) -> None:
     """The same again is one resume; beyond a hundred conversations an agent is told to wait."""
+    async with one_node(tmp_path, limits=GENEROUS) as node:
+        await store(node, 20)
+        client = await V1Client("u1").start(node.record.url)
+        for _ in range(200):
+            await client.resume("u1", 0)
+        await client.say("still served", client_id="c1")
+        await client.wait_for(5)
+        await until(
+            "all answered",
+            lambda: not node.services.chat.resumes._workers,
+            lambda: node.services.chat.resumes._queues,
+        )
+        assert client.of(6) == []
+        await client.wait_for(9)
+        await until(
+            "everything",
+            lambda: shown(seqs(client)) == list(range(1, 22)),
+            lambda: shown(seqs(client)),
+        )
+        desk = await V1Client(DESK).start(node.record.url)
+        loop_turn = asyncio.Event()
+        read = node.services.store.read
 
-    async def main() -> None:
-        async with one_node(tmp_path, limits=GENEROUS) as node:
-            await store(node, 20)
-            client = await V1Client("u1").start(node.record.url)
-            for _ in range(200):
-                await client.resume("u1", 0)
-            await client.say("still served", client_id="c1")
-            await client.wait_for(5)
-            await until(
-                "all answered",
-                lambda: not node.services.chat.resumes._workers,
-                lambda: node.services.chat.resumes._queues,
-            )
-            assert client.of(6) == []
-            await client.wait_for(9)
-            await until(
-                "everything",
-                lambda: shown(seqs(client)) == list(range(1, 22)),
-                lambda: shown(seqs(client)),
-            )
-            desk = await V1Client(DESK).start(node.record.url)
-            loop_turn = asyncio.Event()
-            read = node.services.store.read
+        async def held(*args: Any) -> Any:
+            await loop_turn.wait()
+            return await read(*args)
 
-            async def held(*args: Any) -> Any:
-                await loop_turn.wait()
-                return await read(*args)
-
-            node.services.store.read = held  # type: ignore[assignment,method-assign]
-            for number in range(150):
-                await desk.resume(f"u{number}", 0)
-            errors = await desk.wait_for(6, 49)
-            assert {event["data"]["code"] for event in errors} == {"busy"}
-            assert all(event["data"]["retryable"] for event in errors)
-            loop_turn.set()
-            await desk.wait_for(9, 101)
-            await client.close()
-            await desk.close()
-
-    asyncio.run(main())
+        node.services.store.read = held  # type: ignore[assignment,method-assign]
+        for number in range(150):
+            await desk.resume(f"u{number}", 0)
+        errors = await desk.wait_for(6, 49)
+        assert {event["data"]["code"] for event in errors} == {"busy"}
+        assert all(event["data"]["retryable"] for event in errors)
+        loop_turn.set()
+        await desk.wait_for(9, 101)
+        await client.close()
+        await desk.close()
 
 
-def test_a_database_that_does_not_answer_leaves_the_client_incomplete(
+async def test_a_database_that_does_not_answer_leaves_the_client_incomplete(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its client is told to load anew, and has what was sent; live messages go on."""
+    async with one_node(tmp_path) as node:
+        await store(node, 3)
+        client = await V1Client("u1").start(node.record.url)
+        desk = await V1Client(DESK).start(node.record.url)
 
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, 3)
-            client = await V1Client("u1").start(node.record.url)
-            desk = await V1Client(DESK).start(node.record.url)
+        async def unavailable(*_: object) -> None:
+            raise StoreUnavailable("gone for the test")
 
-            async def unavailable(*_: object) -> None:
-                raise StoreUnavailable("gone for the test")
-
-            with monkeypatch.context() as patch:
-                patch.setattr(node.services.store, "read", unavailable)
-                await client.resume("u1", 1)
-                await desk.send({"key": 9, "data": {"since": 7}})
-                (answer,) = await client.wait_for(9)
-                assert answer["data"] == {"conversation": "u1", "upTo": 1, "complete": False}
-                (answer,) = await desk.wait_for(9)
-                assert answer["data"] == {"heads": [], "time": 7, "complete": False}
-            await client.say("live")
-            await client.wait_for(3)
-            assert seqs(client) == [4]
-            metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
-            assert 'zmqchat_resumes_total{result="incomplete"} 2.0' in metrics
-            await client.close()
-            await desk.close()
-
-    asyncio.run(main())
-
-
-def test_an_agent_is_told_what_has_changed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Conversations with a message since then, with head and marks; too many are not listed."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, 1, conversation="old")
-            desk = await V1Client(DESK).start(node.record.url)
-            (welcome,) = await desk.wait_for(0)
-            assert len(welcome["data"]["databaseEpoch"]) == 16
-            await store(node, 2, conversation="new")
-            await desk.send({"key": 8, "data": {"conversation": "new", "seq": 1}})
-            await desk.wait_for(8)
-            monkeypatch.setattr(resume, "LOOK_BACK_MS", 0)
-            since = welcome["data"]["time"]
-            await desk.send({"key": 9, "data": {"since": since}})
+        with monkeypatch.context() as patch:
+            patch.setattr(node.services.store, "read", unavailable)
+            await client.resume("u1", 1)
+            await desk.send({"key": 9, "data": {"since": 7}})
+            (answer,) = await client.wait_for(9)
+            assert answer["data"] == {"conversation": "u1", "upTo": 1, "complete": False}
             (answer,) = await desk.wait_for(9)
-            (head,) = [head for head in answer["data"]["heads"] if head["conversation"] == "new"]
-            assert head.pop("updatedAt").endswith("Z")
-            case = head.pop("case")
-            assert (case["status"], case["assignee"]) == ("open", None)
-            assert head == {"conversation": "new", "seq": 2, "customerRead": 2, "deskRead": 1}
-            assert answer["data"]["time"] >= since
-            assert answer["data"]["complete"]
-            monkeypatch.setattr(resume, "MAX_HEADS", 1)
-            await desk.send({"key": 9, "data": {"since": 0}})
-            answers = await desk.wait_for(9, 2)
-            assert (answers[-1]["data"]["heads"], answers[-1]["data"]["complete"]) == ([], False)
-            await desk.close()
+            assert answer["data"] == {"heads": [], "time": 7, "complete": False}
+        await client.say("live")
+        await client.wait_for(3)
+        assert seqs(client) == [4]
+        metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
+        assert 'zmqchat_resumes_total{result="incomplete"} 2.0' in metrics
+        await client.close()
+        await desk.close()
 
-    asyncio.run(main())
+
+async def test_an_agent_is_told_what_has_changed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Conversations with a message since then, with head and marks; too many are not listed."""
+    async with one_node(tmp_path) as node:
+        await store(node, 1, conversation="old")
+        desk = await V1Client(DESK).start(node.record.url)
+        (welcome,) = await desk.wait_for(0)
+        assert len(welcome["data"]["databaseEpoch"]) == 16
+        await store(node, 2, conversation="new")
+        await desk.send({"key": 8, "data": {"conversation": "new", "seq": 1}})
+        await desk.wait_for(8)
+        monkeypatch.setattr(resume, "LOOK_BACK_MS", 0)
+        since = welcome["data"]["time"]
+        await desk.send({"key": 9, "data": {"since": since}})
+        (answer,) = await desk.wait_for(9)
+        (head,) = [head for head in answer["data"]["heads"] if head["conversation"] == "new"]
+        assert head.pop("updatedAt").endswith("Z")
+        case = head.pop("case")
+        assert (case["status"], case["assignee"]) == ("open", None)
+        assert head == {"conversation": "new", "seq": 2, "customerRead": 2, "deskRead": 1}
+        assert answer["data"]["time"] >= since
+        assert answer["data"]["complete"]
+        monkeypatch.setattr(resume, "MAX_HEADS", 1)
+        await desk.send({"key": 9, "data": {"since": 0}})
+        answers = await desk.wait_for(9, 2)
+        assert (answers[-1]["data"]["heads"], answers[-1]["data"]["complete"]) == ([], False)
+        await desk.close()
 
 
 def erase(folder: Path, name: str) -> None:
@@ -474,21 +433,17 @@ def erase(folder: Path, name: str) -> None:
         privacy.erase(transactions, name, desk=DESK)
 
 
-def test_what_was_erased_meanwhile_makes_no_answer_complete(tmp_path: Path) -> None:
+async def test_what_was_erased_meanwhile_makes_no_answer_complete(tmp_path: Path) -> None:
     """Neither that of the conversation nor that of all of them: the page loads anew."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            await store(node, 3)
-            desk = await V1Client(DESK).start(node.record.url)
-            (welcome,) = await desk.wait_for(0)
-            await asyncio.to_thread(erase, tmp_path, "u1")
-            await desk.resume("u1", 3)
-            await desk.send({"key": 9, "data": {"since": welcome["data"]["time"]}})
-            one, every = await desk.wait_for(9, 2)
-            assert one["data"] == {"conversation": "u1", "upTo": 3, "complete": False}
-            assert (every["data"]["heads"], every["data"]["complete"]) == ([], False)
-            assert seqs(desk) == []
-            await desk.close()
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        await store(node, 3)
+        desk = await V1Client(DESK).start(node.record.url)
+        (welcome,) = await desk.wait_for(0)
+        await asyncio.to_thread(erase, tmp_path, "u1")
+        await desk.resume("u1", 3)
+        await desk.send({"key": 9, "data": {"since": welcome["data"]["time"]}})
+        one, every = await desk.wait_for(9, 2)
+        assert one["data"] == {"conversation": "u1", "upTo": 3, "complete": False}
+        assert (every["data"]["heads"], every["data"]["complete"]) == ([], False)
+        assert seqs(desk) == []
+        await desk.close()

@@ -13,100 +13,78 @@ from zmqchat.config import Auth
 from zmqchat.store import accounts, customer_profile
 
 
-def test_agents_find_messages(tmp_path: Path) -> None:
+async def test_agents_find_messages(tmp_path: Path) -> None:
     """With the conversation, its display name, and a cursor to go on with."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = node.record.url
-            await node.services.store.write(accounts.save_customer, "u1", "Zoe")
-            client = await V1Client("u1").start(url)
-            for number in range(3):
-                await client.say(f"我在上海工作 {number}")
-            await client.wait_for(3, 3)
-            await client.close()
-            found = await answer(f"{url}/api/search?q=%E4%B8%8A%E6%B5%B7&limit=2")
-            assert [hit["message"]["msg"][-1] for hit in found["data"]] == ["2", "1"]
-            assert {hit["conversation"] for hit in found["data"]} == {"u1"}
-            assert found["data"][0]["message"]["receiver"] == DESK
-            assert (found["hasMore"], found["complete"]) == (True, True)
-            assert found["displayNames"] == {"u1": "Zoe"}
-            cursor = found["data"][-1]["cursor"]
-            assert found["next"] == cursor
-            rest = await answer(f"{url}/api/search?q=%E4%B8%8A%E6%B5%B7&limit=2&before={cursor}")
-            assert [hit["message"]["msg"][-1] for hit in rest["data"]] == ["0"]
-            assert (rest["hasMore"], rest["next"]) == (False, None)
-            assert (found["customers"], rest["customers"]) == ([], [])
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = node.record.url
+        await node.services.store.write(accounts.save_customer, "u1", "Zoe")
+        client = await V1Client("u1").start(url)
+        for number in range(3):
+            await client.say(f"我在上海工作 {number}")
+        await client.wait_for(3, 3)
+        await client.close()
+        found = await answer(f"{url}/api/search?q=%E4%B8%8A%E6%B5%B7&limit=2")
+        assert [hit["message"]["msg"][-1] for hit in found["data"]] == ["2", "1"]
+        assert {hit["conversation"] for hit in found["data"]} == {"u1"}
+        assert found["data"][0]["message"]["receiver"] == DESK
+        assert (found["hasMore"], found["complete"]) == (True, True)
+        assert found["displayNames"] == {"u1": "Zoe"}
+        cursor = found["data"][-1]["cursor"]
+        assert found["next"] == cursor
+        rest = await answer(f"{url}/api/search?q=%E4%B8%8A%E6%B5%B7&limit=2&before={cursor}")
+        assert [hit["message"]["msg"][-1] for hit in rest["data"]] == ["0"]
+        assert (rest["hasMore"], rest["next"]) == (False, None)
+        assert (found["customers"], rest["customers"]) == ([], [])
 
 
-def test_agents_find_customers(tmp_path: Path) -> None:
+async def test_agents_find_customers(tmp_path: Path) -> None:
     """By the address they left, a moment after."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            store = node.services.store
-            await store.write(accounts.save_customer, "u1", "Zoe")
-            await store.write(customer_profile.keep, "u1", {"email": "zoe@example.com"})
-            client = await V1Client("u1").start(node.record.url)
-            await client.say("hi")
-            await client.wait_for(3)
-            await client.close()
-            for _ in range(500):
-                found = await answer(f"{node.record.url}/api/search?q=zoe@example.com")
-                if found["customers"]:
-                    break
-                await asyncio.sleep(0.02)
-            assert found["customers"] == [{"user": "u1", "email": "zoe@example.com"}]
-            assert found["displayNames"] == {"u1": "Zoe"}
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        store = node.services.store
+        await store.write(accounts.save_customer, "u1", "Zoe")
+        await store.write(customer_profile.keep, "u1", {"email": "zoe@example.com"})
+        client = await V1Client("u1").start(node.record.url)
+        await client.say("hi")
+        await client.wait_for(3)
+        await client.close()
+        for _ in range(500):
+            found = await answer(f"{node.record.url}/api/search?q=zoe@example.com")
+            if found["customers"]:
+                break
+            await asyncio.sleep(0.02)
+        assert found["customers"] == [{"user": "u1", "email": "zoe@example.com"}]
+        assert found["displayNames"] == {"u1": "Zoe"}
 
 
-def test_what_cannot_be_searched_for_is_said(tmp_path: Path) -> None:
+async def test_what_cannot_be_searched_for_is_said(tmp_path: Path) -> None:
     """No text, a single letter, a cursor that is none, too many at once."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            for query in ("", "q=", "q=%22", "q=a", "q=ab&before=7", "q=ab&limit=101"):
-                response = await fetch(f"{node.record.url}/api/search?{query}")
-                assert (response.code, json.loads(response.body)["error"]) == (400, "bad_argument")
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        for query in ("", "q=", "q=%22", "q=a", "q=ab&before=7", "q=ab&limit=101"):
+            response = await fetch(f"{node.record.url}/api/search?{query}")
+            assert (response.code, json.loads(response.body)["error"]) == (400, "bad_argument")
 
 
-def test_customers_find_nothing(tmp_path: Path) -> None:
+async def test_customers_find_nothing(tmp_path: Path) -> None:
     """Neither do those who are nobody."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, auth=Auth()) as node:
-            url = node.record.url
-            customer = await visitor(url)
-            assert error_of(await ask(f"{url}/api/search?q=ab", customer)) == (403, "forbidden")
-            assert error_of(await ask(f"{url}/api/search?q=ab")) == (401, "unauthenticated")
-
-    asyncio.run(main())
+    async with one_node(tmp_path, auth=Auth()) as node:
+        url = node.record.url
+        customer = await visitor(url)
+        assert error_of(await ask(f"{url}/api/search?q=ab", customer)) == (403, "forbidden")
+        assert error_of(await ask(f"{url}/api/search?q=ab")) == (401, "unauthenticated")
 
 
-def test_a_node_indexes_what_is_said(tmp_path: Path) -> None:
+async def test_a_node_indexes_what_is_said(tmp_path: Path) -> None:
     """A moment later, by itself."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            client = await V1Client("u1").start(node.record.url)
-            await client.say("hello")
-            await client.wait_for(3)
-            await client.close()
-            for _ in range(500):
-                count = await node.services.store.read(
-                    lambda database: database.execute_sql(
-                        "SELECT COUNT(*) FROM search_text"
-                    ).fetchone()
-                )
-                if count == (1,):
-                    break
-                await asyncio.sleep(0.02)
-            assert count == (1,)
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        client = await V1Client("u1").start(node.record.url)
+        await client.say("hello")
+        await client.wait_for(3)
+        await client.close()
+        for _ in range(500):
+            count = await node.services.store.read(
+                lambda database: database.execute_sql("SELECT COUNT(*) FROM search_text").fetchone()
+            )
+            if count == (1,):
+                break
+            await asyncio.sleep(0.02)
+        assert count == (1,)

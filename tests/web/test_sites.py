@@ -134,30 +134,26 @@ def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
     with_node(tmp_path, ACCOUNTS, test)
 
 
-def test_where_a_conversation_stands(tmp_path: Path) -> None:
+async def test_where_a_conversation_stands(tmp_path: Path) -> None:
     """How far it goes and how far each side has read, zeros for one that has not begun."""
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            url = f"{node.record.url}/api/conversations/ann"
-            nothing = {"conversation": "ann", "lastSeq": 0, "customerReadSeq": 0, "deskReadSeq": 0}
-            assert (await answer(url))["data"] == nothing
-            ann = await V1Client("ann").start(node.record.url)
-            desk = await V1Client(DESK).start(node.record.url)
-            for text in ("one", "two"):
-                await desk.say(text, to="ann")
-            await ann.wait_for(3, 2)
-            await ann.send({"key": 8, "data": {"conversation": "ann", "seq": 1}})
-            await ann.wait_for(8)
-            for client in (ann, desk):
-                await client.close()
-            assert (await answer(url))["data"] == {
-                "conversation": "ann",
-                "lastSeq": 2,
-                "customerReadSeq": 1,
-                "deskReadSeq": 2,  # who writes has read
-            }
-            refused = await fetch(f"{url}%00")
-            assert (refused.code, json.loads(refused.body)["error"]) == (400, "bad_name")
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        url = f"{node.record.url}/api/conversations/ann"
+        nothing = {"conversation": "ann", "lastSeq": 0, "customerReadSeq": 0, "deskReadSeq": 0}
+        assert (await answer(url))["data"] == nothing
+        ann = await V1Client("ann").start(node.record.url)
+        desk = await V1Client(DESK).start(node.record.url)
+        for text in ("one", "two"):
+            await desk.say(text, to="ann")
+        await ann.wait_for(3, 2)
+        await ann.send({"key": 8, "data": {"conversation": "ann", "seq": 1}})
+        await ann.wait_for(8)
+        for client in (ann, desk):
+            await client.close()
+        assert (await answer(url))["data"] == {
+            "conversation": "ann",
+            "lastSeq": 2,
+            "customerReadSeq": 1,
+            "deskReadSeq": 2,  # who writes has read
+        }
+        refused = await fetch(f"{url}%00")
+        assert (refused.code, json.loads(refused.body)["error"]) == (400, "bad_name")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 from typing import Any
 
@@ -31,83 +30,73 @@ async def enter(here: World, link: str) -> Person:
     return await sign_in(here.url, person.user, "long enough")
 
 
-def test_an_account_from_its_invitation_on(tmp_path: Path) -> None:
+async def test_an_account_from_its_invitation_on(tmp_path: Path) -> None:
     """Invited, renamed, promoted, given another password, disabled, and let in again."""
+    async with world(tmp_path) as here:
+        root = here["root"]
+        rosa = {"user": " rosa ", "displayName": "Rosa", "role": "agent"}
+        invited = data_of(await post(here, root, ACCOUNTS, rosa))
+        assert invited["user"] == "rosa"
+        assert error_of(await post(here, root, ACCOUNTS, rosa)) == (409, "name_in_use")
+        first = await enter(here, invited["link"])
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            root = here["root"]
-            rosa = {"user": " rosa ", "displayName": "Rosa", "role": "agent"}
-            invited = data_of(await post(here, root, ACCOUNTS, rosa))
-            assert invited["user"] == "rosa"
-            assert error_of(await post(here, root, ACCOUNTS, rosa)) == (409, "name_in_use")
-            first = await enter(here, invited["link"])
+        changes = {"displayName": "Rosa Lind", "role": "admin"}
+        changed = data_of(await post(here, root, f"{ACCOUNTS}/rosa", changes))
+        assert changed == {
+            "user": "rosa",
+            **changes,
+            "hasPassword": True,
+            "disabled": False,
+            "presence": "gone",
+        }
+        assert changed in data_of(await ask(here.url + ACCOUNTS, first))
 
-            changes = {"displayName": "Rosa Lind", "role": "admin"}
-            changed = data_of(await post(here, root, f"{ACCOUNTS}/rosa", changes))
-            assert changed == {
-                "user": "rosa",
-                **changes,
-                "hasPassword": True,
-                "disabled": False,
-                "presence": "gone",
-            }
-            assert changed in data_of(await ask(here.url + ACCOUNTS, first))
+        again = data_of(await post(here, root, f"{ACCOUNTS}/rosa/link", {}))
+        assert error_of(await ask(f"{here.url}/api/me", first)) == (401, "unauthenticated")
+        second = await enter(here, again["link"])
 
-            again = data_of(await post(here, root, f"{ACCOUNTS}/rosa/link", {}))
-            assert error_of(await ask(f"{here.url}/api/me", first)) == (401, "unauthenticated")
-            second = await enter(here, again["link"])
+        data_of(await post(here, root, f"{ACCOUNTS}/rosa", {"disabled": True}))
+        assert error_of(await ask(f"{here.url}/api/me", second)) == (403, "disabled")
+        refused = await post(here, root, f"{ACCOUNTS}/rosa/link", {})
+        assert error_of(refused) == (403, "disabled")
+        data_of(await post(here, root, f"{ACCOUNTS}/rosa", {"disabled": False}))
+        assert data_of(await ask(f"{here.url}/api/me", second))["role"] == "admin"
 
-            data_of(await post(here, root, f"{ACCOUNTS}/rosa", {"disabled": True}))
-            assert error_of(await ask(f"{here.url}/api/me", second)) == (403, "disabled")
-            refused = await post(here, root, f"{ACCOUNTS}/rosa/link", {})
-            assert error_of(refused) == (403, "disabled")
-            data_of(await post(here, root, f"{ACCOUNTS}/rosa", {"disabled": False}))
-            assert data_of(await ask(f"{here.url}/api/me", second))["role"] == "admin"
-
-            entries = [one for some in (await noted(here)).values() for one in some]
-            by_root = {
-                one.action for one in entries if (one.actor, one.subject) == ("root", "rosa")
-            }
-            assert by_root == {
-                "user_added",
-                "link_made",
-                "user_renamed",
-                "role_set",
-                "user_disabled",
-                "user_enabled",
-            }
-
-    asyncio.run(main())
+        entries = [one for some in (await noted(here)).values() for one in some]
+        by_root = {one.action for one in entries if (one.actor, one.subject) == ("root", "rosa")}
+        assert by_root == {
+            "user_added",
+            "link_made",
+            "user_renamed",
+            "role_set",
+            "user_disabled",
+            "user_enabled",
+        }
 
 
-def test_what_no_admin_may_do(tmp_path: Path) -> None:
+async def test_what_no_admin_may_do(tmp_path: Path) -> None:
     """Lock themselves out, make a customer of a colleague, or touch accounts of customers."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            refusals: list[tuple[str, dict[str, Any], tuple[int, str]]] = [
-                ("/root", {"disabled": True}, (409, "last_admin")),
-                ("/root", {"role": "agent"}, (409, "last_admin")),
-                (f"/{DESK}", {"role": "agent"}, (403, "forbidden")),
-                ("/anna", {"role": "customer"}, (400, "bad_argument")),
-                ("/anna", {"role": "king"}, (400, "bad_json")),
-                ("/anna", {"displayName": " "}, (400, "bad_name")),
-                ("/faq", {"role": "agent"}, (403, "forbidden")),
-                ("/faq/link", {}, (403, "forbidden")),
-                ("/carl", {"disabled": True}, (404, "not_found")),
-                ("/nobody", {"disabled": True}, (404, "not_found")),
-                ("", {"user": "x", "displayName": "X", "role": "customer"}, (400, "bad_argument")),
-                ("", {"user": "x", "displayName": "X", "role": "bot"}, (400, "bad_argument")),
-                ("", {"user": "carl", "displayName": "Carl"}, (409, "name_in_use")),
-            ]
-            before = data_of(await ask(here.url + ACCOUNTS, here["root"]))
-            for path, body, expected in refusals:
-                answer = await post(here, here["root"], ACCOUNTS + path, body)
-                assert error_of(answer) == expected, (path, body)
-            without_token = here["root"]._replace(xsrf="")
-            answer = await post(here, without_token, f"{ACCOUNTS}/anna", {"disabled": True})
-            assert error_of(answer) == (403, "forbidden")
-            assert data_of(await ask(here.url + ACCOUNTS, here["root"])) == before
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        refusals: list[tuple[str, dict[str, Any], tuple[int, str]]] = [
+            ("/root", {"disabled": True}, (409, "last_admin")),
+            ("/root", {"role": "agent"}, (409, "last_admin")),
+            (f"/{DESK}", {"role": "agent"}, (403, "forbidden")),
+            ("/anna", {"role": "customer"}, (400, "bad_argument")),
+            ("/anna", {"role": "king"}, (400, "bad_json")),
+            ("/anna", {"displayName": " "}, (400, "bad_name")),
+            ("/faq", {"role": "agent"}, (403, "forbidden")),
+            ("/faq/link", {}, (403, "forbidden")),
+            ("/carl", {"disabled": True}, (404, "not_found")),
+            ("/nobody", {"disabled": True}, (404, "not_found")),
+            ("", {"user": "x", "displayName": "X", "role": "customer"}, (400, "bad_argument")),
+            ("", {"user": "x", "displayName": "X", "role": "bot"}, (400, "bad_argument")),
+            ("", {"user": "carl", "displayName": "Carl"}, (409, "name_in_use")),
+        ]
+        before = data_of(await ask(here.url + ACCOUNTS, here["root"]))
+        for path, body, expected in refusals:
+            answer = await post(here, here["root"], ACCOUNTS + path, body)
+            assert error_of(answer) == expected, (path, body)
+        without_token = here["root"]._replace(xsrf="")
+        answer = await post(here, without_token, f"{ACCOUNTS}/anna", {"disabled": True})
+        assert error_of(answer) == (403, "forbidden")
+        assert data_of(await ask(here.url + ACCOUNTS, here["root"])) == before

@@ -206,40 +206,32 @@ def test_every_route_is_in_the_table() -> None:
     assert {row[0] for row in ROUTES} == {path for path, _, _ in (*REST, *AUTH)}
 
 
-def test_every_route_with_every_role(tmp_path: Path) -> None:
+async def test_every_route_with_every_role(tmp_path: Path) -> None:
     """Who may not, is told so by a status, with and without the original's prefix."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            wrong = []
-            for _, path, body, statuses in ROUTES:
-                ways = [path] if path.startswith("/") else [f"/chatMsg/{path}"]
-                ways += [] if path.startswith("/") else [f"/test/mq/chatMsg/{path}"]
-                for way in ways:
-                    address = here.url + way.format(here["ann"].user)
-                    for who, expected in zip(WHO, statuses, strict=True):
-                        person = here[who]
-                        headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
-                        got = (await ask(address, person, body, **headers)).code
-                        if path == "/api/sign-in":
-                            got = 401 if got == 429 else got  # so many failures slow down
-                        if got != expected:
-                            wrong.append((way, who, expected, got))
-            assert wrong == []
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        wrong = []
+        for _, path, body, statuses in ROUTES:
+            ways = [path] if path.startswith("/") else [f"/chatMsg/{path}"]
+            ways += [] if path.startswith("/") else [f"/test/mq/chatMsg/{path}"]
+            for way in ways:
+                address = here.url + way.format(here["ann"].user)
+                for who, expected in zip(WHO, statuses, strict=True):
+                    person = here[who]
+                    headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
+                    got = (await ask(address, person, body, **headers)).code
+                    if path == "/api/sign-in":
+                        got = 401 if got == 429 else got  # so many failures slow down
+                    if got != expected:
+                        wrong.append((way, who, expected, got))
+        assert wrong == []
 
 
-def test_only_operators_see_how_a_node_does(tmp_path: Path) -> None:
+async def test_only_operators_see_how_a_node_does(tmp_path: Path) -> None:
     """Everybody may ask whether it is ready; an admin is told more."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            for who, sees in (("nobody", False), ("ann", False), ("anna", False), ("root", True)):
-                data = data_of(await ask(f"{here.url}/readyz", here[who]))
-                assert isinstance(data, dict) is sees
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        for who, sees in (("nobody", False), ("ann", False), ("anna", False), ("root", True)):
+            data = data_of(await ask(f"{here.url}/readyz", here[who]))
+            assert isinstance(data, dict) is sees
 
 
 # -- events -------------------------------------------------------------------------------------
@@ -276,32 +268,28 @@ def test_every_key_is_in_the_table() -> None:
     assert {row[0] for row in EVENTS} == set(Key)
 
 
-def test_every_event_from_every_role(tmp_path: Path) -> None:
+async def test_every_event_from_every_role(tmp_path: Path) -> None:
     """What somebody may not say is an error, and nobody else hears of it."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            clients = [await connected(here.url, here[who]) for who in ("ann", "ben", "anna")]
-            ann, ben, _ = clients
-            names = {"{ann}": here["ann"].user, "{ben}": here["ben"].user}
-            wrong = []
-            for key, data, *expected in EVENTS:
-                text = json.dumps({"key": key, "data": data})
-                for name, user in names.items():
-                    text = text.replace(name, user)
-                for client, error in zip(clients, expected, strict=True):
-                    got = await error_to(client, text)
-                    if got != error:
-                        wrong.append((key, data, client.user, error, got))
-            assert wrong == []
-            theirs = {event["data"]["conversation"] for event in ann.of(3)}
-            assert theirs == {here["ann"].user}
-            for private in (3, 7, 8):
-                assert ben.of(private) == []
-            for client in clients:
-                await client.close()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        clients = [await connected(here.url, here[who]) for who in ("ann", "ben", "anna")]
+        ann, ben, _ = clients
+        names = {"{ann}": here["ann"].user, "{ben}": here["ben"].user}
+        wrong = []
+        for key, data, *expected in EVENTS:
+            text = json.dumps({"key": key, "data": data})
+            for name, user in names.items():
+                text = text.replace(name, user)
+            for client, error in zip(clients, expected, strict=True):
+                got = await error_to(client, text)
+                if got != error:
+                    wrong.append((key, data, client.user, error, got))
+        assert wrong == []
+        theirs = {event["data"]["conversation"] for event in ann.of(3)}
+        assert theirs == {here["ann"].user}
+        for private in (3, 7, 8):
+            assert ben.of(private) == []
+        for client in clients:
+            await client.close()
 
 
 async def error_to(client: V1Client, text: str) -> str:
@@ -314,73 +302,65 @@ async def error_to(client: V1Client, text: str) -> str:
     return new[0]["data"]["code"] if new else ""
 
 
-def test_customers_see_the_desk_and_not_who_works_there(tmp_path: Path) -> None:
+async def test_customers_see_the_desk_and_not_who_works_there(tmp_path: Path) -> None:
     """What an agent writes comes from the desk, with a display name; the account stays behind."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            ann = await connected(here.url, here["ann"])
-            anna = await connected(here.url, here["anna"])
-            await anna.say("hello", to=ann.user, client_id="c1")
-            (event,) = await ann.wait_for(3)
-            assert (event["data"]["sender"], event["data"]["agent"]) == (DESK, "anna")
-            assert "author" not in event["data"]
-            welcomes = [client.of(0)[0]["data"] for client in (ann, anna)]
-            assert [one["role"] for one in welcomes] == ["customer", "agent"]
-            assert [one["displayName"] for one in welcomes] == ["Ann", "anna"]
-            assert welcomes[0]["renewal"] is None
-            renewed = bearer("anna", welcomes[1]["renewal"])
-            assert data_of(await ask(f"{here.url}/api/me", renewed))["user"] == "anna"
-            for client in (ann, anna):
-                await client.close()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        ann = await connected(here.url, here["ann"])
+        anna = await connected(here.url, here["anna"])
+        await anna.say("hello", to=ann.user, client_id="c1")
+        (event,) = await ann.wait_for(3)
+        assert (event["data"]["sender"], event["data"]["agent"]) == (DESK, "anna")
+        assert "author" not in event["data"]
+        welcomes = [client.of(0)[0]["data"] for client in (ann, anna)]
+        assert [one["role"] for one in welcomes] == ["customer", "agent"]
+        assert [one["displayName"] for one in welcomes] == ["Ann", "anna"]
+        assert welcomes[0]["renewal"] is None
+        renewed = bearer("anna", welcomes[1]["renewal"])
+        assert data_of(await ask(f"{here.url}/api/me", renewed))["user"] == "anna"
+        for client in (ann, anna):
+            await client.close()
 
 
 # -- tickets ------------------------------------------------------------------------------------
 
 
-def test_a_ticket_opens_one_connection(tmp_path: Path) -> None:
+async def test_a_ticket_opens_one_connection(tmp_path: Path) -> None:
     """What was used, is for another name, life or cluster, has ended or was made up, is refused."""
+    async with world(tmp_path) as here:
+        person = here["ann"]
+        address = await address_for(here.url, person)
+        plain, _, used = address.partition("?ticket=")
+        own = here.node.record
+        right = Ticket(
+            person.user, "customer", "Ann", 4_000_000_000, "j", own.number, own.incarnation
+        )
+        foreign = Tokens(b"x" * 32, "zmqchat")
+        other_name = Tokens(await here.node.services.store.write(nodes.cluster_secret), "other")
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            person = here["ann"]
-            address = await address_for(here.url, person)
-            plain, _, used = address.partition("?ticket=")
-            own = here.node.record
-            right = Ticket(
-                person.user, "customer", "Ann", 4_000_000_000, "j", own.number, own.incarnation
-            )
-            foreign = Tokens(b"x" * 32, "zmqchat")
-            other_name = Tokens(await here.node.services.store.write(nodes.cluster_secret), "other")
+        def ticket(tokens: Tokens = here.tokens, **changes: Any) -> str:
+            return tokens.make(Purpose.TICKET, Ticket(**{**as_dict(right), **changes}))
 
-            def ticket(tokens: Tokens = here.tokens, **changes: Any) -> str:
-                return tokens.make(Purpose.TICKET, Ticket(**{**as_dict(right), **changes}))
-
-            assert await welcome(person.user, address)
-            refused = {
-                "used before": used,
-                "missing": None,
-                "empty": "",
-                "no ticket": "a.b.c",
-                "another cluster's": ticket(foreign),
-                "of a cluster with another name": ticket(other_name),
-                "ended": ticket(exp=1_700_000_000, jti="e"),
-                "for another node": ticket(node=own.number + 1, jti="n"),
-                "for another life": ticket(inc=own.incarnation - 1, jti="i"),
-                "for somebody else": ticket(sub="v-other", jti="o"),
-                "for a role that is none": ticket(role="king", jti="r"),
-                "an identity": person.headers["Authorization"].partition(" ")[2],
-                "not signed": jwt.encode({"sub": person.user}, "", algorithm="none"),
-            }
-            for what, text in refused.items():
-                query = "" if text is None else f"?ticket={text}"
-                assert await close_code(person.user, plain + query) == 4500, what
-            assert await welcome(person.user, f"{plain}?ticket={ticket(jti='fresh')}")
-            assert "ticket_refused" in await noted(here)
-
-    asyncio.run(main())
+        assert await welcome(person.user, address)
+        refused = {
+            "used before": used,
+            "missing": None,
+            "empty": "",
+            "no ticket": "a.b.c",
+            "another cluster's": ticket(foreign),
+            "of a cluster with another name": ticket(other_name),
+            "ended": ticket(exp=1_700_000_000, jti="e"),
+            "for another node": ticket(node=own.number + 1, jti="n"),
+            "for another life": ticket(inc=own.incarnation - 1, jti="i"),
+            "for somebody else": ticket(sub="v-other", jti="o"),
+            "for a role that is none": ticket(role="king", jti="r"),
+            "an identity": person.headers["Authorization"].partition(" ")[2],
+            "not signed": jwt.encode({"sub": person.user}, "", algorithm="none"),
+        }
+        for what, text in refused.items():
+            query = "" if text is None else f"?ticket={text}"
+            assert await close_code(person.user, plain + query) == 4500, what
+        assert await welcome(person.user, f"{plain}?ticket={ticket(jti='fresh')}")
+        assert "ticket_refused" in await noted(here)
 
 
 def as_dict(ticket: Ticket) -> dict[str, Any]:
@@ -420,56 +400,42 @@ async def noted(here: World) -> dict[str, list[AuditEntry]]:
 # -- identities ---------------------------------------------------------------------------------
 
 
-def test_two_visitors_of_one_name_are_two_accounts(tmp_path: Path) -> None:
+async def test_two_visitors_of_one_name_are_two_accounts(tmp_path: Path) -> None:
     """The desk tells them apart by the account; a visitor may be renamed and renewed."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            ann, ben = here["ann"], here["ben"]
-            assert ann.user != ben.user
-            for person in (ann, ben):
-                client = await connected(here.url, person)
-                await client.say("hi", client_id="c")
-                await client.wait_for(5)
-                await client.close()
-            listed = json.loads((await ask(f"{here.url}/api/conversations", here["anna"])).body)
-            assert listed["displayNames"] == {ann.user: "Ann", ben.user: "Ann"}
-            renamed = data_of(await ask(f"{here.url}/api/identity", ann, {"displayName": " Änne "}))
-            assert (renamed["user"], renamed["displayName"]) == (ann.user, "Änne")
-            again = bearer(ann.user, renamed["token"])
-            assert data_of(await ask(f"{here.url}/api/me", again))["displayName"] == "Änne"
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        ann, ben = here["ann"], here["ben"]
+        assert ann.user != ben.user
+        for person in (ann, ben):
+            client = await connected(here.url, person)
+            await client.say("hi", client_id="c")
+            await client.wait_for(5)
+            await client.close()
+        listed = json.loads((await ask(f"{here.url}/api/conversations", here["anna"])).body)
+        assert listed["displayNames"] == {ann.user: "Ann", ben.user: "Ann"}
+        renamed = data_of(await ask(f"{here.url}/api/identity", ann, {"displayName": " Änne "}))
+        assert (renamed["user"], renamed["displayName"]) == (ann.user, "Änne")
+        again = bearer(ann.user, renamed["token"])
+        assert data_of(await ask(f"{here.url}/api/me", again))["displayName"] == "Änne"
 
 
-def test_no_visitor_is_called_as_the_desk(tmp_path: Path) -> None:
+async def test_no_visitor_is_called_as_the_desk(tmp_path: Path) -> None:
     """Neither at first nor later, however it is written."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            for who in ("nobody", "ann"):
-                for name in (DESK, f" {DESK.upper()} "):
-                    refused = await ask(
-                        f"{here.url}/api/identity", here[who], {"displayName": name}
-                    )
-                    assert error_of(refused) == (400, "name_of_the_desk")
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        for who in ("nobody", "ann"):
+            for name in (DESK, f" {DESK.upper()} "):
+                refused = await ask(f"{here.url}/api/identity", here[who], {"displayName": name})
+                assert error_of(refused) == (400, "name_of_the_desk")
 
 
-def test_a_visitor_is_renamed_a_number_of_times(tmp_path: Path) -> None:
+async def test_a_visitor_is_renamed_a_number_of_times(tmp_path: Path) -> None:
     """Each time is a write; what is too much is refused, and others are not concerned."""
-
-    async def main() -> None:
-        few = msgspec.convert({"identities_per_address_per_min": 3}, Limits)
-        async with world(tmp_path, {"limits": few}) as here:
-            names = [{"displayName": f"Ann {number}"} for number in range(5)]
-            address = f"{here.url}/api/identity"
-            codes = [(await ask(address, here["ann"], name)).code for name in names]
-            assert codes == [200, 200, 200, 429, 429]
-            assert (await ask(address, here["ben"], names[0])).code == 200
-
-    asyncio.run(main())
+    few = msgspec.convert({"identities_per_address_per_min": 3}, Limits)
+    async with world(tmp_path, {"limits": few}) as here:
+        names = [{"displayName": f"Ann {number}"} for number in range(5)]
+        address = f"{here.url}/api/identity"
+        codes = [(await ask(address, here["ann"], name)).code for name in names]
+        assert codes == [200, 200, 200, 429, 429]
+        assert (await ask(address, here["ben"], names[0])).code == 200
 
 
 def vouched(**claims: Any) -> dict[str, str]:
@@ -484,35 +450,31 @@ async def soon(here: World) -> int:
 
 
 @pytest.mark.parametrize("policy", ["off", "optional", "required"])
-def test_whom_a_site_vouches_for(tmp_path: Path, policy: str) -> None:
+async def test_whom_a_site_vouches_for(tmp_path: Path, policy: str) -> None:
     """Off believes no site, required lets nobody else in."""
-
-    async def main() -> None:
-        async with world(tmp_path, identity=policy) as here:
-            identity = f"{here.url}/api/identity"
-            answer = await ask(identity, body=vouched(exp=await soon(here)))
-            if policy == "off":
-                assert error_of(answer) == (401, "unauthenticated")
-            else:
-                granted = data_of(answer)
-                assert granted["user"] == "shop:42"
-                client = await connected(here.url, bearer("shop:42", granted["token"]))
-                assert client.of(0)[0]["data"]["displayName"] == "Zoé"
-                await client.close()
-                late = await ask(identity, body=vouched(exp=await soon(here) - 1000))
-                assert error_of(late) == (401, "unauthenticated")
-            stranger = await ask(identity, body={"displayName": "Ann"})
-            old = bearer("v-1", signed(here.tokens, sub="v-1"))
-            history = await ask(f"{here.url}/chatMsg/getHistoryChat/v-1", old)
-            if policy == "required":
-                assert error_of(stranger) == error_of(history) == (401, "unauthenticated")
-            else:
-                assert stranger.code == history.code == 200
-
-    asyncio.run(main())
+    async with world(tmp_path, identity=policy) as here:
+        identity = f"{here.url}/api/identity"
+        answer = await ask(identity, body=vouched(exp=await soon(here)))
+        if policy == "off":
+            assert error_of(answer) == (401, "unauthenticated")
+        else:
+            granted = data_of(answer)
+            assert granted["user"] == "shop:42"
+            client = await connected(here.url, bearer("shop:42", granted["token"]))
+            assert client.of(0)[0]["data"]["displayName"] == "Zoé"
+            await client.close()
+            late = await ask(identity, body=vouched(exp=await soon(here) - 1000))
+            assert error_of(late) == (401, "unauthenticated")
+        stranger = await ask(identity, body={"displayName": "Ann"})
+        old = bearer("v-1", signed(here.tokens, sub="v-1"))
+        history = await ask(f"{here.url}/chatMsg/getHistoryChat/v-1", old)
+        if policy == "required":
+            assert error_of(stranger) == error_of(history) == (401, "unauthenticated")
+        else:
+            assert stranger.code == history.code == 200
 
 
-def test_what_libraries_write_into_a_token(tmp_path: Path) -> None:
+async def test_what_libraries_write_into_a_token(tmp_path: Path) -> None:
     """Numbers for text, empty values and long names let the same user in."""
     claims: list[tuple[dict[str, Any], str]] = [
         ({"sub": 42}, "Zoé"),
@@ -524,273 +486,231 @@ def test_what_libraries_write_into_a_token(tmp_path: Path) -> None:
         ({"name": "Anna\tM"}, "Anna M"),
         ({"name": "x" * 65}, "x" * 64),
     ]
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            for change, name in claims:
-                exp = await soon(here) + 0.5
-                answer = await ask(f"{here.url}/api/identity", body=vouched(exp=exp, **change))
-                granted = data_of(answer)
-                assert (granted["user"], granted["displayName"]) == ("shop:42", name)
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        for change, name in claims:
+            exp = await soon(here) + 0.5
+            answer = await ask(f"{here.url}/api/identity", body=vouched(exp=exp, **change))
+            granted = data_of(answer)
+            assert (granted["user"], granted["displayName"]) == ("shop:42", name)
 
 
-def test_a_site_that_was_taken_from_the_list(tmp_path: Path) -> None:
+async def test_a_site_that_was_taken_from_the_list(tmp_path: Path) -> None:
     """Whom it vouched for is not let in any more."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            person = bearer("old:1", signed(here.tokens, sub="old:1"))
-            history = await ask(f"{here.url}/chatMsg/getHistoryChat/old:1", person)
-            assert error_of(history) == (401, "unauthenticated")
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        person = bearer("old:1", signed(here.tokens, sub="old:1"))
+        history = await ask(f"{here.url}/chatMsg/getHistoryChat/old:1", person)
+        assert error_of(history) == (401, "unauthenticated")
 
 
 # -- signing in ---------------------------------------------------------------------------------
 
 
-def test_signing_in_and_out(tmp_path: Path) -> None:
+async def test_signing_in_and_out(tmp_path: Path) -> None:
     """A cookie is set that scripts cannot read, and what changes anything needs more than it."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            body = {"name": "anna", "password": PASSWORD}
-            response = await ask(f"{here.url}/api/sign-in", body=body)
-            cookie = response.headers["Set-Cookie"]
-            for part in ("HttpOnly", "SameSite=Lax", "Path=/"):
-                assert part in cookie
-            assert "Secure" not in cookie
-            anna = here["anna"]
-            me = data_of(await ask(f"{here.url}/api/me", anna))
-            assert me == {
-                "user": "anna",
-                "role": "agent",
-                "displayName": "anna",
-                "hasPassword": True,
-                "xsrf": anna.xsrf,
-            }
-            out = f"{here.url}/api/sign-out"
-            assert error_of(await ask(out, anna, {})) == (403, "forbidden")
-            wrong = await ask(out, anna, {}, **{"X-XSRF-Token": here["root"].xsrf})
-            assert error_of(wrong) == (403, "forbidden")
-            gone = await ask(out, anna, {}, **{"X-XSRF-Token": anna.xsrf})
-            assert re.match(r'zmqchat=(""|);.*expires=.*20[0-9]{2}', gone.headers["Set-Cookie"])
-            assert "HttpOnly" in gone.headers["Set-Cookie"]
-            assert {"sign_in", "sign_out"} <= set(await noted(here))
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        body = {"name": "anna", "password": PASSWORD}
+        response = await ask(f"{here.url}/api/sign-in", body=body)
+        cookie = response.headers["Set-Cookie"]
+        for part in ("HttpOnly", "SameSite=Lax", "Path=/"):
+            assert part in cookie
+        assert "Secure" not in cookie
+        anna = here["anna"]
+        me = data_of(await ask(f"{here.url}/api/me", anna))
+        assert me == {
+            "user": "anna",
+            "role": "agent",
+            "displayName": "anna",
+            "hasPassword": True,
+            "xsrf": anna.xsrf,
+        }
+        out = f"{here.url}/api/sign-out"
+        assert error_of(await ask(out, anna, {})) == (403, "forbidden")
+        wrong = await ask(out, anna, {}, **{"X-XSRF-Token": here["root"].xsrf})
+        assert error_of(wrong) == (403, "forbidden")
+        gone = await ask(out, anna, {}, **{"X-XSRF-Token": anna.xsrf})
+        assert re.match(r'zmqchat=(""|);.*expires=.*20[0-9]{2}', gone.headers["Set-Cookie"])
+        assert "HttpOnly" in gone.headers["Set-Cookie"]
+        assert {"sign_in", "sign_out"} <= set(await noted(here))
 
 
-def test_failures_tell_nothing_and_slow_down(tmp_path: Path) -> None:
+async def test_failures_tell_nothing_and_slow_down(tmp_path: Path) -> None:
     """A wrong password and an unknown name get one answer, and after some have to wait."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            sign = f"{here.url}/api/sign-in"
-            wrong = await ask(sign, body={"name": "root", "password": "wrong password"})
-            unknown = await ask(sign, body={"name": "nobody at all", "password": "wrong"})
-            assert wrong.body == unknown.body
-            assert error_of(wrong) == (401, "sign_in_failed")
-            for _ in range(5):
-                last = await ask(sign, body={"name": "eve", "password": "guess"})
+    async with world(tmp_path) as here:
+        sign = f"{here.url}/api/sign-in"
+        wrong = await ask(sign, body={"name": "root", "password": "wrong password"})
+        unknown = await ask(sign, body={"name": "nobody at all", "password": "wrong"})
+        assert wrong.body == unknown.body
+        assert error_of(wrong) == (401, "sign_in_failed")
+        for _ in range(5):
             last = await ask(sign, body={"name": "eve", "password": "guess"})
-            assert error_of(last) == (429, "rate_limited")
-            assert int(last.headers["Retry-After"]) >= 1
-            wrong_bodies: list[object] = [
-                {"name": "x"},
-                [],
-                {"name": 1, "password": "x"},
-                {"link": 1},
-            ]
-            for bad in wrong_bodies:
-                assert error_of(await ask(sign, body=bad)) == (400, "bad_json")
+        last = await ask(sign, body={"name": "eve", "password": "guess"})
+        assert error_of(last) == (429, "rate_limited")
+        assert int(last.headers["Retry-After"]) >= 1
+        wrong_bodies: list[object] = [
+            {"name": "x"},
+            [],
+            {"name": 1, "password": "x"},
+            {"link": 1},
+        ]
+        for bad in wrong_bodies:
+            assert error_of(await ask(sign, body=bad)) == (400, "bad_json")
 
-    asyncio.run(main())
 
-
-def test_passwords_that_are_sent_at_once_are_judged_one_by_one(tmp_path: Path) -> None:
+async def test_passwords_that_are_sent_at_once_are_judged_one_by_one(tmp_path: Path) -> None:
     """Whoever waits while others fail has to wait as long as if they had come after them."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            body = {"name": "root", "password": "a guess or two"}
-            sign = f"{here.url}/api/sign-in"
-            AsyncHTTPClient.configure(None, max_clients=20)
-            try:
-                answers = await asyncio.gather(*(ask(sign, body=body) for _ in range(15)))
-            finally:
-                AsyncHTTPClient.configure(None)
-            codes = [answer.code for answer in answers]
-            assert (codes.count(401), codes.count(429)) == (5, 10)
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        body = {"name": "root", "password": "a guess or two"}
+        sign = f"{here.url}/api/sign-in"
+        AsyncHTTPClient.configure(None, max_clients=20)
+        try:
+            answers = await asyncio.gather(*(ask(sign, body=body) for _ in range(15)))
+        finally:
+            AsyncHTTPClient.configure(None)
+        codes = [answer.code for answer in answers]
+        assert (codes.count(401), codes.count(429)) == (5, 10)
 
 
-def test_who_makes_links_up_keeps_out_nobody_else(tmp_path: Path) -> None:
+async def test_who_makes_links_up_keeps_out_nobody_else(tmp_path: Path) -> None:
     """Only the address has to wait; and an account may be called link."""
-
-    async def main() -> None:
-        async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
-            with open_database(here.database) as transactions:
-                link = accounts.make_link(transactions, DESK)
-                accounts.add_user(transactions, "link", role=Role.AGENT, password=PASSWORD)
-            sign, stranger = f"{here.url}/api/sign-in", Person("x", {FORWARDED_FOR: "192.0.2.1"})
-            for _ in range(6):
-                last = await ask(sign, stranger, {"link": "made up"})
-            assert error_of(last) == (429, "rate_limited")
-            assert data_of(await ask(sign, body={"link": link}))["user"] == DESK
-            assert (await sign_in(here.url, "link")).user == "link"
-            for name in ("x" * 60_000, "\n"):
-                bad = await ask(sign, body={"name": name, "password": PASSWORD})
-                assert error_of(bad) == (401, "sign_in_failed")
-            longest = max(map(len, here.node.services.limiter._failed_sign_ins._accounts._few))
-            assert longest <= 64
-
-    asyncio.run(main())
+    async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
+        with open_database(here.database) as transactions:
+            link = accounts.make_link(transactions, DESK)
+            accounts.add_user(transactions, "link", role=Role.AGENT, password=PASSWORD)
+        sign, stranger = f"{here.url}/api/sign-in", Person("x", {FORWARDED_FOR: "192.0.2.1"})
+        for _ in range(6):
+            last = await ask(sign, stranger, {"link": "made up"})
+        assert error_of(last) == (429, "rate_limited")
+        assert data_of(await ask(sign, body={"link": link}))["user"] == DESK
+        assert (await sign_in(here.url, "link")).user == "link"
+        for name in ("x" * 60_000, "\n"):
+            bad = await ask(sign, body={"name": name, "password": PASSWORD})
+            assert error_of(bad) == (401, "sign_in_failed")
+        longest = max(map(len, here.node.services.limiter._failed_sign_ins._accounts._few))
+        assert longest <= 64
 
 
-def test_what_a_known_browser_is_good_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_what_a_known_browser_is_good_for(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Only for its account, while that is not disabled, and until it has another password."""
+    async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
+        everybody, limiter = here.everybody, here.node.services.limiter
+        devices = {
+            who: [c for c in person.headers.get("Cookie", "").split("; ") if "device" in c]
+            for who, person in everybody.items()
+        }
 
-    async def main() -> None:
-        async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
-            everybody, limiter = here.everybody, here.node.services.limiter
-            devices = {
-                who: [c for c in person.headers.get("Cookie", "").split("; ") if "device" in c]
-                for who, person in everybody.items()
-            }
+        async def signs_in(who: str, name: str, password: str = PASSWORD) -> int:
+            """Try an account with the browser that somebody has signed in with."""
+            for _ in range(12):  # after that an account has to wait for a minute
+                limiter.sign_in_failed(name, request("192.0.2.1"))
+            headers = {"Cookie": "".join(devices[who]), FORWARDED_FOR: "192.0.2.2"}
+            body = {"name": name, "password": password}
+            return (await ask(f"{here.url}/api/sign-in", Person(who, headers), body)).code
 
-            async def signs_in(who: str, name: str, password: str = PASSWORD) -> int:
-                """Try an account with the browser that somebody has signed in with."""
-                for _ in range(12):  # after that an account has to wait for a minute
-                    limiter.sign_in_failed(name, request("192.0.2.1"))
-                headers = {"Cookie": "".join(devices[who]), FORWARDED_FOR: "192.0.2.2"}
-                body = {"name": name, "password": password}
-                return (await ask(f"{here.url}/api/sign-in", Person(who, headers), body)).code
+        def change() -> None:
+            with open_database(here.database) as transactions:
+                accounts.set_password(transactions, "anna", "another password")
+                accounts.disable_user(transactions, "root")
 
-            def change() -> None:
-                with open_database(here.database) as transactions:
-                    accounts.set_password(transactions, "anna", "another password")
-                    accounts.disable_user(transactions, "root")
-
-            assert await signs_in("anna", "anna") == 200
-            with monkeypatch.context() as crowded:  # as if strangers filled the queue
-                crowded.setattr(signing_in, "MAX_WAITING", 0)
-                assert await signs_in("root", "root") == 200
-            for who, name in (("nobody", "anna"), ("root", "anna"), ("anna", "root")):
-                assert await signs_in(who, name) == 429
-            await asyncio.to_thread(change)
-            assert await signs_in("anna", "anna", "another password") == 429
-            assert await signs_in("root", "root") == 429
-
-    asyncio.run(main())
+        assert await signs_in("anna", "anna") == 200
+        with monkeypatch.context() as crowded:  # as if strangers filled the queue
+            crowded.setattr(signing_in, "MAX_WAITING", 0)
+            assert await signs_in("root", "root") == 200
+        for who, name in (("nobody", "anna"), ("root", "anna"), ("anna", "root")):
+            assert await signs_in(who, name) == 429
+        await asyncio.to_thread(change)
+        assert await signs_in("anna", "anna", "another password") == 429
+        assert await signs_in("root", "root") == 429
 
 
 @pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
-def test_a_cookie_counts_only_where_it_was_set(tmp_path: Path, tls: bool) -> None:
+async def test_a_cookie_counts_only_where_it_was_set(tmp_path: Path, tls: bool) -> None:
     """Over TLS one that another host or port could have planted is none."""
-
-    async def main() -> None:
-        async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
-            told = {"X-Forwarded-Proto": "https" if tls else "http", FORWARDED_FOR: "192.0.2.1"}
-            token = here["anna"].headers["Cookie"].partition(";")[0].removeprefix("zmqchat=")
-            codes = []
-            for name in ("zmqchat", "__Host-zmqchat"):
-                shown = Person("anna", {**told, "Cookie": f"{name}={token}"})
-                codes.append((await ask(f"{here.url}/api/me", shown)).code)
-            assert codes == ([401, 200] if tls else [200, 401])
-            body = {"name": "anna", "password": PASSWORD}
-            answer = await ask(f"{here.url}/api/sign-in", Person("x", told), body)
-            given = answer.headers["Set-Cookie"]
-            assert given.startswith("__Host-zmqchat=" if tls else "zmqchat=")
-            assert ("Secure" in given) == tls
-
-    asyncio.run(main())
+    async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
+        told = {"X-Forwarded-Proto": "https" if tls else "http", FORWARDED_FOR: "192.0.2.1"}
+        token = here["anna"].headers["Cookie"].partition(";")[0].removeprefix("zmqchat=")
+        codes = []
+        for name in ("zmqchat", "__Host-zmqchat"):
+            shown = Person("anna", {**told, "Cookie": f"{name}={token}"})
+            codes.append((await ask(f"{here.url}/api/me", shown)).code)
+        assert codes == ([401, 200] if tls else [200, 401])
+        body = {"name": "anna", "password": PASSWORD}
+        answer = await ask(f"{here.url}/api/sign-in", Person("x", told), body)
+        given = answer.headers["Set-Cookie"]
+        assert given.startswith("__Host-zmqchat=" if tls else "zmqchat=")
+        assert ("Secure" in given) == tls
 
 
-def test_a_link_signs_in_once(tmp_path: Path) -> None:
+async def test_a_link_signs_in_once(tmp_path: Path) -> None:
     """Whoever uses it first has it."""
+    async with world(tmp_path) as here:
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
+        def make() -> str:
+            with open_database(here.database) as transactions:
+                return accounts.make_link(transactions, DESK)
 
-            def make() -> str:
-                with open_database(here.database) as transactions:
-                    return accounts.make_link(transactions, DESK)
-
-            link = {"link": await asyncio.to_thread(make)}
-            first = await ask(f"{here.url}/api/sign-in", body=link)
-            assert data_of(first)["role"] == "admin"
-            second = await ask(f"{here.url}/api/sign-in", body=link)
-            assert error_of(second) == (401, "sign_in_failed")
-
-    asyncio.run(main())
+        link = {"link": await asyncio.to_thread(make)}
+        first = await ask(f"{here.url}/api/sign-in", body=link)
+        assert data_of(first)["role"] == "admin"
+        second = await ask(f"{here.url}/api/sign-in", body=link)
+        assert error_of(second) == (401, "sign_in_failed")
 
 
-def test_the_first_password(tmp_path: Path) -> None:
+async def test_the_first_password(tmp_path: Path) -> None:
     """Who came by a link sets it, once, and with it ends what was opened without."""
+    async with world(tmp_path) as here:
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
+        def make() -> str:
+            with open_database(here.database) as transactions:
+                return accounts.make_link(transactions, DESK)
 
-            def make() -> str:
-                with open_database(here.database) as transactions:
-                    return accounts.make_link(transactions, DESK)
+        def entered(response: HTTPResponse) -> Person:
+            me = data_of(response)
+            return Person(me["user"], {"Cookie": cookie_of(response)}, me["xsrf"])
 
-            def entered(response: HTTPResponse) -> Person:
-                me = data_of(response)
-                return Person(me["user"], {"Cookie": cookie_of(response)}, me["xsrf"])
-
-            me = f"{here.url}/api/me"
-            link = {"link": await asyncio.to_thread(make)}
-            signed_in = await ask(f"{here.url}/api/sign-in", body=link)
-            assert data_of(signed_in)["hasPassword"] is False
-            old = entered(signed_in)
-            wanted = {"password": "short", "displayName": "Rosa"}
-            headers = {"X-XSRF-Token": old.xsrf}
-            assert error_of(await ask(me, old, wanted, **headers)) == (400, "bad_argument")
-            wanted["password"] = "long enough"
-            new = entered(await ask(me, old, wanted, **headers))
-            known = data_of(await ask(me, new))
-            assert (known["displayName"], known["hasPassword"]) == ("Rosa", True)
-            assert error_of(await ask(me, old)) == (401, "unauthenticated")
-            again = await ask(me, new, wanted, **{"X-XSRF-Token": new.xsrf})
-            assert error_of(again) == (403, "forbidden")
-            assert (await sign_in(here.url, DESK, "long enough")).user == DESK
-            for who in ("ann", "carl"):
-                person = here[who]
-                token = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
-                assert error_of(await ask(me, person, wanted, **token)) == (403, "forbidden")
-
-    asyncio.run(main())
+        me = f"{here.url}/api/me"
+        link = {"link": await asyncio.to_thread(make)}
+        signed_in = await ask(f"{here.url}/api/sign-in", body=link)
+        assert data_of(signed_in)["hasPassword"] is False
+        old = entered(signed_in)
+        wanted = {"password": "short", "displayName": "Rosa"}
+        headers = {"X-XSRF-Token": old.xsrf}
+        assert error_of(await ask(me, old, wanted, **headers)) == (400, "bad_argument")
+        wanted["password"] = "long enough"
+        new = entered(await ask(me, old, wanted, **headers))
+        known = data_of(await ask(me, new))
+        assert (known["displayName"], known["hasPassword"]) == ("Rosa", True)
+        assert error_of(await ask(me, old)) == (401, "unauthenticated")
+        again = await ask(me, new, wanted, **{"X-XSRF-Token": new.xsrf})
+        assert error_of(again) == (403, "forbidden")
+        assert (await sign_in(here.url, DESK, "long enough")).user == DESK
+        for who in ("ann", "carl"):
+            person = here[who]
+            token = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
+            assert error_of(await ask(me, person, wanted, **token)) == (403, "forbidden")
 
 
-def test_a_new_password_ends_what_the_old_one_opened(tmp_path: Path) -> None:
+async def test_a_new_password_ends_what_the_old_one_opened(tmp_path: Path) -> None:
     """Cookie, renewal token and tickets; and a disabled account is let in by nothing."""
+    async with world(tmp_path) as here:
+        anna = await connected(here.url, here["anna"])
+        renewal = bearer("anna", anna.of(0)[0]["data"]["renewal"])
+        await anna.close()
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            anna = await connected(here.url, here["anna"])
-            renewal = bearer("anna", anna.of(0)[0]["data"]["renewal"])
-            await anna.close()
+        def change() -> None:
+            with open_database(here.database) as transactions:
+                accounts.set_password(transactions, "anna", "another password")
+                accounts.disable_user(transactions, "root")
 
-            def change() -> None:
-                with open_database(here.database) as transactions:
-                    accounts.set_password(transactions, "anna", "another password")
-                    accounts.disable_user(transactions, "root")
-
-            await asyncio.to_thread(change)
-            me = f"{here.url}/api/me"
-            assert error_of(await ask(me, here["anna"])) == (401, "unauthenticated")
-            assert error_of(await ask(me, renewal)) == (401, "unauthenticated")
-            assert error_of(await ask(me, here["root"])) == (403, "disabled")
-            body = {"name": "root", "password": PASSWORD}
-            assert error_of(await ask(f"{here.url}/api/sign-in", body=body)) == (403, "disabled")
-            assert (await sign_in(here.url, "anna", "another password")).user == "anna"
-
-    asyncio.run(main())
+        await asyncio.to_thread(change)
+        me = f"{here.url}/api/me"
+        assert error_of(await ask(me, here["anna"])) == (401, "unauthenticated")
+        assert error_of(await ask(me, renewal)) == (401, "unauthenticated")
+        assert error_of(await ask(me, here["root"])) == (403, "disabled")
+        body = {"name": "root", "password": PASSWORD}
+        assert error_of(await ask(f"{here.url}/api/sign-in", body=body)) == (403, "disabled")
+        assert (await sign_in(here.url, "anna", "another password")).user == "anna"
 
 
 @pytest.mark.parametrize(
@@ -801,154 +721,134 @@ def test_a_new_password_ends_what_the_old_one_opened(tmp_path: Path) -> None:
         ("set_password", CloseCode.UNKNOWN, []),
     ],
 )
-def test_a_customer_is_compared_with_the_account_on_connecting(
+async def test_a_customer_is_compared_with_the_account_on_connecting(
     tmp_path: Path, change: str, code: CloseCode, told: list[Key]
 ) -> None:
     """Where the conversation is followed already, too, and by a ticket from before the change."""
+    async with world(tmp_path) as here:
+        anna = await connected(here.url, here["anna"])
+        ann, ben = here["ann"], here["ben"]
+        client = await connected(here.url, ann)
+        await client.say("hello")
+        await client.wait_for(3)
+        await client.close()
+        before = await address_for(here.url, ann)
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            anna = await connected(here.url, here["anna"])
-            ann, ben = here["ann"], here["ben"]
-            client = await connected(here.url, ann)
-            await client.say("hello")
-            await client.wait_for(3)
-            await client.close()
-            before = await address_for(here.url, ann)
+        def make_change() -> None:
+            with open_database(here.database) as transactions:
+                if change == "disable":
+                    accounts.disable_user(transactions, ann.user)
+                elif change == "erase":
+                    privacy.erase(transactions, ann.user, desk=DESK)
+                else:
+                    accounts.set_password(transactions, ann.user, "a password")
 
-            def make_change() -> None:
-                with open_database(here.database) as transactions:
-                    if change == "disable":
-                        accounts.disable_user(transactions, ann.user)
-                    elif change == "erase":
-                        privacy.erase(transactions, ann.user, desk=DESK)
-                    else:
-                        accounts.set_password(transactions, ann.user, "a password")
-
-            await asyncio.to_thread(make_change)
-            for address in (before, await address_for(here.url, ann)):
-                client = V1Client(ann.user)
-                await client.open(address, V1)
-                await client.ended()
-                assert client.close_code == code
-                assert [event["key"] for event in client.events] == told
-            await (await connected(here.url, ben)).close()
-            (refused,) = (await noted(here))["refused"]
-            assert (refused.actor == ann.user) is (change != "erase")
-            assert ann.user not in str(refused.detail)
-            await anna.close()
-
-    asyncio.run(main())
+        await asyncio.to_thread(make_change)
+        for address in (before, await address_for(here.url, ann)):
+            client = V1Client(ann.user)
+            await client.open(address, V1)
+            await client.ended()
+            assert client.close_code == code
+            assert [event["key"] for event in client.events] == told
+        await (await connected(here.url, ben)).close()
+        (refused,) = (await noted(here))["refused"]
+        assert (refused.actor == ann.user) is (change != "erase")
+        assert ann.user not in str(refused.detail)
+        await anna.close()
 
 
-def test_an_identity_that_was_replaced_ends_nobodys_session(tmp_path: Path) -> None:
+async def test_an_identity_that_was_replaced_ends_nobodys_session(tmp_path: Path) -> None:
     """Where a customer may have one: who comes with the old one is refused before the login."""
+    async with world(tmp_path, {"sessions": SessionRules(customer="one")}) as here:
+        ann = here["ann"]
 
-    async def main() -> None:
-        async with world(tmp_path, {"sessions": SessionRules(customer="one")}) as here:
-            ann = here["ann"]
+        def change() -> None:
+            with open_database(here.database) as transactions:
+                accounts.set_password(transactions, ann.user, PASSWORD)
 
-            def change() -> None:
-                with open_database(here.database) as transactions:
-                    accounts.set_password(transactions, ann.user, PASSWORD)
-
-            await asyncio.to_thread(change)
-            owner = await connected(here.url, await sign_in(here.url, ann.user))
-            thief = V1Client(ann.user)
-            await thief.open(await address_for(here.url, ann), V1)
-            await thief.ended()
-            assert thief.close_code == CloseCode.UNKNOWN
-            await owner.send({"key": 13})
-            await owner.wait_for(13)
-            await owner.close()
-
-    asyncio.run(main())
+        await asyncio.to_thread(change)
+        owner = await connected(here.url, await sign_in(here.url, ann.user))
+        thief = V1Client(ann.user)
+        await thief.open(await address_for(here.url, ann), V1)
+        await thief.ended()
+        assert thief.close_code == CloseCode.UNKNOWN
+        await owner.send({"key": 13})
+        await owner.wait_for(13)
+        await owner.close()
 
 
-def test_signing_out_makes_copies_worthless(tmp_path: Path) -> None:
+async def test_signing_out_makes_copies_worthless(tmp_path: Path) -> None:
     """Of the cookie and of renewal tokens, however many nodes they went through.
 
     A ticket that is left opens nothing for long. Who has signed in twice, as in two browsers, goes
     on in the other one.
     """
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            me, anna = f"{here.url}/api/me", here["anna"]
-            other = await sign_in(here.url, "anna")
-            thief = await connected(here.url, anna)
-            renewal = bearer("anna", thief.of(0)[0]["data"]["renewal"])
-            moved = await connected(here.url, renewal)
-            again = bearer("anna", moved.of(0)[0]["data"]["renewal"])
-            ticket = await address_for(here.url, again)
-            for one in (anna, renewal, again):
-                assert data_of(await ask(me, one))["user"] == "anna"
-            out = await ask(f"{here.url}/api/sign-out", anna, {}, **{"X-XSRF-Token": anna.xsrf})
-            assert data_of(out) is None
-            for one in (anna, renewal, again):
-                assert error_of(await ask(me, one)) == (401, "unauthenticated")
-            late = await connected_at(ticket, again)
-            for client in (thief, moved):  # an agent has one session
-                await client.ended()
-            here.node.services.chat.revocation.recheck.soon()
-            await late.ended()
-            assert late.close_code == 4500
-            assert data_of(await ask(me, other))["user"] == "anna"
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        me, anna = f"{here.url}/api/me", here["anna"]
+        other = await sign_in(here.url, "anna")
+        thief = await connected(here.url, anna)
+        renewal = bearer("anna", thief.of(0)[0]["data"]["renewal"])
+        moved = await connected(here.url, renewal)
+        again = bearer("anna", moved.of(0)[0]["data"]["renewal"])
+        ticket = await address_for(here.url, again)
+        for one in (anna, renewal, again):
+            assert data_of(await ask(me, one))["user"] == "anna"
+        out = await ask(f"{here.url}/api/sign-out", anna, {}, **{"X-XSRF-Token": anna.xsrf})
+        assert data_of(out) is None
+        for one in (anna, renewal, again):
+            assert error_of(await ask(me, one)) == (401, "unauthenticated")
+        late = await connected_at(ticket, again)
+        for client in (thief, moved):  # an agent has one session
+            await client.ended()
+        here.node.services.chat.revocation.recheck.soon()
+        await late.ended()
+        assert late.close_code == 4500
+        assert data_of(await ask(me, other))["user"] == "anna"
 
 
 # -- pages of elsewhere -------------------------------------------------------------------------
 
 
-def test_who_may_show_the_pages(tmp_path: Path) -> None:
+async def test_who_may_show_the_pages(tmp_path: Path) -> None:
     """Sites may frame the customer's page, nobody the desk's; a preflight grants no cookies."""
+    async with world(tmp_path) as here:
 
-    async def main() -> None:
-        async with world(tmp_path) as here:
+        async def policy(path: str) -> str:
+            return (await ask(here.url + path)).headers["Content-Security-Policy"]
 
-            async def policy(path: str) -> str:
-                return (await ask(here.url + path)).headers["Content-Security-Policy"]
-
-            assert "frame-ancestors 'self' https://shop.example" in await policy("/")
-            for path in ("/desk", "/sign-in"):
-                assert "frame-ancestors 'none'" in await policy(path)
-
-    asyncio.run(main())
+        assert "frame-ancestors 'self' https://shop.example" in await policy("/")
+        for path in ("/desk", "/sign-in"):
+            assert "frame-ancestors 'none'" in await policy(path)
 
 
-def test_strangers_change_nothing(tmp_path: Path) -> None:
+async def test_strangers_change_nothing(tmp_path: Path) -> None:
     """With tokens of every kind that another cluster has signed, while others talk."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            asyncio.get_running_loop().set_debug(False)  # so many requests are too slow with it
-            ann, anna = [await connected(here.url, here[who]) for who in ("ann", "anna")]
-            await ann.say("one", client_id="c1")
-            await anna.wait_for(Key.MESSAGE)
-            before = await asyncio.to_thread(rows_of, here)
-            for number, stranger in enumerate(strangers(here["anna"].user)):
-                for _, path, body, _ in ROUTES:
-                    way = path if path.startswith("/") else f"/chatMsg/{path}"
-                    address = here.url + way.format(here["ann"].user)
-                    for sent in (None, body or {}):
-                        answer = await ask(address, stranger, sent)
-                        harmless = (
-                            path == "/livez"
-                            or (sent is None and path.startswith("/api/mail/stop"))  # to a page
-                            or (path == "/api/visitor-cookie" and b'"data":null' in answer.body)
-                        )
-                        assert 400 <= answer.code < 500 or harmless, address
-                await anna.say("two", to=ann.user, client_id=f"c{number}")
-            await ann.wait_for(Key.MESSAGE, 1 + number + 1)
-            after = await asyncio.to_thread(rows_of, here)
-            assert after.pop("message") == before.pop("message") + number + 1
-            assert after.pop("ended_wait") == before.pop("ended_wait") + 1  # ann was answered
-            assert after == before
-            for client in (ann, anna):
-                await client.close()
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        asyncio.get_running_loop().set_debug(False)  # so many requests are too slow with it
+        ann, anna = [await connected(here.url, here[who]) for who in ("ann", "anna")]
+        await ann.say("one", client_id="c1")
+        await anna.wait_for(Key.MESSAGE)
+        before = await asyncio.to_thread(rows_of, here)
+        for number, stranger in enumerate(strangers(here["anna"].user)):
+            for _, path, body, _ in ROUTES:
+                way = path if path.startswith("/") else f"/chatMsg/{path}"
+                address = here.url + way.format(here["ann"].user)
+                for sent in (None, body or {}):
+                    answer = await ask(address, stranger, sent)
+                    harmless = (
+                        path == "/livez"
+                        or (sent is None and path.startswith("/api/mail/stop"))  # to a page
+                        or (path == "/api/visitor-cookie" and b'"data":null' in answer.body)
+                    )
+                    assert 400 <= answer.code < 500 or harmless, address
+            await anna.say("two", to=ann.user, client_id=f"c{number}")
+        await ann.wait_for(Key.MESSAGE, 1 + number + 1)
+        after = await asyncio.to_thread(rows_of, here)
+        assert after.pop("message") == before.pop("message") + number + 1
+        assert after.pop("ended_wait") == before.pop("ended_wait") + 1  # ann was answered
+        assert after == before
+        for client in (ann, anna):
+            await client.close()
 
 
 def strangers(agent: str) -> list[Person]:
@@ -973,15 +873,11 @@ def rows_of(here: World) -> dict[str, int]:
         }
 
 
-def test_nothing_is_left_of_what_was_tried(tmp_path: Path) -> None:
+async def test_nothing_is_left_of_what_was_tried(tmp_path: Path) -> None:
     """Refused connections hold no session."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            address = f"{here.url}/websocket/mq/chat/{here['ann'].user}".replace("http", "ws", 1)
-            for _ in range(5):
-                assert await close_code(here["ann"].user, address) == 4500
-            sessions = here.node.services.chat.hub
-            await until("no session", lambda: len(sessions) == 0, lambda: len(sessions))
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        address = f"{here.url}/websocket/mq/chat/{here['ann'].user}".replace("http", "ws", 1)
+        for _ in range(5):
+            assert await close_code(here["ann"].user, address) == 4500
+        sessions = here.node.services.chat.hub
+        await until("no session", lambda: len(sessions) == 0, lambda: len(sessions))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import unicodedata
 from pathlib import Path
 
@@ -14,53 +13,43 @@ from zmqchat.store.models import User
 from zmqchat.store.transactions import open_database
 
 
-def test_a_name_in_any_case_signs_in(tmp_path: Path) -> None:
+async def test_a_name_in_any_case_signs_in(tmp_path: Path) -> None:
     """Of accounts that differ only in that, the one that is typed; all count as one for limits."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            with open_database(here.database) as transactions:
-                for name in ("sales", "other"):
-                    accounts.add_user(transactions, name, role=Role.AGENT, password=PASSWORD)
-                with transactions.write():  # as an earlier version allowed it
-                    User.update(name="Sales").where(User.name == "other").execute(
-                        transactions.database
-                    )
-            for typed, user in [
-                ("ANNA", "anna"),
-                (" Ａnna ", "anna"),
-                ("anna", "anna"),
-                ("sales", "sales"),
-                ("Sales", "Sales"),
-                ("carl", "carl"),
-            ]:
-                assert (await sign_in(here.url, typed)).user == user
-            sign = f"{here.url}/api/sign-in"
-            for typed in ("SALES", "Carl"):
-                answer = await ask(sign, body={"name": typed, "password": PASSWORD})
-                assert error_of(answer) == (401, "sign_in_failed")
-            for typed in ("root", "Root", "ROOT", "rOOT", "rooT", "RooT"):
-                answer = await ask(sign, body={"name": typed, "password": "a guess or two"})
-            assert error_of(answer) == (429, "rate_limited")
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        with open_database(here.database) as transactions:
+            for name in ("sales", "other"):
+                accounts.add_user(transactions, name, role=Role.AGENT, password=PASSWORD)
+            with transactions.write():  # as an earlier version allowed it
+                User.update(name="Sales").where(User.name == "other").execute(transactions.database)
+        for typed, user in [
+            ("ANNA", "anna"),
+            (" Ａnna ", "anna"),
+            ("anna", "anna"),
+            ("sales", "sales"),
+            ("Sales", "Sales"),
+            ("carl", "carl"),
+        ]:
+            assert (await sign_in(here.url, typed)).user == user
+        sign = f"{here.url}/api/sign-in"
+        for typed in ("SALES", "Carl"):
+            answer = await ask(sign, body={"name": typed, "password": PASSWORD})
+            assert error_of(answer) == (401, "sign_in_failed")
+        for typed in ("root", "Root", "ROOT", "rOOT", "rooT", "RooT"):
+            answer = await ask(sign, body={"name": typed, "password": "a guess or two"})
+        assert error_of(answer) == (429, "rate_limited")
 
 
-def test_names_are_stored_in_one_form(tmp_path: Path) -> None:
+async def test_names_are_stored_in_one_form(tmp_path: Path) -> None:
     """A Mac pastes an accent behind its letter."""
-
-    async def main() -> None:
-        async with world(tmp_path) as here:
-            pasted = unicodedata.normalize("NFD", " Zoë Müller ")
-            known = data_of(await ask(f"{here.url}/api/identity", body={"displayName": pasted}))
-            assert known["displayName"] == "Zoë Müller"
-            root = here["root"]
-            headers = {"X-XSRF-Token": root.xsrf}
-            wanted = {"user": pasted, "displayName": pasted}
-            made = await ask(f"{here.url}/api/team/accounts", root, wanted, **headers)
-            assert data_of(made)["user"] == "Zoë Müller"
-            reply = {"name": pasted, "en": "Hello", "zh": ""}
-            saved = await ask(f"{here.url}/api/replies", root, reply, **headers)
-            assert data_of(saved)["name"] == "Zoë Müller"
-
-    asyncio.run(main())
+    async with world(tmp_path) as here:
+        pasted = unicodedata.normalize("NFD", " Zoë Müller ")
+        known = data_of(await ask(f"{here.url}/api/identity", body={"displayName": pasted}))
+        assert known["displayName"] == "Zoë Müller"
+        root = here["root"]
+        headers = {"X-XSRF-Token": root.xsrf}
+        wanted = {"user": pasted, "displayName": pasted}
+        made = await ask(f"{here.url}/api/team/accounts", root, wanted, **headers)
+        assert data_of(made)["user"] == "Zoë Müller"
+        reply = {"name": pasted, "en": "Hello", "zh": ""}
+        saved = await ask(f"{here.url}/api/replies", root, reply, **headers)
+        assert data_of(saved)["name"] == "Zoë Müller"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 from pathlib import Path
 
@@ -50,50 +49,42 @@ def test_an_address_becomes_so_many_new_visitors(limiter: Limiter, clock: list[f
     limiter.check_new_identity(HOME)
 
 
-def test_an_address_asks_so_often(tmp_path: Path) -> None:
+async def test_an_address_asks_so_often(tmp_path: Path) -> None:
     """By REST; pages and their files are counted apart, what operators watch is not."""
-
-    async def main() -> None:
-        few = Limits(requests_per_address_per_s=0.1)
-        async with one_node(tmp_path, limits=few, operators=[]) as node:
-            url = node.record.url
-            for path in ("/", "/desk", "/widget.js", "/pages/net/rest.js"):
-                assert (await fetch(url + path)).code == 200
-            statuses = [(await fetch(f"{url}{path}")).code for path in ("/livez", "/api/online")]
-            assert statuses == [200, 429]
-            refused = await fetch(f"{url}/api/online", Origin=url)
-            answer = json.loads(refused.body)
-            assert (answer["code"], answer["error"]) == (0, "rate_limited")
-            assert answer["msg"].endswith("more than 0.1 requests per second from one address")
-            assert 9 <= int(refused.headers["Retry-After"]) <= 10
-            assert refused.headers["Access-Control-Allow-Origin"] == url
-            assert node.services.limiter.counts["requests_per_address_per_s"] == 2
-        async with one_node(tmp_path, limits=few) as node:
-            watched = [f"{node.record.url}/{path}" for path in ("livez", "readyz", "metrics")]
-            assert {(await fetch(url)).code for url in 2 * watched} == {200}
-
-    asyncio.run(main())
+    few = Limits(requests_per_address_per_s=0.1)
+    async with one_node(tmp_path, limits=few, operators=[]) as node:
+        url = node.record.url
+        for path in ("/", "/desk", "/widget.js", "/pages/net/rest.js"):
+            assert (await fetch(url + path)).code == 200
+        statuses = [(await fetch(f"{url}{path}")).code for path in ("/livez", "/api/online")]
+        assert statuses == [200, 429]
+        refused = await fetch(f"{url}/api/online", Origin=url)
+        answer = json.loads(refused.body)
+        assert (answer["code"], answer["error"]) == (0, "rate_limited")
+        assert answer["msg"].endswith("more than 0.1 requests per second from one address")
+        assert 9 <= int(refused.headers["Retry-After"]) <= 10
+        assert refused.headers["Access-Control-Allow-Origin"] == url
+        assert node.services.limiter.counts["requests_per_address_per_s"] == 2
+    async with one_node(tmp_path, limits=few) as node:
+        watched = [f"{node.record.url}/{path}" for path in ("livez", "readyz", "metrics")]
+        assert {(await fetch(url)).code for url in 2 * watched} == {200}
 
 
-def test_an_address_asks_so_often_for_pages(tmp_path: Path) -> None:
+async def test_an_address_asks_so_often_for_pages(tmp_path: Path) -> None:
     """And for their files; that is counted apart from REST."""
-
-    async def main() -> None:
-        few = Limits(pages_per_address_per_s=0.1)
-        async with one_node(tmp_path, limits=few) as node:
-            url = node.record.url
-            assert (await fetch(f"{url}/desk")).code == 200
-            for path in ("/", "/chat", "/widget.js", "/pages/net/rest.js", "/pages/page-desk.js"):
-                refused = await fetch(url + path)
-                assert refused.code == 429
-                assert refused.body.endswith(
-                    b"more than 0.1 pages and files per second from one address"
-                )
-                assert 1 <= int(refused.headers["Retry-After"]) <= 10
-            assert (await fetch(f"{url}/api/online")).code == 200
-            assert node.services.limiter.counts["pages_per_address_per_s"] == 5
-
-    asyncio.run(main())
+    few = Limits(pages_per_address_per_s=0.1)
+    async with one_node(tmp_path, limits=few) as node:
+        url = node.record.url
+        assert (await fetch(f"{url}/desk")).code == 200
+        for path in ("/", "/chat", "/widget.js", "/pages/net/rest.js", "/pages/page-desk.js"):
+            refused = await fetch(url + path)
+            assert refused.code == 429
+            assert refused.body.endswith(
+                b"more than 0.1 pages and files per second from one address"
+            )
+            assert 1 <= int(refused.headers["Retry-After"]) <= 10
+        assert (await fetch(f"{url}/api/online")).code == 200
+        assert node.services.limiter.counts["pages_per_address_per_s"] == 5
 
 
 def test_failed_sign_ins_are_waited_for(limiter: Limiter, clock: list[float]) -> None:
@@ -110,7 +101,7 @@ def test_failed_sign_ins_are_waited_for(limiter: Limiter, clock: list[float]) ->
     limiter.check_sign_in("ann", HOME)
 
 
-def test_a_limited_answer_says_when_to_come_again(
+async def test_a_limited_answer_says_when_to_come_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """By REST in the header that is for it, in whole seconds."""
@@ -119,11 +110,7 @@ def test_a_limited_answer_says_when_to_come_again(
         raise Limited(ErrorCode.RATE_LIMITED, "too often", 1.2)
 
     monkeypatch.setattr(Live, "get", get)
-
-    async def main() -> None:
-        async with one_node(tmp_path) as node:
-            answer = await fetch(f"{node.record.url}/livez")
-            assert (answer.code, answer.headers["Retry-After"]) == (429, "2")
-            assert json.loads(answer.body)["error"] == "rate_limited"
-
-    asyncio.run(main())
+    async with one_node(tmp_path) as node:
+        answer = await fetch(f"{node.record.url}/livez")
+        assert (answer.code, answer.headers["Retry-After"]) == (429, "2")
+        assert json.loads(answer.body)["error"] == "rate_limited"

@@ -53,74 +53,58 @@ async def connected(certificate: Path | None) -> AsyncIterator[tuple[CallbackStr
         there.close()
 
 
-def test_all_of_it_comes_in_pieces_and_in_order(certificate: Path | None) -> None:
+async def test_all_of_it_comes_in_pieces_and_in_order(certificate: Path | None) -> None:
     """Beginning with what was read already; who reads afterwards gets the rest."""
-
-    async def main() -> None:
-        async with connected(certificate) as (here, there):
-            pieces: list[bytes] = []
-            sent = there.write(b"head\n" + MUCH)
-            assert await here.read_until(b"\n") == b"head\n"
-            here.start_reading(pieces.append)
-            await sent
-            await until("all came", lambda: sum(map(len, pieces)) == len(MUCH), lambda: len(pieces))
-            assert b"".join(pieces) == MUCH
-            assert max(map(len, pieces[1:])) <= READ_BYTES
-            here.stop_reading()
-            await there.write(b"more")
-            assert await here.read_bytes(4) == b"more"
-
-    asyncio.run(main())
+    async with connected(certificate) as (here, there):
+        pieces: list[bytes] = []
+        sent = there.write(b"head\n" + MUCH)
+        assert await here.read_until(b"\n") == b"head\n"
+        here.start_reading(pieces.append)
+        await sent
+        await until("all came", lambda: sum(map(len, pieces)) == len(MUCH), lambda: len(pieces))
+        assert b"".join(pieces) == MUCH
+        assert max(map(len, pieces[1:])) <= READ_BYTES
+        here.stop_reading()
+        await there.write(b"more")
+        assert await here.read_bytes(4) == b"more"
 
 
-def test_the_end_is_told(certificate: Path | None) -> None:
+async def test_the_end_is_told(certificate: Path | None) -> None:
     """By the close callback, after what came before it."""
-
-    async def main() -> None:
-        async with connected(certificate) as (here, there):
-            told: list[object] = []
-            here.set_close_callback(lambda: told.append("closed"))
-            here.start_reading(told.append)
-            await there.write(b"bye")
-            await until("it came", lambda: told == [b"bye"], lambda: told)
-            there.close()
-            await until("the end", lambda: told == [b"bye", "closed"], lambda: told)
-            with pytest.raises(StreamClosedError):
-                here.send(b"too late")
-
-    asyncio.run(main())
+    async with connected(certificate) as (here, there):
+        told: list[object] = []
+        here.set_close_callback(lambda: told.append("closed"))
+        here.start_reading(told.append)
+        await there.write(b"bye")
+        await until("it came", lambda: told == [b"bye"], lambda: told)
+        there.close()
+        await until("the end", lambda: told == [b"bye", "closed"], lambda: told)
+        with pytest.raises(StreamClosedError):
+            here.send(b"too late")
 
 
-def test_one_direction_ends_alone(certificate: Path | None) -> None:
+async def test_one_direction_ends_alone(certificate: Path | None) -> None:
     """The client gets all that was written, and then the end; what it still sends arrives."""
-
-    async def main() -> None:
-        async with connected(certificate) as (here, there):
-            sent = there.write(MUCH)
-            here.send(b"bye")
-            here.end_writing()
-            assert await here.read_bytes(len(MUCH)) == MUCH
-            await sent
-            assert await there.read_until_close() == b"bye"
-            assert not here.closed()
-
-    asyncio.run(main())
+    async with connected(certificate) as (here, there):
+        sent = there.write(MUCH)
+        here.send(b"bye")
+        here.end_writing()
+        assert await here.read_bytes(len(MUCH)) == MUCH
+        await sent
+        assert await there.read_until_close() == b"bye"
+        assert not here.closed()
 
 
-def test_what_cannot_go_at_once_goes_later(certificate: Path | None) -> None:
+async def test_what_cannot_go_at_once_goes_later(certificate: Path | None) -> None:
     """The one who writes is told when it has gone, and nothing overtakes it."""
-
-    async def main() -> None:
-        async with connected(certificate) as (here, there):
-            assert here.send(b"short") is None
-            rest = here.send(MUCH)
-            last = here.send(b"last")
-            assert rest is not None
-            assert last is not None
-            await asyncio.sleep(0)
-            assert not rest.done()
-            assert await there.read_bytes(9 + len(MUCH)) == b"short" + MUCH + b"last"
-            await asyncio.gather(rest, last)
-            assert here.send(b"again") is None
-
-    asyncio.run(main())
+    async with connected(certificate) as (here, there):
+        assert here.send(b"short") is None
+        rest = here.send(MUCH)
+        last = here.send(b"last")
+        assert rest is not None
+        assert last is not None
+        await asyncio.sleep(0)
+        assert not rest.done()
+        assert await there.read_bytes(9 + len(MUCH)) == b"short" + MUCH + b"last"
+        await asyncio.gather(rest, last)
+        assert here.send(b"again") is None

@@ -54,85 +54,71 @@ async def served(node: RunningNode) -> str:
     return next(name for name in ("server", "renewed") if name.encode() in shown)
 
 
-def test_pages_and_websockets_over_tls(tmp_path: Path, tls: Tls) -> None:
+async def test_pages_and_websockets_over_tls(tmp_path: Path, tls: Tls) -> None:
     """Its url, the address of WebSockets and the policy of pages say so."""
+    async with one_node(tmp_path, tls=tls) as node:
+        url = node.record.url
+        assert url.startswith("https://127.0.0.1:")
+        assert f" {url} " in node.ready_line
+        context = trusting(str(tls.cert))
 
-    async def main() -> None:
-        async with one_node(tmp_path, tls=tls) as node:
-            url = node.record.url
-            assert url.startswith("https://127.0.0.1:")
-            assert f" {url} " in node.ready_line
-            context = trusting(str(tls.cert))
+        async def body(path: str) -> str:
+            request = HTTPRequest(url + path, ssl_options=context)
+            return (await AsyncHTTPClient().fetch(request)).body.decode()
 
-            async def body(path: str) -> str:
-                request = HTTPRequest(url + path, ssl_options=context)
-                return (await AsyncHTTPClient().fetch(request)).body.decode()
-
-            address = json.loads(await body("/chatMsg/getWebSocketAddress/u1"))["data"]
-            assert address == url.replace("https", "wss") + "/websocket/mq/chat/u1"
-            assert url in await body("/")
-            request = HTTPRequest(address, ssl_options=context, headers={"Origin": url})
-            socket = await websocket_connect(request, subprotocols=["zmqchat.v1"])
-            welcome = json.loads(str(await socket.read_message()))
-            assert welcome["data"]["nodes"] == [url]
-            socket.close()
-            async with Client.connect(url, Name("u1"), tls=context) as client:
-                assert (await client.send("hello")).seq == 1
-
-    asyncio.run(main())
+        address = json.loads(await body("/chatMsg/getWebSocketAddress/u1"))["data"]
+        assert address == url.replace("https", "wss") + "/websocket/mq/chat/u1"
+        assert url in await body("/")
+        request = HTTPRequest(address, ssl_options=context, headers={"Origin": url})
+        socket = await websocket_connect(request, subprotocols=["zmqchat.v1"])
+        welcome = json.loads(str(await socket.read_message()))
+        assert welcome["data"]["nodes"] == [url]
+        socket.close()
+        async with Client.connect(url, Name("u1"), tls=context) as client:
+            assert (await client.send("hello")).seq == 1
 
 
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
-def test_the_versions_that_are_spoken(tmp_path: Path, tls: Tls, version: ssl.TLSVersion) -> None:
+async def test_the_versions_that_are_spoken(
+    tmp_path: Path, tls: Tls, version: ssl.TLSVersion
+) -> None:
     """TLS 1.2 and 1.3, both with ciphers whose keys are forgotten."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, tls=tls) as node:
-            context = trusting(str(tls.cert))
-            context.minimum_version = context.maximum_version = version
-            parts = urlsplit(node.record.url)
-            _, writer = await asyncio.open_connection(parts.hostname, parts.port, ssl=context)
-            name, _, _ = writer.get_extra_info("cipher")
-            assert name.startswith(("TLS_", "ECDHE-"))
-            writer.close()
-            await writer.wait_closed()
-
-    asyncio.run(main())
+    async with one_node(tmp_path, tls=tls) as node:
+        context = trusting(str(tls.cert))
+        context.minimum_version = context.maximum_version = version
+        parts = urlsplit(node.record.url)
+        _, writer = await asyncio.open_connection(parts.hostname, parts.port, ssl=context)
+        name, _, _ = writer.get_extra_info("cipher")
+        assert name.startswith(("TLS_", "ECDHE-"))
+        writer.close()
+        await writer.wait_closed()
 
 
-def test_an_address_begins_so_many_connections(tmp_path: Path, tls: Tls) -> None:
+async def test_an_address_begins_so_many_connections(tmp_path: Path, tls: Tls) -> None:
     """Each costs a handshake; what is too much is closed before it begins."""
-
-    async def main() -> None:
-        few = Limits(tls_connections_per_address_per_s=0.1)
-        async with one_node(tmp_path, tls=tls, limits=few) as node:
-            assert await served(node) == "server"
-            with pytest.raises(OSError):  # noqa: PT011 - it is reset, or ends
-                await served(node)
-            assert node.services.limiter.counts["tls_connections_per_address_per_s"] == 1
-
-    asyncio.run(main())
+    few = Limits(tls_connections_per_address_per_s=0.1)
+    async with one_node(tmp_path, tls=tls, limits=few) as node:
+        assert await served(node) == "server"
+        with pytest.raises(OSError):  # noqa: PT011 - it is reset, or ends
+            await served(node)
+        assert node.services.limiter.counts["tls_connections_per_address_per_s"] == 1
 
 
-def test_a_stranger_to_tls_is_told_of_once(
+async def test_a_stranger_to_tls_is_told_of_once(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Plain HTTP gets nothing, however often, and fills no log; others are served meanwhile."""
-
-    async def main() -> None:
-        async with one_node(tmp_path, tls=tls) as node:
-            parts = urlsplit(node.record.url)
-            for _ in range(5):
-                reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
-                writer.write(b"GET / HTTP/1.1\r\nHost: h\r\n\r\n")
-                with contextlib.suppress(ConnectionResetError):
-                    assert b"HTTP" not in await reader.read()
-                writer.close()
-                with contextlib.suppress(OSError):
-                    await writer.wait_closed()
-            assert await served(node) == "server"
-
-    asyncio.run(main())
+    async with one_node(tmp_path, tls=tls) as node:
+        parts = urlsplit(node.record.url)
+        for _ in range(5):
+            reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
+            writer.write(b"GET / HTTP/1.1\r\nHost: h\r\n\r\n")
+            with contextlib.suppress(ConnectionResetError):
+                assert b"HTTP" not in await reader.read()
+            writer.close()
+            with contextlib.suppress(OSError):
+                await writer.wait_closed()
+        assert await served(node) == "server"
     lines = [one.getMessage() for one in caplog.records if one.levelno >= logging.WARNING]
     told = [line for line in lines if "TLS" in line or "SSL" in line]
     assert len(told) <= 1
@@ -140,25 +126,23 @@ def test_a_stranger_to_tls_is_told_of_once(
 
 
 @pytest.mark.parametrize("sent", [b"", b"\x16\x03\x01\x02\x00\x01"], ids=["nothing", "a part"])
-def test_a_handshake_that_does_not_end_is_cut_off(tmp_path: Path, tls: Tls, sent: bytes) -> None:
+async def test_a_handshake_that_does_not_end_is_cut_off(
+    tmp_path: Path, tls: Tls, sent: bytes
+) -> None:
     """It has as long as the headers of the first request, and gives its place back."""
-
-    async def main() -> None:
-        short = Limits(header_timeout_s=0.3)
-        async with one_node(tmp_path, tls=tls, limits=short) as node:
-            parts = urlsplit(node.record.url)
-            reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
-            writer.write(sent)
-            async with asyncio.timeout(5):
-                assert await reader.read() == b""
-            assert node.services.limiter.counts["header_timeout_s"] == 1
-            assert node.services.limiter.connections == 0
-            writer.close()
-
-    asyncio.run(main())
+    short = Limits(header_timeout_s=0.3)
+    async with one_node(tmp_path, tls=tls, limits=short) as node:
+        parts = urlsplit(node.record.url)
+        reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
+        writer.write(sent)
+        async with asyncio.timeout(5):
+            assert await reader.read() == b""
+        assert node.services.limiter.counts["header_timeout_s"] == 1
+        assert node.services.limiter.connections == 0
+        writer.close()
 
 
-def test_a_new_certificate_is_for_new_connections(
+async def test_a_new_certificate_is_for_new_connections(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
     """An open one goes on; files that do not fit together change nothing but the log."""
@@ -167,30 +151,26 @@ def test_a_new_certificate_is_for_new_connections(
     renewed = tmp_path / "new"
     renewed.mkdir()
     make_authority(renewed, "renewed")
-
-    async def main() -> None:
-        async with one_node(tmp_path, tls=tls) as node:
-            in_use = node._server._certificate
-            assert in_use is not None
-            address = node.record.url.replace("https", "wss") + "/websocket/chat/u1"
-            request = HTTPRequest(address, ssl_options=trusting(str(tls.cert)))
-            socket = await websocket_connect(request, subprotocols=["zmqchat.v1"])
-            await socket.read_message()
-            shutil.copy(renewed / "renewed.pem", str(tls.cert))
-            in_use.reload()
-            assert "the key does not match the certificate" in caplog.text
-            assert await served(node) == "server"
-            shutil.copy(renewed / "renewed.key", str(tls.key))
-            in_use._validity = None
-            in_use.reload()
-            assert await served(node) == "renewed"
-            assert in_use.expires_at is not None
-            await socket.write_message('{"key": 13}')
-            assert json.loads(str(await socket.read_message()))["key"] == 13
-            socket.close()
-            await until("it ended", lambda: not node._sockets, lambda: len(node._sockets))
-
-    asyncio.run(main())
+    async with one_node(tmp_path, tls=tls) as node:
+        in_use = node._server._certificate
+        assert in_use is not None
+        address = node.record.url.replace("https", "wss") + "/websocket/chat/u1"
+        request = HTTPRequest(address, ssl_options=trusting(str(tls.cert)))
+        socket = await websocket_connect(request, subprotocols=["zmqchat.v1"])
+        await socket.read_message()
+        shutil.copy(renewed / "renewed.pem", str(tls.cert))
+        in_use.reload()
+        assert "the key does not match the certificate" in caplog.text
+        assert await served(node) == "server"
+        shutil.copy(renewed / "renewed.key", str(tls.key))
+        in_use._validity = None
+        in_use.reload()
+        assert await served(node) == "renewed"
+        assert in_use.expires_at is not None
+        await socket.write_message('{"key": 13}')
+        assert json.loads(str(await socket.read_message()))["key"] == 13
+        socket.close()
+        await until("it ended", lambda: not node._sockets, lambda: len(node._sockets))
 
 
 def _protect_key(folder: Path) -> None:
