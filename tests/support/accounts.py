@@ -1,4 +1,4 @@
-"""Users of nodes that keep accounts: signing in, and requests with their proof."""
+"""Users in accounts mode: sign-in and authenticated requests."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ PASSWORD = "correct horse battery"
 
 
 class Person(NamedTuple):
-    """A user, and the headers that prove who it is."""
+    """A user and their authentication headers."""
 
     user: str
     headers: dict[str, str]
@@ -28,7 +28,7 @@ NOBODY = Person("nobody", {})
 async def ask(
     url: str, person: Person = NOBODY, body: object = None, **headers: str
 ) -> HTTPResponse:
-    """GET an address, or with a body POST to it; refusals are answers, too."""
+    """GET a URL, or POST to it if there is a body; error responses are returned, not raised."""
     request = HTTPRequest(
         url,
         method="GET" if body is None else "POST",
@@ -41,14 +41,14 @@ async def ask(
 
 
 def data_of(response: HTTPResponse) -> Any:
-    """The data of an answer that must be a good one."""
+    """Assert that a response succeeded and return its data."""
     decoded = json.loads(response.body)
     assert response.code == 200, decoded
     return decoded["data"]
 
 
 def error_of(response: HTTPResponse) -> tuple[int, str]:
-    """The status and the stable word of a refusal."""
+    """Return the status and error code of an error response."""
     return response.code, json.loads(response.body)["error"]
 
 
@@ -69,7 +69,7 @@ async def sign_in(url: str, name: str, password: str = PASSWORD) -> Person:
 
 
 def cookie_of(response: HTTPResponse) -> str:
-    """The cookies that an answer sets, as a browser sends them back."""
+    """Return the cookies that a response sets, as a Cookie header value."""
     jar = SimpleCookie()
     for cookie in response.headers.get_list("Set-Cookie"):
         jar.load(cookie)
@@ -81,12 +81,12 @@ async def address_for(url: str, person: Person) -> str:
 
 
 async def connected(url: str, person: Person) -> V1Client:
-    """Connect somebody, on whatever node, and wait until it is welcome."""
+    """Connect a user to any node and wait for WELCOME."""
     return await connected_at(await address_for(url, person), person)
 
 
 async def connected_at(address: str, person: Person) -> V1Client:
-    """Connect somebody there, and wait until it is welcome."""
+    """Connect a user to the given address and wait for WELCOME."""
     client = V1Client(person.user)
     await client.open(address, V1)
     await client.wait_for(0)

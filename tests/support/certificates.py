@@ -1,4 +1,4 @@
-"""Self-made certificates for tests, by openssl."""
+"""Test certificates, generated with openssl."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes"
 
 
 def make_certificates(folder: Path) -> None:
-    """Make two authorities, and a certificate of the first for a server called localhost."""
+    """Create two CAs, and a server certificate for localhost signed by the first."""
     for name in ("ca", "stranger"):
         make_authority(folder, name)
     openssl(folder, f"req {NEW_KEY} -subj /CN=server -keyout server.key -out server.csr")
@@ -19,7 +19,7 @@ def make_certificates(folder: Path) -> None:
 
 
 def make_authority(folder: Path, name: str, names: str = "DNS:localhost,IP:127.0.0.1") -> None:
-    """Make a certificate that vouches for itself, as NAME.pem and NAME.key."""
+    """Create a self-signed CA certificate as NAME.pem and NAME.key."""
     openssl(
         folder,
         f"req -x509 {NEW_KEY} -subj /CN={name} -addext subjectAltName={names}"

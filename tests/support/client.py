@@ -1,8 +1,9 @@
 """The client of the chat protocol that tests and the programs of `tests/tools` share.
 
-`Connection` is one WebSocket. `V1Client` speaks ``zmqchat.v1`` and keeps every event it got;
-`PageConnection` is for pages that reconnect. `OriginalClient` does what the page of the original
-ATP chat room does, and nothing else: keys 1, 2 and 3, three REST calls and bare message objects.
+`Connection` is one WebSocket. `V1Client` speaks ``zmqchat.v1`` and records every event it
+receives; `PageConnection` is for pages that reconnect. `OriginalClient` does what the page of
+the original ATP chat room does, and nothing else: keys 1, 2 and 3, three REST calls and bare
+message objects.
 """
 
 from __future__ import annotations
@@ -31,24 +32,24 @@ Event = dict[str, Any]
 
 
 def identity_of(user: str, *, agent: bool | None = None) -> Identity:
-    """Who a user is in open mode: the desk's account is its agent, everybody else a customer."""
+    """Return a user's open-mode identity: agent for the desk account, otherwise customer."""
     is_agent = user == DESK if agent is None else agent
     return Identity(user, Role.AGENT if is_agent else Role.CUSTOMER, DESK, user)
 
 
 def socket_address(url: str, user: str) -> str:
-    """Where a user connects to the node at a url, in open mode."""
+    """Return a user's WebSocket URL for a node in open mode."""
     return f"{url.replace('http', 'ws', 1)}/websocket/mq/chat/{quote(user, safe='')}"
 
 
 async def fetch(url: str, **headers: str) -> HTTPResponse:
-    """GET an address; refused requests are answers too."""
+    """GET a URL; error responses are returned, not raised."""
     request = HTTPRequest(url, headers=headers, request_timeout=PATIENCE_S)
     return await AsyncHTTPClient().fetch(request, raise_error=False)
 
 
 async def answer(url: str) -> Any:
-    """GET an address of the REST API that must succeed, and return its whole answer."""
+    """GET a REST URL that must succeed, and return the full response body."""
     response = await fetch(url)
     decoded = json.loads(response.body)
     assert response.code == 200, decoded
@@ -57,7 +58,7 @@ async def answer(url: str) -> Any:
 
 
 async def ask_address(url: str, user: str, **headers: str) -> str:
-    """Ask a node where a user is to connect; raise `HTTPClientError` if it refuses."""
+    """Request a user's WebSocket URL from a node; raise `HTTPClientError` if rejected."""
     path = f"/chatMsg/getWebSocketAddress/{quote(user, safe='')}"
     response = await fetch(url + path, **headers)
     response.rethrow()
@@ -70,7 +71,7 @@ async def until(
     state: Callable[[], object],
     within_s: float = PATIENCE_S,
 ) -> None:
-    """Wait for a condition; past the deadline fail with the last state."""
+    """Wait for a condition; on timeout, fail with the last state."""
     deadline = asyncio.get_running_loop().time() + within_s
     while not condition():
         if asyncio.get_running_loop().time() > deadline:
@@ -96,7 +97,7 @@ class Connection:
         await self._socket.send(text)
 
     async def close(self) -> None:
-        """Close from this side and wait for the end."""
+        """Close the connection and wait until it has ended."""
         if self._socket is not None:
             await self._socket.close()
         await self.ended()
@@ -124,16 +125,16 @@ class Connection:
 
 
 class PageConnection(Connection):
-    """A connection of a page of ``zmqchat.v1``, which may be replaced by another one.
+    """One ``zmqchat.v1`` connection of a page that may reconnect.
 
-    WELCOME and DRAIN are kept here, all other events go to ``take``.
+    WELCOME and DRAIN are handled here; all other events are passed to ``take``.
     """
 
     def __init__(self, user: str, take: Callable[[Event], None]) -> None:
         super().__init__(user)
         loop = asyncio.get_running_loop()
         self.welcomed: asyncio.Future[Event] = loop.create_future()
-        self.drained: asyncio.Future[Event] = loop.create_future()  # where to go, and when
+        self.drained: asyncio.Future[Event] = loop.create_future()  # where and when to reconnect
         self._take = take
 
     def on_event(self, event: Event) -> None:
@@ -145,7 +146,7 @@ class PageConnection(Connection):
             self._take(event)
 
     async def welcome(self) -> Event:
-        """Wait for the node's first event; raise `ConnectionError` if it does not come."""
+        """Wait for the node's first event; raise `ConnectionError` if it does not arrive."""
         await self.until_end(self.welcomed, WELCOME_WITHIN_S)
         if not self.welcomed.done():
             raise ConnectionError("no welcome")
@@ -154,7 +155,7 @@ class PageConnection(Connection):
     async def until_end(
         self, other: asyncio.Future[Any] | None = None, within_s: float | None = None
     ) -> bool:
-        """Wait for the end, or for something else; return whether the connection has ended."""
+        """Wait until the connection ends or another future completes; return whether it ended."""
         assert self._reader is not None
         both = [self._reader] if other is None else [self._reader, other]
         await asyncio.wait(both, timeout=within_s, return_when=asyncio.FIRST_COMPLETED)
@@ -227,7 +228,7 @@ class OriginalClient(Connection):
 
 
 class V1Client(Connection):
-    """A client of ``zmqchat.v1`` that keeps what it got."""
+    """A ``zmqchat.v1`` client that records the events it receives."""
 
     def __init__(self, user: str) -> None:
         super().__init__(user)
@@ -241,11 +242,11 @@ class V1Client(Connection):
         await self.send_raw(json.dumps(event))
 
     async def say(self, text: str, to: str = DESK, client_id: str | None = None) -> None:
-        """Send a message, as oneself or, on the desk, as the desk."""
+        """Send a message as this customer or, for an agent, as the desk."""
         await self.send_raw(encode(Send(text, self.user, to, client_id)))
 
     async def resume(self, conversation: str, after: int) -> None:
-        """Ask for what was missed of a conversation."""
+        """Request the missed messages of a conversation."""
         await self.send_raw(encode(Resume(conversation, after)))
 
     def on_event(self, event: Event) -> None:

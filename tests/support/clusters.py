@@ -1,6 +1,6 @@
-"""Private clusters of three database servers, of which one takes writes, behind a proxy.
+"""Private database clusters: three servers with a single writer, behind a proxy.
 
-They are set up by the files that docs/databases.md gives to users, with other ports.
+They use the configuration files from docs/databases.md, with different ports.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ from tests.support.resource import Resource
 DOCUMENTED = ROOT / "docs" / "databases"
 HOST = "127.0.0.1"
 MEMBERS = 3
-ROUTER_PORTS = 5  # MySQL Router offers more than the one for writing
-GALERA_PORTS = 4  # of a member: for clients, the group, and two ways to catch up
+ROUTER_PORTS = 5  # MySQL Router opens other ports besides the read-write one
+GALERA_PORTS = 4  # per member: clients, group communication and two kinds of state transfer
 HAPROXY = shutil.which("haproxy") or shutil.which("/usr/sbin/haproxy")
-ANSWER_S = 5  # of a proxy that may lead to a server that does not answer
+ANSWER_S = 5  # query timeout: the proxy may route to an unresponsive server
 
-# Root cannot copy one member's data to another; under another name it can.
+# State transfer between members fails as root, but works under another user name.
 NOT_ROOT = ("unshare", "--user", "--map-user=1", "--map-group=1") if os.geteuid() == 0 else ()
 RECOVERING = """
 position=$("$@" --wsrep-recover 2>&1 | sed -n 's/.*Recovered position: *//p')
@@ -47,9 +47,9 @@ exec "$@" ${position:+--wsrep-start-position=$position}
 
 
 class DatabaseCluster(Resource):
-    """Servers that replicate each other; the proxy at ``port`` leads to the one that writes."""
+    """Replicating servers; the proxy at ``port`` routes to the writer."""
 
-    state_query: str  # answers `well` when a member takes part, and all others do in its eyes
+    state_query: str  # returns `well` when a member has joined and sees all the others
     well: str
 
     def __init__(self, folder: Path) -> None:
@@ -73,12 +73,12 @@ class DatabaseCluster(Resource):
             yield
 
     def fresh(self) -> str:
-        """Make an empty database and return its address, by the proxy."""
+        """Create an empty database and return its URL through the proxy."""
         writer = self.writer()
         return writer.fresh().replace(f":{writer.port}/", f":{self.port}/")
 
     def run(self, sql: str, database: str | None = None) -> list[tuple[Any, ...]]:
-        """Ask by the proxy, again until there is an answer."""
+        """Run a query through the proxy, retrying until it succeeds."""
         rows: list[tuple[Any, ...]] = []
         errors: list[pymysql.Error] = []
 
@@ -106,7 +106,7 @@ class DatabaseCluster(Resource):
             cursor.execute(sql)
             return list(cursor.fetchall())
 
-    # -- its members -----------------------------------------------------------------------------
+    # -- members ---------------------------------------------------------------------------------
 
     @abc.abstractmethod
     def _make_members(self) -> list[Server]: ...
@@ -116,12 +116,12 @@ class DatabaseCluster(Resource):
         """Install and start the members as one cluster."""
 
     def writer(self) -> Server:
-        """Find the member that the proxy leads to; wait for one if there is none."""
+        """Find the member that the proxy routes to; wait for one if there is none."""
         ((port,),) = self.run("SELECT @@port")
         return next(member for member in self.members if member.port == port)
 
     def await_whole(self) -> None:
-        """Wait until every member takes part."""
+        """Wait until every member has joined."""
         wait_until(
             lambda: self._states() == [self.well] * MEMBERS,
             f"all members to be {self.well}",
@@ -137,17 +137,17 @@ class DatabaseCluster(Resource):
         except pymysql.Error as error:
             return repr(error)
 
-    # -- its proxy -------------------------------------------------------------------------------
+    # -- proxy -----------------------------------------------------------------------------------
 
     @abc.abstractmethod
     def _set_up_proxy(self) -> None:
-        """Write the configuration of the proxy, which has a port from now on."""
+        """Assign the proxy a port and write its configuration."""
 
     @abc.abstractmethod
     def _proxy_command(self) -> Sequence[str]: ...
 
     def start_proxy(self) -> None:
-        """Start the proxy, again or for the first time; in the main thread."""
+        """Start or restart the proxy; call from the main thread."""
         argv = (*dying_with_us(), *self._proxy_command())
         self.proxy = Process(self.folder / "proxy.log", argv)
 
@@ -222,14 +222,14 @@ class GroupReplication(DatabaseCluster):
 
 
 class GaleraMember(MariaServer):
-    """A server that finds out how far it had come before it starts, as Debian's service does."""
+    """A server that recovers its replication position before starting, like Debian's service."""
 
     def _argv(self, port: int) -> Sequence[str]:
         return (*NOT_ROOT, "sh", "-c", RECOVERING, "sh", *super()._argv(port))
 
 
 class Galera(DatabaseCluster):
-    """MariaDB servers and HAProxy, which leads to one of them at a time."""
+    """MariaDB servers and HAProxy, which routes to one of them at a time."""
 
     state_query = (
         "SELECT GROUP_CONCAT(variable_value ORDER BY variable_name) "
@@ -259,7 +259,7 @@ class Galera(DatabaseCluster):
         first, *joining = self.members
         first.install()
         for member in joining:
-            shutil.copytree(first.folder, member.folder)  # sooner than to install it again
+            shutil.copytree(first.folder, member.folder)  # faster than installing again
         first.launch("--wsrep-new-cluster")
         first.await_ready()
         for member in joining:
@@ -295,7 +295,7 @@ def _check(*argv: str, text: str = "") -> None:
 
 
 def free_ports(count: int) -> list[int]:
-    """Find ports in a row that nobody uses: members know each other's before they start."""
+    """Find consecutive free ports: members need each other's ports before they start."""
     while True:
         first = random.choice(PORTS[:-count])
         ports = list(range(first, first + count))

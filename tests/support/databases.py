@@ -25,10 +25,10 @@ import pymysql
 from tests.support import mysql
 from tests.support.processes import Process, of_threads, wait_until
 
-PROGRAM = "/usr/sbin/mariadbd"  # not in everybody's PATH
+PROGRAM = "/usr/sbin/mariadbd"  # not always on PATH
 INSTALLER = "mariadb-install-db"
 USER = "zmqchat"
-PORTS = range(20_000, 32_000)  # below those that the system gives out by itself
+PORTS = range(20_000, 32_000)  # below the ephemeral port range
 MISSING = "mariadbd is missing"
 
 _TAKEN = "Address already in use"
@@ -51,18 +51,18 @@ def _program() -> str | None:
 
 
 def dying_with_us() -> Sequence[str]:
-    """What stands before a command that is killed when the thread ends that started it."""
+    """Return a command prefix that kills the command when the thread that started it exits."""
     setpriv = shutil.which("setpriv")
     return (setpriv, "--pdeathsig", "KILL") if setpriv else ()
 
 
 class Server(abc.ABC):
-    """A server with its data in ``folder``, on a port of its choice if it is given none.
+    """A server with its data in ``folder``; it picks a free port unless given one.
 
-    ``options`` are further ones of its program, beyond those in ``config``.
+    ``options`` are command-line options in addition to ``config``.
 
-    `start` and `launch` belong into the main thread: the server is killed when the thread that
-    started it ends.
+    Call `start` and `launch` from the main thread: the server is killed when the thread that
+    started it exits.
     """
 
     def __init__(
@@ -74,7 +74,7 @@ class Server(abc.ABC):
         self._options = options
         self._defaults = "--no-defaults" if config is None else f"--defaults-file={config}"
         self._numbers = itertools.count(1)
-        # The path of a socket has little room, less than that of a test's folder may take.
+        # Unix socket paths are limited in length, and a test's folder may exceed the limit.
         self.socket = Path(f"/tmp/zmqchat-{os.getpid()}-{id(self):x}.sock")
 
     def __enter__(self) -> Self:
@@ -92,15 +92,15 @@ class Server(abc.ABC):
         self.socket.unlink(missing_ok=True)
         shutil.rmtree(self.folder / "data", ignore_errors=True)
 
-    # -- its life --------------------------------------------------------------------------------
+    # -- lifecycle-------------------------------------------------------------------------------
 
     def start(self) -> None:
-        """Start the server, again or for the first time, and wait until it answers."""
+        """Start or restart the server and wait until it responds."""
         self.launch()
         self.await_ready()
 
     def launch(self, *options: str) -> None:
-        """Start the server without waiting, on a port that nobody uses if it has none yet."""
+        """Start the server without waiting, on a free port if it has none yet."""
         if self.port:
             self._run(self.port, *options)
             return
@@ -113,7 +113,7 @@ class Server(abc.ABC):
                 process.kill()
 
     def await_ready(self) -> None:
-        """Wait until the server answers; in any thread."""
+        """Wait until the server responds; safe in any thread."""
         assert self.process is not None
         self.process.expect(".*: ready for connections.*")
 
@@ -131,14 +131,14 @@ class Server(abc.ABC):
         return self.process.cpu_s()
 
     def send(self, number: signal.Signals) -> None:
-        """Send a signal, such as SIGSTOP and SIGCONT; what is stopped answers nobody any more."""
+        """Send a signal; after SIGSTOP, return only once the server has stopped."""
         assert self.process is not None
         self.process.send(number)
         if number is signal.SIGSTOP:
             wait_until(lambda: set(self._states()) == {"T"}, "a stop", state=self._states)
 
     def _states(self) -> list[str]:
-        """The states of all threads: on a busy machine each stops when it has its turn."""
+        """The states of all threads: on a busy machine each stops only when next scheduled."""
         assert self.process is not None
         return [stat.rpartition(") ")[2][0] for stat in of_threads(self.process.pid, "stat")]
 
@@ -160,7 +160,7 @@ class Server(abc.ABC):
 
     @abc.abstractmethod
     def _command(self) -> Sequence[str]:
-        """The program with what only it understands."""
+        """The executable and its vendor-specific options."""
 
     @abc.abstractmethod
     def install(self) -> None:
@@ -171,12 +171,12 @@ class Server(abc.ABC):
             self.run(f"CREATE USER '{USER}'@'{host}'")
             self.run(f"GRANT ALL ON `chat\\_%`.* TO '{USER}'@'{host}'")
 
-    # -- its content -----------------------------------------------------------------------------
+    # -- databases -------------------------------------------------------------------------------
 
     def fresh(self) -> str:
-        """Make an empty database and return its address."""
+        """Create an empty database and return its URL."""
         name = f"chat_{next(self._numbers)}"
-        # What an operator may have chosen, or not: the store must not depend on it.
+        # The store must not depend on the defaults that an operator chose.
         self.run(f"CREATE DATABASE {name} CHARACTER SET latin1")
         return self.url(name)
 
@@ -184,7 +184,7 @@ class Server(abc.ABC):
         return f"mysql://{USER}@127.0.0.1:{self.port}/{name}"
 
     def socket_url(self, name: str) -> str:
-        """The address of a database by the socket of this machine."""
+        """The URL of a database through the local Unix socket."""
         return f"mysql://{USER}@localhost/{name}?socket={self.socket}"
 
     @contextlib.contextmanager
@@ -204,7 +204,7 @@ class Server(abc.ABC):
 
 
 class MariaServer(Server):
-    """A server of the MariaDB that is installed."""
+    """A server that runs the installed MariaDB."""
 
     def _command(self) -> Sequence[str]:
         program = _program()
@@ -230,7 +230,7 @@ class MariaServer(Server):
 
 
 class MysqlServer(Server):
-    """A server of the MySQL that `mysql.fetch` has fetched."""
+    """A server that runs the MySQL downloaded by `mysql.fetch`."""
 
     def _command(self) -> Sequence[str]:
         return (

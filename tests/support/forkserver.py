@@ -1,10 +1,10 @@
-"""Starts processes of zmqchat in a tenth of the time, for tests that need hundreds.
+"""Starts zmqchat processes in a tenth of the time, for tests that need hundreds.
 
-Half a second of a node's start goes into importing its modules. So one process has imported them
-all, and forks itself on request. The new process is a child of the tests', with a session, an
-environment, a working directory and a log of its own.
+A node spends half a second of its startup on imports, so one process imports everything and
+forks on request. Each fork becomes a child of the test process, with a separate session,
+environment, working directory and log.
 
-Run as a program this module is that server: it takes a request a line, and answers with a pid.
+Run as a program, this module is that server: it reads one request per line and prints a pid.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _PR_SET_CHILD_SUBREAPER = 36  # prctl(2)
 class Request(NamedTuple):
     """A process to start."""
 
-    args: Sequence[str]  # of the command line, after "zmqchat"
+    args: Sequence[str]  # command-line arguments after "zmqchat"
     env: Mapping[str, str]
     cwd: str
     log: str
@@ -39,20 +39,20 @@ class Request(NamedTuple):
 
 
 class ForkServer:
-    """The process that forks itself, started when it is first needed; on Linux only."""
+    """The fork server process, started on first use; Linux only."""
 
     def __init__(self) -> None:
         self._process: subprocess.Popen[str] | None = None
 
     @property
     def pids(self) -> set[int]:
-        """It stays until the tests have ended."""
+        """The pid of the server, which runs until the tests end."""
         return set() if self._process is None else {self._process.pid}
 
     def start(
         self, args: Sequence[str], *, env: Mapping[str, str], cwd: Path | None, log: Path
     ) -> Child:
-        """Start ``zmqchat`` with these arguments; its output is added to a file."""
+        """Start ``zmqchat`` with these arguments; its output is appended to a file."""
         if self._process is None:
             self._process = subprocess.Popen(
                 [sys.executable, "-m", "tests.support.forkserver"],
@@ -67,7 +67,7 @@ class ForkServer:
         assert self._process.stdout is not None
         log.touch()
         request = Request(args, env, str(cwd or Path.cwd()), str(log), os.getpid())
-        _set_subreaper(on=True)  # for this moment, in which the new process is orphaned
+        _set_subreaper(on=True)  # only while the new process is being orphaned
         try:
             print(json.dumps(request), file=self._process.stdin, flush=True)
             return Child(int(self._process.stdout.readline()))
@@ -76,18 +76,18 @@ class ForkServer:
 
     def _stop(self) -> None:
         if self._process is not None:
-            self._process.communicate()  # the end of its input is its own
+            self._process.communicate()  # it exits at the end of its input
 
 
 class Child:
-    """What `subprocess.Popen` is for a process that it has started."""
+    """A `subprocess.Popen`-like handle for a forked process."""
 
     def __init__(self, pid: int) -> None:
         self.pid = pid
         self.returncode: int | None = None
 
     def poll(self) -> int | None:
-        """Return the exit code, minus the signal that killed it, None while it runs."""
+        """Return the exit code, the negated signal number if killed, or None while running."""
         if self.returncode is None:
             pid, status = os.waitpid(self.pid, os.WNOHANG)
             if pid:
@@ -95,7 +95,7 @@ class Child:
         return self.returncode
 
     def wait(self, timeout: float | None = None) -> int:
-        """Wait for its end, or raise `subprocess.TimeoutExpired`."""
+        """Wait for the process to exit, or raise `subprocess.TimeoutExpired`."""
         deadline = None if timeout is None else time.monotonic() + timeout
         while (code := self.poll()) is None:
             if deadline is not None and time.monotonic() > deadline:
@@ -112,11 +112,11 @@ class Child:
 
 
 def _set_subreaper(*, on: bool) -> None:
-    """Whether this process becomes the parent of orphans of its children."""
+    """Set whether this process adopts its orphaned descendants."""
     ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, int(on), 0, 0, 0)
 
 
-# -- the process that forks itself -----------------------------------------------------------------
+# -- the server process ----------------------------------------------------------------------------
 
 
 def _serve() -> None:
@@ -132,7 +132,7 @@ def _serve() -> None:
                 _run(request)
             os.write(tells, b"%d\n" % child)
             os._exit(0)
-        # The child belongs to whoever asked once its parent has ended, and only then is it told of.
+        # Report the child only after its parent has exited, when the requester has adopted it.
         os.waitpid(between, 0)
         sys.stdout.buffer.write(os.read(told, 20))
         sys.stdout.flush()

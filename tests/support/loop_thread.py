@@ -1,4 +1,4 @@
-"""An event loop in a thread of its own, for what goes on while the main thread waits."""
+"""An event loop in a separate thread, for work that continues while the main thread blocks."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ class LoopThread(Resource):
 
     def __init__(self, name: str, answer_s: float) -> None:
         self._name = name
-        self._answer_s = answer_s  # the longest that anything may take
+        self._answer_s = answer_s  # timeout of each call
 
     def wait(self, work: Coroutine[Any, Any, T]) -> T:
-        """Run a coroutine in the thread, and return what it returns."""
+        """Run a coroutine in the thread, and return its result."""
         return asyncio.run_coroutine_threadsafe(work, self._loop).result(self._answer_s)
 
     def held(self) -> Iterator[None]:

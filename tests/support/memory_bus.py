@@ -1,8 +1,8 @@
-"""The bus in memory, with links that can be cut, delayed and made to lose frames.
+"""An in-memory bus, with links that can be cut, delayed and made to lose frames.
 
-Frames are encoded and decoded as on the real bus. A link leads from one node to another, by their
-numbers, and carries control and chat apart; each class keeps its order on a link, whatever its
-settings. All buses of a network live in one event loop.
+Frames are encoded and decoded as on the real bus. A link connects two node numbers in one
+direction and carries control and chat frames separately; each class keeps its order on a link,
+whatever its settings. All buses of a network share one event loop.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ Loses = Callable[[bytes], bool]  # whether a link loses this frame
 
 
 class FrameClass(enum.Enum):
-    """Each class has queues of its own."""
+    """Each frame class has separate queues."""
 
     CONTROL = "control"
     CHAT = "chat"
@@ -32,7 +32,7 @@ BOTH = (FrameClass.CONTROL, FrameClass.CHAT)
 
 
 def first(count: int) -> Loses:
-    """Lose so many frames, then none."""
+    """Drop the given number of frames, then none."""
     left = itertools.chain(itertools.repeat(True, count), itertools.repeat(False))
     return lambda _frame: next(left)
 
@@ -43,7 +43,7 @@ def chance(probability: float, rng: random.Random) -> Loses:
 
 
 class MemoryNetwork:
-    """Joins buses, and decides what each link does with a frame."""
+    """Connects buses, and decides what each link does with a frame."""
 
     def __init__(self) -> None:
         self._buses: dict[str, MemoryBus] = {}
@@ -56,20 +56,20 @@ class MemoryNetwork:
         return bus
 
     def cut(self, origin: int, target: int, classes: Iterable[FrameClass] = BOTH) -> None:
-        """Lose everything from one node to another, until `heal`."""
+        """Drop all frames from one node to another, until `heal`."""
         self.drop(origin, target, lambda _frame: True, classes)
 
     def drop(
         self, origin: int, target: int, loses: Loses, classes: Iterable[FrameClass] = BOTH
     ) -> None:
-        """Lose what ``loses`` says, until `heal`; see also `first` and `chance`."""
+        """Drop the frames that ``loses`` selects, until `heal`; see also `first` and `chance`."""
         for frame_class in classes:
             self._link(origin, target, frame_class).loses = loses
 
     def delay(
         self, origin: int, target: int, seconds: float, classes: Iterable[FrameClass] = BOTH
     ) -> None:
-        """Deliver what is sent from now on so much later."""
+        """Delay all frames sent from now on."""
         for frame_class in classes:
             self._link(origin, target, frame_class).delay_s = seconds
 
@@ -79,14 +79,14 @@ class MemoryNetwork:
             link.loses, link.delay_s = None, 0.0
 
     def inject(self, frame: bytes, target: int) -> None:
-        """Put bytes of nobody's into a node's queues, as a stranger in the network would."""
+        """Put raw bytes into a node's queues, as an unknown sender on the network would."""
         frame_class = _class_of(frame)
         for bus in self._buses.values():
             if bus.node == target:
                 bus.accept(frame, frame_class)
 
     def carry(self, frame: bytes, frame_class: FrameClass, origin: MemoryBus) -> None:
-        """Bring a frame to every bus that follows its origin and subscribes to its topic."""
+        """Deliver a frame to every bus that follows its origin and subscribes to its topic."""
         for bus in self._buses.values():
             if bus.hears(origin.endpoint, frame):
                 self._link(origin.node, bus.node, frame_class).carry(frame, bus)
@@ -124,13 +124,14 @@ class _Link:
         loop.call_at(due, self._deliver_one)
 
     def _deliver_one(self) -> None:
-        # As many calls as frames, and due times that never fall: the call may be another frame's.
+        # There is one callback per frame and due times never decrease, so it does not matter which
+        # frame a callback was scheduled for.
         _, frame, target = self._under_way.popleft()
         target.accept(frame, self._class)
 
 
 class _Queue:
-    """Frames of one class that have arrived at a bus; taken in the event loop, once it listens."""
+    """Received frames of one class, consumed in the event loop once the bus has started."""
 
     def __init__(self, take: Callable[[bytes], None]) -> None:
         self._take = take
@@ -185,11 +186,11 @@ class MemoryBus:
 
     @property
     def forwarders_up(self) -> tuple[bool, ...]:
-        """There are none."""
+        """The in-memory bus has no forwarders."""
         return ()
 
     def start(self, sink: Sink) -> None:
-        """Begin to receive, in the running loop."""
+        """Start receiving in the running loop."""
         self._receiver.open(sink)
         for queue in self._queues.values():
             queue.start()
@@ -198,11 +199,11 @@ class MemoryBus:
         self._followed = {peer.mesh for peer in peers if peer.mesh and peer.node != self.node}
 
     def publish_chat(self, chat: ChatFrame) -> None:
-        """Send an event of a conversation to every node that hears this one."""
+        """Send a conversation event to every node that subscribes to this one."""
         self._publish(self._codec.encode_chat(chat), FrameClass.CHAT)
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
-        """Send a control frame to every node, or to one alone."""
+        """Send a control frame to every node, or to a single one."""
         frame_class = FrameClass.CHAT if goes_with_chat(control) else FrameClass.CONTROL
         self._publish(self._codec.encode_control(control, to_node), frame_class)
 

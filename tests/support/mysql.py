@@ -16,13 +16,13 @@ from pathlib import Path
 SUITE = "sid"  # the only one that has MySQL
 PACKAGES = ("mysql-server-core", "mysql-client-core", "mysql-router")
 FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat" / "mysql"
-DATA = FOLDER / "data"  # a new data folder, to be copied
+DATA = FOLDER / "data"  # a fresh data folder, used as a template
 AS_ROOT = ("--user=root",) if os.geteuid() == 0 else ()  # servers refuse to be root otherwise
 MISSING = "MySQL is missing; fetch it with: python -m tests.support.mysql"
 
 
 class FetchError(Exception):
-    """Tells why MySQL cannot be had here."""
+    """MySQL cannot be downloaded on this machine."""
 
 
 def is_fetched() -> bool:
@@ -30,7 +30,7 @@ def is_fetched() -> bool:
 
 
 def command(program: str, folder: Path = FOLDER) -> Sequence[str]:
-    """How to start ``mysqld``, ``mysql`` or ``mysqlrouter``, by the loader of its own Debian."""
+    """The command for ``mysqld``, ``mysql`` or ``mysqlrouter``, using the bundled loader."""
     (loader,) = folder.glob("usr/lib/*/ld-linux*")
     (path,) = folder.glob(f"usr/*bin/{program}")
     private = (folder / "usr/lib" / name for name in ("mysql/private", "mysql-router"))
@@ -38,7 +38,7 @@ def command(program: str, folder: Path = FOLDER) -> Sequence[str]:
 
 
 def server_command(defaults: str = "--no-defaults", folder: Path = FOLDER) -> Sequence[str]:
-    """How to start a server that finds its own files."""
+    """The command for a server, with the paths to its unpacked files."""
     return (
         *command("mysqld", folder),
         defaults,
@@ -51,7 +51,7 @@ def server_command(defaults: str = "--no-defaults", folder: Path = FOLDER) -> Se
 
 
 def fetch() -> None:
-    """Have MySQL in `FOLDER`; raise `FetchError` if that is not possible."""
+    """Download MySQL into `FOLDER` if needed; raise `FetchError` on failure."""
     if is_fetched():
         return
     for program in ("apt-get", "dpkg-deb"):
@@ -66,13 +66,13 @@ def fetch() -> None:
         data = new / "data"
         small = "--innodb-redo-log-capacity=8M"
         _run(*server_command(folder=new), "--initialize-insecure", f"--datadir={data}", small)
-        (data / "auto.cnf").unlink()  # each copy makes an identity of its own
+        (data / "auto.cnf").unlink()  # so that each copy generates a unique server UUID
         shutil.rmtree(FOLDER, ignore_errors=True)
         new.rename(FOLDER)
 
 
 def _download(folder: Path) -> list[Path]:
-    """Download the packages with all that they depend on, as if nothing was installed."""
+    """Download the packages and all their dependencies, ignoring installed packages."""
     for name in ("lists/partial", "archives/partial"):
         (folder / name).mkdir(parents=True)
     (folder / "status").touch()

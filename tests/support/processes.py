@@ -1,8 +1,8 @@
 """Real processes for tests: nodes, forwarders, or any other command.
 
-Output goes to a file that a failure shows. What still runs at the end of its ``with`` block is
-asked to stop, and killed if it does not, which fails the test. Nodes and forwarders also die with
-the tests.
+Output goes to a file that is shown on failure. A process still running at the end of its
+``with`` block is asked to stop, and killed if it does not, which fails the test. Nodes and
+forwarders also die with the tests.
 """
 
 from __future__ import annotations
@@ -26,17 +26,17 @@ import yaml
 from tests.support.forkserver import Child, ForkServer
 from tests.support.resource import Resource
 
-# A test waits this long for anything before it fails: a slow machine takes longer, and passes.
+# Timeout of every wait; generous, so that tests also pass on a slow machine.
 PATIENCE_S = 120.0
 POLL_S = 0.01
-SHOWN_CHARS = 5000  # of a log, when a test fails
+SHOWN_CHARS = 5000  # how much of a log is shown when a test fails
 
 ROOT = Path(__file__).parents[2]
 ANY_PORT = "tcp://127.0.0.1:0"
 ZMQCHAT = (sys.executable, "-m", "zmqchat")
 NOT_INHERITED = ("ZMQCHAT_", "PYTHONASYNCIODEBUG", "NO_COLOR", "FORCE_COLOR")
 
-# One machine plays thousands of clients, under names that nobody vouches for.
+# One machine simulates thousands of clients, under unauthenticated names.
 NO_LIMITS = {
     **{
         role: {
@@ -60,7 +60,7 @@ NO_LIMITS = {
 DEFAULTS = {"cluster": "test", "auth": {"mode": "open"}, "limits": NO_LIMITS}
 
 T = TypeVar("T")
-Config = dict[str, Any]  # what stands in a nodes.yaml
+Config = dict[str, Any]  # the contents of a nodes.yaml
 OwnArgv = Callable[[str, Sequence[str]], Sequence[str]]  # a node's command, by its name
 
 
@@ -71,7 +71,7 @@ def wait_until(
     state: Callable[[], object],
     within_s: float = PATIENCE_S,
 ) -> T:
-    """Return the first true answer of ``attempt``, or fail with what the last state was."""
+    """Return the first truthy result of ``attempt``, or fail with the last state."""
     deadline = time.monotonic() + within_s
     while not (answer := attempt()):
         if time.monotonic() > deadline:
@@ -81,7 +81,7 @@ def wait_until(
 
 
 def believing() -> ssl.SSLContext:
-    """What a client uses that believes any certificate, as those that tests make."""
+    """A client TLS context that accepts any certificate, including test certificates."""
     context = ssl.create_default_context()
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -89,16 +89,16 @@ def believing() -> ssl.SSLContext:
 
 
 def of_threads(pid: int | str, name: str) -> list[str]:
-    """Return what /proc tells under ``name`` of each thread of a process, on Linux."""
+    """Read the /proc file ``name`` for each thread of a process; Linux only."""
     texts = []
     for file in Path(f"/proc/{pid}/task").glob(f"*/{name}"):
-        with suppress(OSError):  # it ended meanwhile
+        with suppress(OSError):  # the thread has exited
             texts.append(file.read_text())
     return texts
 
 
 class Process:
-    """A running command with its output; ends with its block."""
+    """A running command and its output; stopped when its ``with`` block exits."""
 
     def __init__(
         self,
@@ -123,24 +123,24 @@ class Process:
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=subprocess.STDOUT,
-                start_new_session=True,  # Ctrl-C of a developer goes to pytest alone
+                start_new_session=True,  # so that Ctrl-C reaches only pytest
                 env=given,
                 cwd=cwd,
             )
 
     @property
     def pid(self) -> int:
-        """Its process id; also that of its process group."""
+        """The process id, which is also the process group id."""
         return self._popen.pid
 
     @property
     def returncode(self) -> int | None:
-        """Its exit code, minus the signal that killed it, None while it runs."""
+        """The exit code, the negated signal number if killed, or None while running."""
         return self._popen.poll()
 
     @property
     def output(self) -> str:
-        """All it has written, to stdout and stderr."""
+        """The combined stdout and stderr so far."""
         with self._log.open("rb") as file:
             file.seek(self._seen)
             return file.read().decode(errors="replace")
@@ -150,11 +150,11 @@ class Process:
         return self.output[-SHOWN_CHARS:]
 
     def expect(self, pattern: str, within_s: float = PATIENCE_S) -> re.Match[str]:
-        """Wait for a line of output that matches from its beginning to its end."""
+        """Wait for a line of output that fully matches the pattern."""
         whole = re.compile(rf"^{pattern}$", re.MULTILINE)
 
         def found() -> re.Match[str] | None:
-            ended = self.returncode is not None  # asked first: it may write to its last moment
+            ended = self.returncode is not None  # check first: it may write just before exiting
             if (match := whole.search(self.output)) is None and ended:
                 raise AssertionError(
                     f"ended with {self.returncode} before a line {pattern!r}:\n{self.last_words}"
@@ -211,13 +211,13 @@ class Process:
 
 
 class ClusterProcesses(Resource):
-    """A cluster of real processes in a folder of its own, on ports that the system gives.
+    """A cluster of real processes in a separate folder, on ephemeral ports.
 
     Forwarders are called f1, f2 …, nodes n1, n2 …; any other name is a node that is not listed.
-    ``settings`` are further keys of nodes.yaml, and replace `DEFAULTS`. ``own_config`` makes each
-    node's own configuration of its name and the common one, ``own_argv`` its command. ``keys_file``
-    has the keys of the mesh. A ``shared`` cluster serves several tests, which may restart some of
-    it.
+    ``settings`` are additional keys of nodes.yaml, and override `DEFAULTS`. ``own_config``
+    builds each node's configuration from its name and the common one, ``own_argv`` its command.
+    ``keys_file`` holds the mesh keys. A ``shared`` cluster serves several tests, which may
+    restart its processes.
     """
 
     def __init__(
@@ -236,8 +236,8 @@ class ClusterProcesses(Resource):
         self.folder = folder
         self.config_file = folder / "nodes.yaml"
         self.database = folder / "zmqchat.db"
-        self.url_of: dict[str, str] = {}  # of each node by its name, as browsers use it
-        self.processes: dict[str, Process] = {}  # the newest life of each name
+        self.url_of: dict[str, str] = {}  # public URL by node name
+        self.processes: dict[str, Process] = {}  # the latest process by name
         self._endpoints = {f"f{i}": (ANY_PORT, ANY_PORT) for i in range(1, forwarders + 1)}
         self._nodes = [f"n{i}" for i in range(1, nodes + 1)]
         self._own_config = own_config
@@ -252,7 +252,7 @@ class ClusterProcesses(Resource):
         return list(self._endpoints)
 
     def endpoints(self, name: str) -> tuple[str, str]:
-        """Where a forwarder really listens: (xsub, xpub)."""
+        """The endpoints that a forwarder has bound: (xsub, xpub)."""
         return self._endpoints[name]
 
     @property
@@ -261,31 +261,31 @@ class ClusterProcesses(Resource):
 
     @property
     def urls(self) -> list[str]:
-        """What browsers use, n1 first; a node that started again may have another port."""
+        """The public URLs, n1 first; a restarted node may have a different port."""
         return [self.url_of[name] for name in self._nodes]
 
     def start(self, *names: str) -> None:
-        """Start these forwarders and nodes, again or for the first time, and wait for them."""
+        """Start or restart these forwarders and nodes, and wait until they are ready."""
         self.launch(*names)
         self.await_ready(*names)
 
     def launch(self, *names: str) -> None:
-        """Start these without waiting; in the main thread.
+        """Start these processes without waiting; call from the main thread.
 
-        The kernel kills a child that asked to die with its parent when the thread ends that
-        started it.
+        The kernel kills a child that asked to die with its parent when the thread that started
+        it exits.
         """
         for name in names:
             assert name not in self.processes or self.processes[name].returncode is not None
             self.processes[name] = Process(self._log(name), self._argv(name))
 
     def await_ready(self, *names: str) -> None:
-        """Wait until these can be used; in any thread."""
+        """Wait until these processes are ready; safe in any thread."""
         for name in names:
             self._await_ready(name)
 
     def await_whole(self) -> None:
-        """Wait until every running node has heard of every other."""
+        """Wait until every running node has discovered every other."""
         running = [name for name in self._nodes if self.processes[name].returncode is None]
         others = len(running) - 1
         wait_until(
@@ -295,7 +295,7 @@ class ClusterProcesses(Resource):
         )
 
     def peers_of(self, name: str) -> int:
-        """How many other nodes a node hears, by its own metrics."""
+        """The number of peers that a node reports in its metrics."""
         url = f"{self.url_of[name]}/metrics"
         with urllib.request.urlopen(url, timeout=PATIENCE_S, context=believing()) as answer:
             text = answer.read().decode()
@@ -304,7 +304,7 @@ class ClusterProcesses(Resource):
         return int(float(match[1]))
 
     def stop(self, *names: str) -> None:
-        """Ask these to stop; fail if one does not, or not with exit code 0."""
+        """Stop these processes gracefully; fail unless each exits with code 0."""
         for name in names:
             self.processes[name].send(signal.SIGTERM)
         for name in names:
@@ -319,7 +319,7 @@ class ClusterProcesses(Resource):
         self.processes[name].send(number)
 
     def log(self, name: str) -> str:
-        """All that a name has written, in all its lives."""
+        """The output of a node or forwarder across all its restarts."""
         return self._log(name).read_text(errors="replace")
 
     def held(self) -> Iterator[None]:
@@ -394,6 +394,6 @@ _shared_clusters: list[ClusterProcesses] = []
 
 
 def shared_pids() -> set[int]:
-    """The processes that a test may leave, since further tests use them."""
+    """The processes that may outlive a test because later tests use them."""
     clusters = {one.pid for cluster in _shared_clusters for one in cluster.processes.values()}
     return clusters | _forkserver.pids

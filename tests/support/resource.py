@@ -14,7 +14,7 @@ class Resource(abc.ABC):
 
     @abc.abstractmethod
     def held(self) -> Iterator[None]:
-        """Set up, yield once, and tear down; an error of the block is raised at the yield."""
+        """Set up, yield once, and tear down; an exception in the block is raised at the yield."""
 
     def __enter__(self) -> Self:
         self._block = contextlib.contextmanager(self.held)()

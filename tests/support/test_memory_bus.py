@@ -1,4 +1,4 @@
-"""The faults that the network in memory can make."""
+"""Fault injection in the in-memory network."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Story = Callable[[MemoryNetwork, Node, Node], Awaitable[None]]
 
 
 def _tell(story: Story) -> None:
-    """Run a story of two nodes that hear each other."""
+    """Run a scenario with two connected nodes."""
 
     async def main() -> None:
         network = MemoryNetwork()
@@ -32,7 +32,7 @@ def _tell(story: Story) -> None:
 
 
 def test_a_cut_is_one_way_and_heals() -> None:
-    """What is sent into a cut is lost; the other way and the time after are not touched."""
+    """Frames sent during the cut are lost; the reverse direction and later frames are not."""
 
     async def story(network: MemoryNetwork, a: Node, b: Node) -> None:
         network.cut(1, 2)
@@ -47,8 +47,8 @@ def test_a_cut_is_one_way_and_heals() -> None:
     _tell(story)
 
 
-def test_a_fault_may_touch_one_class_alone() -> None:
-    """With control cut, chat goes on."""
+def test_fault_can_affect_a_single_frame_class() -> None:
+    """Chat frames still arrive while control is cut."""
 
     async def story(network: MemoryNetwork, a: Node, b: Node) -> None:
         network.cut(1, 2, [FrameClass.CONTROL])
@@ -61,7 +61,7 @@ def test_a_fault_may_touch_one_class_alone() -> None:
 
 
 def test_a_delay_holds_frames_back_and_keeps_their_order() -> None:
-    """Frames of a fast time do not overtake those of a slow one on the same link."""
+    """After the delay is reduced, new frames do not overtake earlier ones on the same link."""
 
     async def story(network: MemoryNetwork, a: Node, b: Node) -> None:
         loop = asyncio.get_running_loop()
@@ -79,8 +79,8 @@ def test_a_delay_holds_frames_back_and_keeps_their_order() -> None:
     _tell(story)
 
 
-def test_frames_are_lost_by_count_by_rule_and_by_chance() -> None:
-    """The first two; those a predicate names; and about half, the same ones with the same seed."""
+def test_frames_are_dropped_by_count_predicate_or_probability() -> None:
+    """The same seed drops the same frames."""
 
     async def story(network: MemoryNetwork, a: Node, b: Node) -> None:
         network.drop(1, 2, first(2))
@@ -107,7 +107,7 @@ def test_frames_are_lost_by_count_by_rule_and_by_chance() -> None:
 
 @pytest.mark.parametrize("frame", [b"", b"m/", b"h/ nonsense", b"anything"])
 def test_injected_bytes_are_counted_and_dropped(frame: bytes) -> None:
-    """Bytes of a stranger reach the one node they are meant for, and end there."""
+    """They reach only the target node."""
 
     async def story(network: MemoryNetwork, a: Node, b: Node) -> None:
         network.inject(frame, 2)
@@ -121,8 +121,7 @@ def test_injected_bytes_are_counted_and_dropped(frame: bytes) -> None:
     _tell(story)
 
 
-def test_frames_on_their_way_arrive_after_their_sender_left_and_not_after_its_receiver() -> None:
-    """Closing a sender loses nothing, closing a receiver loses what comes."""
+def test_frames_in_flight_survive_closing_the_sender_but_not_the_receiver() -> None:
 
     async def story(network: MemoryNetwork, a: Node, b: Node) -> None:
         network.delay(1, 2, 0.02)

@@ -19,7 +19,7 @@ ARGUMENTS = (
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-sync",
-    "--site-per-process",  # as in every desktop browser: frames of other sites are strangers
+    "--site-per-process",  # isolate cross-site frames, as desktop browsers do
 )
 # The headless shell is the same browser without its windows, and starts pages in half the time.
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")

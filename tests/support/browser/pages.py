@@ -23,7 +23,7 @@ from tests.support.processes import PATIENCE_S
 Prepare = Callable[[Page], None]
 
 PHONE_WIDTH_PX = 390
-# What a browser says by itself about a node that is gone, or refuses.
+# Console errors that the browser itself logs when a node is down or rejects a request.
 OUTAGE = re.compile(r"net::ERR_|WebSocket connection to .* failed|status of [45]")
 SEND_ALL = """(box, texts) => {
     for (const text of texts) {
@@ -34,7 +34,7 @@ SEND_ALL = """(box, texts) => {
 
 
 class ChatPage:
-    """What both pages have: a connection, messages, a text box."""
+    """The parts common to both pages: connection, messages and text box."""
 
     def __init__(self, page: Page) -> None:
         self.page = page
@@ -47,7 +47,7 @@ class ChatPage:
         self.box.press("Enter")
 
     def say_at_once(self, *texts: str) -> None:
-        """Send several messages in a moment, however slow the machine is."""
+        """Send several messages in one burst, however slow the machine is."""
         self.box.evaluate(SEND_ALL, texts)
 
     def bubble(self, text: str) -> Locator:
@@ -69,14 +69,14 @@ class ChatPage:
 
 
 class CustomerPage(ChatPage):
-    """The page of a customer."""
+    """The customer page."""
 
     def __init__(self, page: Page) -> None:
         super().__init__(page)
         self.name = page.get_by_role("textbox", name="Your name")
 
     def enter(self, name: str) -> None:
-        """Give a name: before anything else, or, where one may write at once, by the settings."""
+        """Enter a name: in the initial form, or in the settings if the page has no such form."""
         expect(self.name.or_(self.box).first).to_be_visible()
         is_in = self.box.is_visible()
         if is_in:
@@ -87,11 +87,11 @@ class CustomerPage(ChatPage):
             expect(self.name).to_be_hidden()
 
     def open_reach(self) -> None:
-        """Ask in the settings to change name and e-mail address."""
+        """Open the contact form from the settings."""
         open_reach(self.page)
 
     def forget(self, answer: str = "Forget it") -> None:
-        """Ask in the settings to forget the conversation, and answer the question that follows."""
+        """Choose to forget the conversation in the settings, and answer the confirmation."""
         forget = self.page.get_by_role("button", name="Forget this conversation on this device")
         if not forget.is_visible():
             self.page.get_by_role("button", name="Settings").click()
@@ -100,23 +100,23 @@ class CustomerPage(ChatPage):
 
     @property
     def identity(self) -> dict[str, Any]:
-        """What the browser keeps of a visitor."""
+        """The visitor identity stored in the browser."""
         kept: dict[str, Any] = json.loads(self.page.evaluate("localStorage['zmqchat-identity']"))
         return kept
 
 
 def open_reach(place: Page | FrameLocator) -> None:
-    """Ask in the settings of a customer's page to change name and e-mail, in any language."""
+    """Open the contact form from the settings of a customer page, in any language."""
     place.locator("#settings-button").click()
     place.locator("#reach-open").click()
 
 
 class DeskPage(ChatPage):
-    """The page of the desk."""
+    """The desk page."""
 
     def __init__(self, page: Page) -> None:
         super().__init__(page)
-        self.agent = page.locator("#agent")  # who is signed in
+        self.agent = page.locator("#agent")  # the signed-in agent
         self.total = page.locator("#online-total")
         self.selected = page.locator("#selected")
         self._chosen = False  # whether a test has opened a list
@@ -127,7 +127,7 @@ class DeskPage(ChatPage):
         self.page.locator(f"#{name.lower()}-tab").click()
 
     def person(self, name: str) -> Locator:
-        """Somebody's row in the open list: that of who is online, unless another was opened."""
+        """Find a customer's row in the open list, which defaults to the "Online" tab."""
         if not self._chosen:
             self.open_tab("Online")
         rows = self.page.get_by_role("tabpanel").get_by_role("button")
@@ -139,13 +139,13 @@ class DeskPage(ChatPage):
 
 
 class Windows:
-    """Opens pages and collects the errors of their consoles."""
+    """Opens pages and collects their console errors."""
 
     def __init__(self, browser: Browser) -> None:
         self._browser = browser
         self._contexts: list[BrowserContext] = []
         self._outage_expected = False
-        self.context: dict[str, Any] = {}  # what else a browser is told, as its locale
+        self.context: dict[str, Any] = {}  # extra browser context options, such as locale
         self.complaints: list[str] = []
 
     def customer(
@@ -154,7 +154,7 @@ class Windows:
         """Open the customer's page of a node.
 
         ``node`` is the url of the node to connect to: nodes would choose at random, and most
-        tests want to know. ``prepare`` gets the page before anything is loaded.
+        tests need a known one. ``prepare`` is called with the page before anything is loaded.
         """
         return CustomerPage(self._open(f"{url}/", node, prepare))
 
@@ -173,7 +173,7 @@ class Windows:
         while self._contexts:
             context = self._contexts.pop()
             for page in context.pages:
-                page.unroute_all(behavior="ignoreErrors")  # what is under way ends with the page
+                page.unroute_all(behavior="ignoreErrors")  # abandon requests in flight
             context.close()
 
     def _open(self, address: str, node: str | None, prepare: Prepare | None) -> Page:
@@ -201,7 +201,7 @@ ADDRESSES = "**/chatMsg/getWebSocketAddress/**"
 
 
 def pin(page: Page, node: str) -> None:
-    """Answer the page's question for an address with this node, until `unpin`."""
+    """Answer the page's address requests with this node, until `unpin`."""
 
     def answer(route: Route) -> None:
         user = route.request.url.rsplit("/", 1)[1]
@@ -212,9 +212,9 @@ def pin(page: Page, node: str) -> None:
 
 
 def steer(page: Page, node: str) -> None:
-    """Let the page ask until the address is one of this node, until `unpin`.
+    """Repeat the page's address request until it returns this node, until `unpin`.
 
-    Where accounts are kept only a node can make an address, and it chooses by chance.
+    In accounts mode only a node can issue an address, and it chooses at random.
     """
     wanted = node.replace("http", "ws", 1)
 

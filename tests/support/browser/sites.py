@@ -1,4 +1,4 @@
-"""A site that shows the chat on its pages: another origin, its own users, its own server."""
+"""A site that embeds the chat, with a separate origin, users and server."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ SECRET = "s" * 32
 AGENT = "anna"
 EVENTS = ("ready", "open", "close", "message", "unread", "status", "error")
 
-# Nothing but what the documentation asks for, so that the tests show that it is enough.
+# Only what the documentation requires, so that the tests prove it is sufficient.
 POLICY = "default-src 'none'; script-src 'nonce-n' {chat}; frame-src {nodes}; img-src data:"
 STUB = """window.zmqchat = window.zmqchat || function () {
       (zmqchat.q = zmqchat.q || []).push(arguments);
@@ -52,18 +52,18 @@ PAGE = """<!doctype html>
 
 
 class Shop:
-    """Pages of one origin, served by a real server, and the cluster that they show the chat of."""
+    """A site served by a real HTTP server, and the cluster whose chat it embeds."""
 
     def __init__(self, folder: Path, port: int) -> None:
         self.origin = f"http://localhost:{port}"
-        self.foreign_origin = f"http://127.0.0.1:{port}"  # the same pages, which nobody listed
+        self.foreign_origin = f"http://127.0.0.1:{port}"  # same pages, unlisted origin
         self.chat = ""
         self.nodes: list[str] = []
         self._folder = folder
         self._pages = 0
 
     def settings(self, **auth: Any) -> dict[str, Any]:
-        """What stands of this site in a nodes.yaml in whose folder its secret is."""
+        """This site's settings for a nodes.yaml in the same folder as its secret."""
         site = {"name": "shop", "secret_file": "shop.secret", "origins": [self.origin]}
         return {"mode": "accounts", "sites": [site], **auth}
 
@@ -74,7 +74,7 @@ class Shop:
         return path
 
     def page(self, calls: str = "", *, data: str = 'data-site="shop"', lang: str = "en") -> str:
-        """Make a page with calls that are made before the widget is there; return its path."""
+        """Create a page that makes calls before the widget has loaded; return its path."""
         policy = POLICY.format(chat=self.chat, nodes=" ".join(self.nodes))
         filled = {"policy": policy, "stub": STUB, "chat": self.chat}
         events = json.dumps(EVENTS)
@@ -118,7 +118,7 @@ def token_of(user: str, name: str, *, secret: str = SECRET) -> str:
 
 
 def who(user: str, name: str, **options: str) -> str:
-    """Write what a page of the site hands to ``identify``."""
+    """Build the argument that a host page passes to ``identify``."""
     return json.dumps({"id": user, "name": name, "token": token_of(user, name, **options)})
 
 
@@ -136,7 +136,7 @@ class Widget:
     def __init__(self, page: Page) -> None:
         self.page = page
         self.launcher = page.locator("zmqchat-widget button[aria-expanded]")
-        self.cover = page.locator("zmqchat-widget section")  # until the chat is there
+        self.cover = page.locator("zmqchat-widget section")  # shown while the chat loads
         self.iframe = page.locator("zmqchat-widget iframe")
         self.frame: FrameLocator = page.frame_locator("zmqchat-widget iframe")
         self.name = self.frame.locator("#reach-name")
@@ -156,7 +156,7 @@ class Widget:
         expect(self.name).to_be_hidden()
 
     def is_new(self) -> None:
-        """Wait for the chat of somebody who has not written yet."""
+        """Wait for the empty chat of a new visitor."""
         expect(self.box).to_be_visible()
         expect(self.frame.locator(".message")).to_have_count(0)
 
@@ -180,7 +180,7 @@ class Widget:
         return found
 
     def wait_for(self, event: str, count: int = 1) -> list[Any]:
-        """Wait until the page was told so many; the time limit of every test is the deadline."""
+        """Wait until the page has received this many events; bounded by the test timeout."""
         while len(found := self.said(event)) < count:
             self.page.wait_for_timeout(20)
         return found

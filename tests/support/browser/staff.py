@@ -1,4 +1,4 @@
-"""Agents with accounts of their own, on nodes that keep accounts."""
+"""Agents with individual accounts, on nodes in accounts mode."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class Staff:
     def hire(
         self, display_name: str, password: str | None = PASSWORD, role: Role = Role.AGENT
     ) -> str:
-        """Give somebody an account; return its name."""
+        """Create an account and return its name."""
         name = f"{display_name.lower()}-{next(self._numbers)}"
         with self._opened() as transactions:
             accounts.add_user(
@@ -47,7 +47,7 @@ class Staff:
     def desk(
         self, windows: Windows, name: str, *, node: int = 0, prepare: Prepare | None = None
     ) -> DeskPage:
-        """Let somebody sign in at a node and come to the desk."""
+        """Sign an agent in at a node and open the desk."""
         address = f"{self.urls[node]}/sign-in?next=%2Fdesk#link={self.link(name)}"
         page = windows.page(address, prepare=prepare)
         page.wait_for_url("**/desk")
