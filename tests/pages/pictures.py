@@ -1,4 +1,4 @@
-"""Pictures that a browser can show, made by hand."""
+"""Minimal generated images that a browser can display."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import zlib
 
 
 def png(width: int = 40, height: int = 30, rgb: bytes = b"\x5b\x3c\xc4") -> bytes:
-    """Make a picture of one colour."""
+    """Create a single-colour PNG."""
     head = struct.pack(">IIBBBBB", width, height, 8, 2, 0, 0, 0)
     rows = (b"\0" + rgb * width) * height
     parts = (

@@ -1,4 +1,4 @@
-"""A day at the desk on nodes that keep accounts: an operator's commands, and nodes that die."""
+"""A day at the desk in accounts mode, with operator commands and node failures."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ BURST = 6
 
 
 class Operator:
-    """Runs commands at a shell, as the documentation says."""
+    """Runs shell commands as documented."""
 
     def __init__(self, cluster: ClusterProcesses) -> None:
         self._config = str(cluster.config_file)
 
     def run(self, *command: str, typed: str = "") -> str:
-        """Run a command that has to succeed; return what it wrote."""
+        """Run a command that must succeed; return its output."""
         argv = [*ZMQCHAT, *command, "--config", self._config]
         done = subprocess.run(
             argv,
@@ -45,7 +45,7 @@ class Operator:
         return done.stdout
 
     def link(self, name: str) -> str:
-        """Make a link that signs somebody in once; return what stands behind a node's url."""
+        """Create a one-time sign-in link; return the part after the node's URL."""
         found = LINK.search(self.run("user", "link", name))
         assert found is not None
         return found[0]
@@ -59,9 +59,9 @@ def cluster(tmp_path: Path) -> Iterator[ClusterProcesses]:
 
 
 def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
-    """From an operator's link to the end of the account, over the death of both sides' nodes.
+    """Covers an account from sign-in link to deactivation, while both sides' nodes are killed.
 
-    What was written while a node died is there once, on both sides.
+    Messages written during a node failure appear exactly once on both sides.
     """
     windows.expect_outage()
     operator, asked = Operator(cluster), Asked()
@@ -69,7 +69,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     operator.run(*add, typed=f"{PASSWORD}\n")
     first, second, third = cluster.urls
 
-    # A link leads to the desk, and stays nowhere.
+    # The link opens the desk and leaves no trace.
     page = windows.page(first + operator.link("anna"), prepare=asked.prepare)
     page.wait_for_url(f"{first}/desk")
     desk = DeskPage(page)
@@ -86,9 +86,9 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     desk.select("Ada")
     desk.sees("is anybody there?")
 
-    # The node dies that served the desk, and that alone knows its cookie.
+    # Kill the node that served the desk, the only one that knows its cookie.
     texts = ["is anybody there?", *die_while_talking(cluster, "n1", desk, visitor)]
-    assert set(asked.proofs(f"{first}/chatMsg/getWeb")) == {None}  # nothing beside the cookie
+    assert set(asked.proofs(f"{first}/chatMsg/getWeb")) == {None}  # only the cookie
     (renewal,) = {
         proof for url in (second, third) for proof in asked.proofs(f"{url}/chatMsg/getWeb")
     }
@@ -108,7 +108,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     visitor.sees(texts[-1])
     assert sorted(visitor.texts()) == sorted(texts)
 
-    # Somebody is erased.
+    # A customer is erased.
     user = visitor.identity["user"]
     operator.run("erase", "--user", user, "--yes")
     expect(visitor.page.get_by_text("What you wrote here before is gone.")).to_be_visible()
@@ -123,7 +123,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     desk.sees("new here")
     assert visitor.identity["user"] != user
 
-    # The agent leaves the firm.
+    # The agent leaves the company.
     operator.run("user", "disable", "anna")
     expect(page.locator("#desk")).to_have_count(0)  # though the node that served it is dead
     visitor.say("still here")
@@ -133,7 +133,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
 def die_while_talking(
     cluster: ClusterProcesses, name: str, mover: ChatPage, other: ChatPage
 ) -> list[str]:
-    """Kill the node of a page in the midst of what it writes; return what both show in the end."""
+    """Kill a page's node while it is sending; return the texts that both pages end up showing."""
     burst = [f"{name} {number}" for number in range(BURST)]
     for number, text in enumerate(burst):
         if number == BURST // 2:

@@ -1,4 +1,4 @@
-"""The desk where accounts are kept: whose it is, how it moves, and how it is left."""
+"""The desk in accounts mode: agent identity, failover and sign-out."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ KEPT = """() => [localStorage.length, sessionStorage.length, document.cookie]"""
 
 
 class Shift:
-    """An agent of the own and their page, with what it asks and its traffic."""
+    """A test's own agent and desk page, with recorded requests and traffic."""
 
     def __init__(self, windows: Windows, staff: Staff) -> None:
         self.agent = staff.hire("Anna")
@@ -49,7 +49,7 @@ def shift(windows: Windows, staff: Staff) -> Shift:
 
 
 def a_customer(windows: Windows, staff: Staff, name: str, text: str) -> CustomerPage:
-    """Let somebody write to the desk, on the second node."""
+    """Open a customer page on the second node and write to the desk."""
     customer = windows.customer(staff.urls[1])
     customer.enter(name)
     customer.say(text)
@@ -57,8 +57,7 @@ def a_customer(windows: Windows, staff: Staff, name: str, text: str) -> Customer
     return customer
 
 
-def test_nobody_is_signed_in(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The desk leads to where one signs in, and from there back to the desk."""
+def test_desk_redirects_to_sign_in_and_back(shift: Shift, windows: Windows, staff: Staff) -> None:
     desk = windows.desk(staff.urls[0])
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
     fill_in(desk.page, shift.agent)
@@ -68,7 +67,7 @@ def test_nobody_is_signed_in(shift: Shift, windows: Windows, staff: Staff) -> No
 
 
 def test_an_agent_writes_for_the_desk(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """Who writes is the desk's account; the agent's own name is on the page and on the message."""
+    """The sender is the desk account; the agent's name appears on the page and the message."""
     customer = a_customer(windows, staff, "Mona", "anybody?")
     desk = shift.open()
     expect(desk.agent).to_have_text("Anna")
@@ -84,7 +83,7 @@ def test_an_agent_writes_for_the_desk(shift: Shift, windows: Windows, staff: Sta
 
 
 def test_the_cookie_is_kept_alive(shift: Shift) -> None:
-    """The page asks its node who it is now and then, which gives the cookie another life."""
+    """The page periodically asks its node who is signed in, which renews the cookie."""
     desk = shift.open()
     desk.page.clock.install()
     desk.page.reload()
@@ -94,10 +93,10 @@ def test_the_cookie_is_kept_alive(shift: Shift) -> None:
     wait_for(desk, before + 1, lambda: shift.asked.proofs("/api/me"))
 
 
-def test_somebody_new_came_while_the_page_was_away(
+def test_customer_who_arrived_while_offline_has_a_display_name(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
-    """What they want to be called is read along with the list."""
+    """The name is loaded with the list."""
     desk = shift.open()
     wait_for(desk, 1, lambda: shift.asked.proofs("/api/conversations"))
     shift.traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE}
@@ -109,8 +108,8 @@ def test_somebody_new_came_while_the_page_was_away(
     expect(desk.person("Tess")).to_be_visible()
 
 
-def test_done_before_the_last_message_is_here(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The customer goes on to wait, and the agent is told."""
+def test_done_before_the_last_message_arrives(shift: Shift, windows: Windows, staff: Staff) -> None:
+    """The customer stays in the waiting list, and the agent is notified."""
     tim = a_customer(windows, staff, "Tim", "my tent leaks")
     desk = shift.open()
     desk.select("Tim")
@@ -125,7 +124,7 @@ def test_done_before_the_last_message_is_here(shift: Shift, windows: Windows, st
 
 
 def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The node is told; what was begun and not sent is lost only when the person says so."""
+    """The node is notified; drafts are discarded only after confirmation."""
     a_customer(windows, staff, "Olga", "anybody?")
     desk = shift.open()
     desk.select("Olga")
@@ -138,14 +137,14 @@ def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
     desk.page.get_by_role("button", name="Sign out anyway").click()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
     assert desk.page.evaluate(KEPT) == [0, 0, ""]
-    (left,) = desk.page.context.cookies()  # by which this browser is known, and lets nobody in
+    (left,) = desk.page.context.cookies()  # identifies the browser but grants no access
     assert left["name"] == "zmqchat-device"
     desk.page.goto(f"{staff.urls[0]}/desk")
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
 
 def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """An agent is told so, and may stay."""
+    """The agent is warned and can cancel."""
     a_customer(windows, staff, "Otto", "anybody?")
     desk = shift.open()
     desk.select("Otto")
@@ -160,8 +159,9 @@ def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, st
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
 
-def test_another_tab_signs_out(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """What one tab shows of conversations goes when another tab of the browser signs out."""
+def test_sign_out_in_another_tab_clears_conversations(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
     a_customer(windows, staff, "Pia", "only for the desk")
     desk = shift.open()
     desk.select("Pia")
@@ -177,14 +177,14 @@ def test_another_tab_signs_out(shift: Shift, windows: Windows, staff: Staff) -> 
 
 
 @pytest.mark.parametrize("where", ["desk", "numbers"])
-def test_another_tab_signed_in_anew(
+def test_another_tab_signed_in_again(
     shift: Shift, windows: Windows, staff: Staff, where: str
 ) -> None:
-    """What goes with the newer cookie is known to all tabs: their buttons go on to work."""
+    """All tabs learn the token of the newer cookie, so their buttons keep working."""
     customer = f"Ugo {where}"
     a_customer(windows, staff, customer, "hello")
     desk = shift.open()
-    # The other node is shown no cookie.
+    # The other node receives no cookie.
     desk.page.route(f"{staff.urls[1]}/api/**", lambda route: route.abort())
     desk.select(customer)
     other = desk.page.context.new_page()
@@ -192,16 +192,16 @@ def test_another_tab_signed_in_anew(
     if where == "desk":
         expect(DeskPage(other).status).to_have_text("Connected")
     else:
-        expect(other.locator("#problem")).not_to_be_empty()  # numbers are for admins
+        expect(other.locator("#problem")).not_to_be_empty()  # statistics are for admins
     desk.page.get_by_role("button", name="Take", exact=True).click()
     expect(desk.page.locator("#case-whose")).to_have_text("Yours")
 
 
 @pytest.mark.parametrize("again", ["the same", "somebody else"])
-def test_signing_out_where_another_tab_signed_in_anew(
+def test_signing_out_after_another_tab_signed_in_again(
     shift: Shift, staff: Staff, again: str
 ) -> None:
-    """The newer cookie goes if it is of the same person, and else is not touched."""
+    """The newer cookie is removed only if it belongs to the same user."""
     desk = shift.open()
     agent = shift.agent if again == "the same" else staff.hire("Bob")
     other = desk.page.context.new_page()
@@ -218,7 +218,7 @@ def test_signing_out_where_another_tab_signed_in_anew(
 
 
 def test_signing_out_where_no_node_can_be_reached(shift: Shift) -> None:
-    """Who cannot be signed out is told so, and can try again."""
+    """The failure is reported and the agent can retry."""
     desk = shift.open()
     desk.page.context.set_offline(True)
     desk.page.get_by_role("button", name="Sign out").click()
@@ -230,7 +230,7 @@ def test_signing_out_where_no_node_can_be_reached(shift: Shift) -> None:
 
 @pytest.mark.parametrize("learns_it_by", ["a close", "a refusal"])
 def test_signed_out_elsewhere(shift: Shift, staff: Staff, learns_it_by: str) -> None:
-    """A page whose sign-in ended says so, and leads to where one signs in."""
+    """A page whose sign-in ended says so, and links to the sign-in page."""
     desk = shift.open()
     staff.set_password(shift.agent, "another good password")
     if learns_it_by == "a refusal":
@@ -240,8 +240,10 @@ def test_signed_out_elsewhere(shift: Shift, staff: Staff, learns_it_by: str) -> 
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
 
-def test_somebody_is_erased(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The conversation goes from the page and from the lists, with what was begun in it."""
+def test_erased_customer_disappears_from_the_desk(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
+    """The conversation is removed from the page and the lists, along with its draft."""
     user = a_customer(windows, staff, "Paul", "forget me").identity["user"]
     a_customer(windows, staff, "Quen", "not me")
     desk = shift.open()
@@ -250,7 +252,7 @@ def test_somebody_is_erased(shift: Shift, windows: Windows, staff: Staff) -> Non
     desk.box.fill("a draft for Paul")
     desk.open_tab("All")
     desk.person("Quen").hover()
-    desk.page.mouse.down()  # while rows hold still
+    desk.page.mouse.down()  # while reordering is paused
     staff.erase(user)
     expect(desk.bubble("forget me")).to_have_count(0)
     expect(desk.person("Paul")).to_have_count(0)
@@ -260,14 +262,16 @@ def test_somebody_is_erased(shift: Shift, windows: Windows, staff: Staff) -> Non
     assert user not in desk.page.evaluate("Object.keys(sessionStorage).join()")
 
 
-def test_the_node_cannot_tell_who_was_erased(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """The lists are read anew, and whoever is not in them any more goes."""
+def test_unspecified_erasure_reloads_the_lists(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
+    """Customers who are no longer listed are removed."""
     rosi = a_customer(windows, staff, "Rosi", "forget me")
     user = rosi.identity["user"]
     rosi.page.close()
     a_customer(windows, staff, "Saul", "not me").page.close()
     desk = shift.open()
-    staff.cluster.start("n3")  # which heard nothing of what was written before
+    staff.cluster.start("n3")  # it has seen none of the earlier messages
     steer(desk.page, staff.cluster.url_of["n3"])
     desk.page.reload()
     desk.is_connected("n3")
@@ -283,10 +287,10 @@ def test_the_node_cannot_tell_who_was_erased(shift: Shift, windows: Windows, sta
     staff.cluster.stop("n3")
 
 
-def test_two_of_the_same_name(shift: Shift, windows: Windows, staff: Staff) -> None:
-    """People are shown as they want to be called; the account tells them apart.
+def test_two_customers_with_the_same_name(shift: Shift, windows: Windows, staff: Staff) -> None:
+    """Customers are shown by display name and distinguished by account.
 
-    Each knows who answers, and comes back as before.
+    Each sees who answers, and keeps their identity on return.
     """
     customers = [a_customer(windows, staff, "Wang Fang", f"from {number}") for number in range(2)]
     desk = shift.open()
@@ -306,10 +310,8 @@ def test_two_of_the_same_name(shift: Shift, windows: Windows, staff: Staff) -> N
         assert customer.texts() == [f"from {number}", f"re: {number}"]
 
 
-def test_customers_see_whether_anybody_is_there(
-    shift: Shift, windows: Windows, staff: Staff
-) -> None:
-    """And who writes while nobody is, is told that the message has arrived."""
+def test_customers_see_agent_availability(shift: Shift, windows: Windows, staff: Staff) -> None:
+    """A customer who writes while no agent is available gets a receipt notice."""
     customer = a_customer(windows, staff, "Nora", "hello")
     said = customer.page.locator("#availability")
     desk = shift.open()
@@ -333,14 +335,14 @@ AS_ANOTHER_PAGE = """async () => {
 }"""
 
 
-def test_a_break_holds_on_all_pages_of_an_agent(
+def test_break_applies_to_all_pages_of_an_agent(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
-    """A page that is open elsewhere follows it, until somebody works there."""
+    """Another open page follows the break until the agent becomes active there."""
     desk = shift.open()
     away = desk.page.locator("#away")
     customer = a_customer(windows, staff, "Nils", "hello")
-    expect(customer.page.locator("#availability")).to_have_text("We're here")  # as all were told
+    expect(customer.page.locator("#availability")).to_have_text("We're here")  # as broadcast to all
     desk.page.evaluate(AS_ANOTHER_PAGE)
     expect(away).to_have_text("Away")
     desk.page.keyboard.press("Shift")

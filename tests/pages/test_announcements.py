@@ -1,4 +1,4 @@
-"""What is announced to everybody, as the pages show it."""
+"""How the pages show announcements."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 def test_an_announcement_stays_until_it_is_closed(windows: Windows, staff: Staff) -> None:
-    """As it was written, on the pages of both sides; nobody has to close it to go on."""
+    """It appears verbatim on both pages and does not block them."""
     customer = windows.customer(staff.urls[1])
     customer.enter("Kit")
     desk = staff.desk(windows, staff.hire("Anna"))

@@ -1,4 +1,4 @@
-"""Pictures and files: chosen, sent, shown, saved, and what goes wrong with them."""
+"""Attachments: choosing, sending, displaying, downloading and error handling."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def enter(windows: Windows, urls: list[str], name: str, **options: Any) -> Custo
     """Chat under a name."""
     customer = windows.customer(urls[0], **options)
     customer.enter(name)
-    expect(customer.box).to_be_focused()  # then everything listens
+    expect(customer.box).to_be_focused()  # all listeners are attached by then
     return customer
 
 
@@ -45,7 +45,7 @@ def choose(page: ChatPage, *files: FilePayload) -> None:
 
 
 def chosen(page: ChatPage) -> Locator:
-    """Find the files that are to be sent."""
+    """Find the pending attachments."""
     return page.page.get_by_role("list", name="Files to send").get_by_role("listitem")
 
 
@@ -67,8 +67,7 @@ def picture_in(page: ChatPage, name: str) -> Locator:
     return page.log.get_by_role("button", name=f"Picture {name}")
 
 
-def test_a_picture(windows: Windows, urls: list[str]) -> None:
-    """It is shown before it goes, in the conversation of both sides, and large on a click."""
+def test_picture_is_previewed_sent_and_enlarged(windows: Windows, urls: list[str]) -> None:
     customer = enter(windows, urls, "Arno")
     desk = windows.desk(urls[1])
     desk.select("Arno")
@@ -98,8 +97,8 @@ def test_a_picture(windows: Windows, urls: list[str]) -> None:
     expect(picture).to_be_focused()
 
 
-def test_pictures_tell_nothing(windows: Windows, urls: list[str]) -> None:
-    """What is left of them is shown, and is what others save."""
+def test_picture_metadata_is_stripped(windows: Windows, urls: list[str]) -> None:
+    """The stripped picture is both displayed and downloaded."""
     customer = enter(windows, urls, "Arno P")
     desk = windows.desk(urls[1])
     desk.select("Arno P")
@@ -120,8 +119,10 @@ def test_pictures_tell_nothing(windows: Windows, urls: list[str]) -> None:
         desk.page.keyboard.press("Escape")
 
 
-def test_a_file(windows: Windows, urls: list[str]) -> None:
-    """It is a card with its name and size, and is saved as it was; nothing else is written."""
+def test_file_is_shown_as_a_card_and_downloaded_unchanged(
+    windows: Windows, urls: list[str]
+) -> None:
+    """The card has its name and size, and no other text."""
     customer = enter(windows, urls, "Bela F")
     choose(customer, TEXT)
     send(customer)
@@ -136,8 +137,8 @@ def test_a_file(windows: Windows, urls: list[str]) -> None:
     assert Path(saved.value.path()).read_bytes() == TEXT["buffer"]
 
 
-def test_a_file_among_others(windows: Windows, urls: list[str]) -> None:
-    """Lists and what a search has found say that it is one, to the eye and the ear."""
+def test_files_are_labelled_in_lists_and_search_results(windows: Windows, urls: list[str]) -> None:
+    """Both visually and for screen readers."""
     customer = enter(windows, urls, "Berta F")
     choose(customer, {**TEXT, "name": "receipt 4711.txt"})
     send(customer)
@@ -157,8 +158,8 @@ def test_a_file_among_others(windows: Windows, urls: list[str]) -> None:
     is_accessible(desk.page)
 
 
-def test_several_at_once(windows: Windows, urls: list[str]) -> None:
-    """In their order, the text with the first; one that was taken out does not go."""
+def test_several_files_are_sent_in_order(windows: Windows, urls: list[str]) -> None:
+    """The text goes with the first; a removed file is not sent."""
     customer = enter(windows, urls, "Carla")
     files: list[FilePayload] = [
         {"name": f"{number}.txt", "mimeType": "text/plain", "buffer": b"text %d" % number}
@@ -177,7 +178,7 @@ def test_several_at_once(windows: Windows, urls: list[str]) -> None:
 
 
 def test_files_that_only_the_node_recognises(windows: Windows, urls: list[str]) -> None:
-    """A PDF without an ending, and a picture with that of another format."""
+    """A PDF without an extension, and a picture with the wrong one."""
     customer = enter(windows, urls, "Cora")
     pdf: FilePayload = {"name": "Rechnung", "mimeType": "", "buffer": b"%PDF-1.4\n"}
     choose(customer, pdf, {**PICTURE, "name": "photo.jpg", "mimeType": "image/jpeg"})
@@ -206,7 +207,7 @@ GIVE = """([kind, files, text]) => {
 
 
 def give(page: Page, kind: str, *files: FilePayload, text: str = "") -> Any:
-    """Paste or drop; return of which events the page has prevented what they do by themselves."""
+    """Paste or drop; return the events whose default action the page prevented."""
     contents = [
         (file["name"], file["mimeType"], base64.b64encode(file["buffer"]).decode())
         for file in files
@@ -215,7 +216,7 @@ def give(page: Page, kind: str, *files: FilePayload, text: str = "") -> Any:
 
 
 def test_pasting_and_dropping(windows: Windows, urls: list[str]) -> None:
-    """Both lead where choosing leads; a text that comes with a picture is what was meant."""
+    """Both attach like the file dialog; if the clipboard also has text, the text wins."""
     customer = enter(windows, urls, "Dino")
     page = customer.page
     assert give(page, "paste", PICTURE) == [True]
@@ -233,7 +234,7 @@ def test_pasting_and_dropping(windows: Windows, urls: list[str]) -> None:
 
 
 def test_nothing_that_is_dropped_replaces_the_page(windows: Windows, urls: list[str]) -> None:
-    """Beside the conversation a file is not taken, and not opened either."""
+    """A file dropped outside the conversation is neither attached nor opened."""
     customer = enter(windows, urls, "Dora D")
     prevented = customer.page.evaluate(GIVE.replace('"#log"', '".head"'), ["drop", FILE, ""])
     assert prevented == [True, True]
@@ -243,8 +244,8 @@ def test_nothing_that_is_dropped_replaces_the_page(windows: Windows, urls: list[
 FILE = [["a.txt", "text/plain", "YQ=="]]
 
 
-def test_what_cannot_be_sent_is_told_before(windows: Windows, urls: list[str]) -> None:
-    """By its kind, its size or their number; what else was chosen stays."""
+def test_invalid_files_are_rejected_before_upload(windows: Windows, urls: list[str]) -> None:
+    """Checks type, size and count; the other chosen files stay."""
     customer = enter(windows, urls, "Egon")
     alert = customer.page.locator("#file-problem")
     program: FilePayload = {
@@ -273,8 +274,8 @@ def test_what_cannot_be_sent_is_told_before(windows: Windows, urls: list[str]) -
     expect(chosen(customer)).to_have_count(10)
 
 
-def test_kinds_of_files_agree(windows: Windows, urls: list[str]) -> None:
-    """Every ending that the server knows is known to the page, as the same type."""
+def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
+    """The page maps every extension to the same type as the server."""
     page = windows.customer(urls[0]).page
     for known in FILE_TYPES.values():
         for ending in known.endings:
@@ -290,7 +291,7 @@ def test_kinds_of_files_agree(windows: Windows, urls: list[str]) -> None:
 
 
 def test_files_stay_with_their_customer(windows: Windows, urls: list[str]) -> None:
-    """What the desk has chosen for one is not sent to another."""
+    """Files chosen for one customer are not sent to another."""
     for name in ("Finn", "Fritz"):
         enter(windows, urls, name)
     desk = windows.desk(urls[1])
@@ -304,8 +305,8 @@ def test_files_stay_with_their_customer(windows: Windows, urls: list[str]) -> No
     expect(desk.page.get_by_role("button", name="Send", exact=True)).to_be_enabled()
 
 
-def test_the_server_refuses(windows: Windows, urls: list[str]) -> None:
-    """Its reason is told in words, and what was written can be had back, with the file."""
+def test_server_rejects_an_upload(windows: Windows, urls: list[str]) -> None:
+    """The reason is shown, and the text and file can be restored for editing."""
     windows.expect_outage()
     customer = enter(windows, urls, "Gustav")
     # A picture by its name and type, but not by its bytes.
@@ -321,7 +322,7 @@ def test_the_server_refuses(windows: Windows, urls: list[str]) -> None:
 
 
 class Line:
-    """Stands between a page and where files go."""
+    """Intercepts a page's uploads."""
 
     def __init__(self) -> None:
         self.is_cut = True
@@ -329,11 +330,11 @@ class Line:
         self.asked: list[Request] = []
 
     def cut(self, page: Page) -> None:
-        """Let no upload through while it is cut."""
+        """Fail every upload while the line is cut."""
         page.route(FILES, self._pass)
 
     def hold(self, page: Page) -> None:
-        """Let every upload wait."""
+        """Hold every upload."""
 
         def hold(route: Route) -> None:
             self.held.append(route)
@@ -348,8 +349,8 @@ class Line:
             route.continue_()
 
 
-def test_a_network_that_fails(windows: Windows, urls: list[str]) -> None:
-    """The same file is tried again until a node takes it, and the message is sent once."""
+def test_upload_is_retried_after_a_network_failure(windows: Windows, urls: list[str]) -> None:
+    """The same file is retried until a node accepts it, and the message is sent once."""
     windows.expect_outage()
     line = Line()
     traffic = Traffic()
@@ -370,8 +371,8 @@ def test_a_network_that_fails(windows: Windows, urls: list[str]) -> None:
     assert len(traffic.sent(MESSAGE)) == 1
 
 
-def test_after_a_while_the_person_is_told(windows: Windows, urls: list[str]) -> None:
-    """Of an upload that fails, and of a text that nobody takes; both can be tried at once."""
+def test_persistent_send_failures_are_reported(windows: Windows, urls: list[str]) -> None:
+    """Applies to uploads and unacknowledged texts; both can be retried immediately."""
     windows.expect_outage()
     line = Line()
     traffic = Traffic(lets_out=lambda _wire, event: event["key"] != MESSAGE or not line.is_cut)
@@ -396,7 +397,7 @@ def test_after_a_while_the_person_is_told(windows: Windows, urls: list[str]) -> 
         expect(customer.bubble(text)).to_contain_text("Not sent yet")
         expect(customer.bubble(text).get_by_role("button", name="Delete")).to_be_visible()
     now = customer.page.evaluate("Date.now()") / 1000
-    customer.page.clock.pause_at(now + 1)  # from here on the page tries nothing by itself
+    customer.page.clock.pause_at(now + 1)  # no automatic retries from here on
     line.is_cut = False
     for text in texts:
         customer.bubble(text).get_by_role("button", name="Try again").click()
@@ -406,7 +407,7 @@ def test_after_a_while_the_person_is_told(windows: Windows, urls: list[str]) -> 
 
 
 def test_progress_and_cancelling(windows: Windows, urls: list[str]) -> None:
-    """How much has gone is shown; what is cancelled never arrives, and its text comes back."""
+    """A cancelled upload never arrives, and its text is restored."""
     customer = enter(windows, urls, "Jutta")
     session = customer.page.context.new_cdp_session(customer.page)
     slow = {"latency": 0, "downloadThroughput": -1, "uploadThroughput": 100_000}
@@ -434,8 +435,8 @@ def test_progress_and_cancelling(windows: Windows, urls: list[str]) -> None:
     assert customer.texts() == ["after it"]
 
 
-def test_a_reload_loses_the_file_and_no_word(windows: Windows, urls: list[str]) -> None:
-    """The browser asks first; then the message tells what happened, and its text comes back."""
+def test_reload_loses_the_file_but_keeps_the_text(windows: Windows, urls: list[str]) -> None:
+    """The browser asks first; afterwards the message explains the loss."""
     line = Line()
     customer = enter(windows, urls, "Karla", prepare=line.hold)
     asked: list[str] = []
@@ -488,7 +489,7 @@ def photo(width: int, height: int) -> bytes:
 
 
 def test_a_photo_that_is_too_large_is_scaled_down(windows: Windows, urls: list[str]) -> None:
-    """It is sent as it was taken, only smaller; what cannot be drawn is refused."""
+    """Its orientation is preserved; a picture that cannot be decoded is rejected."""
     customer = enter(windows, urls, "Oleg")
     most = int(customer.page.locator("[name=zmqchat-file-bytes]").get_attribute("content") or 0)
     large = photo(3600, 2700)
@@ -512,8 +513,7 @@ def test_a_photo_that_is_too_large_is_scaled_down(windows: Windows, urls: list[s
     expect(refused).to_contain_text("the file is larger than allowed")
 
 
-def test_a_node_that_forgot_the_file(windows: Windows, urls: list[str]) -> None:
-    """It is uploaded once more when the person tries again."""
+def test_retry_uploads_again_if_the_node_lost_the_file(windows: Windows, urls: list[str]) -> None:
     refused: list[str] = []
 
     def forget_first(wire: Any, event: Any) -> bool:
@@ -537,8 +537,8 @@ def test_a_node_that_forgot_the_file(windows: Windows, urls: list[str]) -> None:
     assert first != second
 
 
-def test_what_cannot_be_loaded(windows: Windows, urls: list[str]) -> None:
-    """A picture says so in its place and is tried again on a click; a file says it on its card."""
+def test_failed_downloads_are_reported_in_place(windows: Windows, urls: list[str]) -> None:
+    """A picture shows the error and retries on click; a file shows it on its card."""
     windows.expect_outage()
     customer = enter(windows, urls, "Mona F")
     choose(customer, PICTURE, TEXT)
@@ -562,7 +562,7 @@ def test_what_cannot_be_loaded(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_picture_fills_its_frame(windows: Windows, urls: list[str]) -> None:
-    """Its width follows its shape: no empty strips beside or above it."""
+    """Its width follows its aspect ratio, with no letterboxing."""
     customer = enter(windows, urls, "Moritz F")
     for width, height in ((300, 200), (200, 300)):
         name = f"{width}.png"
@@ -576,7 +576,7 @@ def test_a_picture_fills_its_frame(windows: Windows, urls: list[str]) -> None:
 
 
 def with_pictures(page: Page, count: int) -> None:
-    """Let a history be full of pictures."""
+    """Serve a history full of pictures."""
     rows = []
     for seq in range(1, count + 1):
         file = {"id": f"{seq:032x}", "name": f"{seq}.png", "type": "image/png", "bytes": 99}
@@ -586,8 +586,8 @@ def with_pictures(page: Page, count: int) -> None:
     page.route(FILES, lambda route: route.fulfill(body=png(), content_type="image/png"))
 
 
-def test_pictures_are_loaded_when_they_come_near(windows: Windows, urls: list[str]) -> None:
-    """And let go far away; nothing moves when they come, and none of their addresses is kept."""
+def test_pictures_are_loaded_lazily(windows: Windows, urls: list[str]) -> None:
+    """Distant ones are released; loading shifts no layout and leaks no URLs."""
     asked: list[str] = []
 
     def prepare(page: Page) -> None:
@@ -620,8 +620,7 @@ def test_pictures_are_loaded_when_they_come_near(windows: Windows, urls: list[st
     assert customer.page.evaluate("window.open_urls.size") < 15
 
 
-def test_no_picture_after_all(windows: Windows, urls: list[str]) -> None:
-    """Bytes that a browser cannot show are said to be so."""
+def test_undecodable_picture_shows_an_error(windows: Windows, urls: list[str]) -> None:
 
     def prepare(page: Page) -> None:
         with_pictures(page, 1)
@@ -632,7 +631,7 @@ def test_no_picture_after_all(windows: Windows, urls: list[str]) -> None:
 
 
 def test_files_are_accessible(windows: Windows, urls: list[str]) -> None:
-    """Chosen, on their way, refused, sent and shown large."""
+    """Chosen, uploading, rejected, sent and enlarged."""
     windows.expect_outage()
     line = Line()
     customer = enter(windows, urls, "Paola", prepare=line.cut)
@@ -651,8 +650,8 @@ def test_files_are_accessible(windows: Windows, urls: list[str]) -> None:
     is_accessible(customer.page)
 
 
-def test_with_accounts(windows: Windows, staff: Staff) -> None:
-    """A visitor and an agent send each other files, each with what proves who they are."""
+def test_attachments_in_accounts_mode(windows: Windows, staff: Staff) -> None:
+    """A visitor and an agent send each other files, each with their own credentials."""
     customer = windows.customer(staff.urls[0])
     customer.enter("Quirin F")
     choose(customer, PICTURE)

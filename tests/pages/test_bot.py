@@ -1,4 +1,4 @@
-"""docs/bot.py at work, between customers and people at the desk."""
+"""The example bot, docs/bot.py, between customers and human agents."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CALLING = "I will call a colleague, who answers you here."
 
 @pytest.fixture
 def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
-    """Run the bot as its first lines say."""
+    """Run the bot as its docstring describes."""
     create = (*ZMQCHAT, "token", "create", "faq", "--display-name", NAME)
     argv = [*create, "--config", str(staff.cluster.config_file)]
     token = tmp_path / "faq.token"
@@ -37,7 +37,7 @@ def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
 
 
 def a_customer(windows: Windows, staff: Staff, name: str) -> CustomerPage:
-    """Let somebody come, to the other node than the bot."""
+    """Open a customer page on a different node than the bot's."""
     customer = windows.customer(staff.urls[1])
     customer.enter(name)
     return customer
@@ -45,7 +45,7 @@ def a_customer(windows: Windows, staff: Staff, name: str) -> CustomerPage:
 
 @pytest.mark.usefixtures("_bot")
 def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> None:
-    """It calls one where it knows no answer, and is silent while they have the conversation."""
+    """It hands over when it has no answer, and is silent while an agent has the conversation."""
     vera = a_customer(windows, staff, "Vera")
     vera.say("When are you open?")
     vera.sees(HOURS)
@@ -57,7 +57,7 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     desk.open_tab("Waiting")
     desk.select("Vera")
     expect(desk.bubble(HOURS).locator(".author")).to_have_text(f"{NAME} (bot)")
-    expect(desk.page.get_by_role("option", name=NAME)).to_have_count(0)  # of "Give to…"
+    expect(desk.page.get_by_role("option", name=NAME)).to_have_count(0)  # in "Give to…"
     desk.say("Oh no! Does it rain in?")
     vera.sees("Oh no! Does it rain in?")
     vera.say("Yes, so when are you open?")

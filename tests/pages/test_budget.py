@@ -1,4 +1,4 @@
-"""What the pages cost: bytes over the wire, and nothing from anywhere else."""
+"""Page weight: bytes transferred, and no third-party requests."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.support.browser.pages import ChatPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-MOST_BYTES = 100_000  # of a page with everything it loads, as it comes over the wire
+MOST_BYTES = 100_000  # transfer size of a page with everything it loads
 
 
 class Wire:
@@ -70,8 +70,10 @@ def test_a_page_is_light_and_loads_nothing_from_elsewhere(
 
 
 @pytest.mark.parametrize("kind", ["customer", "desk"])
-def test_a_page_names_its_scripts_at_once(windows: Windows, urls: list[str], kind: str) -> None:
-    """No more than it loads, and none that is found out one import after the other."""
+def test_page_declares_all_its_scripts_up_front(
+    windows: Windows, urls: list[str], kind: str
+) -> None:
+    """None is unused, and none is discovered through a chain of imports."""
     wire = Wire()
     page = open_page(windows, urls[0], kind, wire).page
     named = page.locator("link[rel=modulepreload], script[type=module]").evaluate_all(

@@ -1,4 +1,4 @@
-"""Thirty customers, three agents on three nodes, and a node that dies: nobody is forgotten."""
+"""Thirty customers, three agents on three nodes, and a node that dies: no customer is missed."""
 
 from __future__ import annotations
 
@@ -27,19 +27,19 @@ ORDER = """() => [...document.querySelectorAll("#waiting-panel .person")].map(
 
 
 class Customer:
-    """Somebody who writes now and then, and connects again when their node is gone."""
+    """A customer who writes occasionally and reconnects when their node dies."""
 
     def __init__(self, number: int) -> None:
         self.name = f"Customer {number:02}"
         self._texts = itertools.count(1)
 
     async def come(self, url: str) -> None:
-        """Be somebody new."""
+        """Become a new visitor."""
         self._person = await visitor(url, self.name)
         await self.connect(url)
 
     async def connect(self, url: str) -> None:
-        """Ask a node where to connect, again if it names one that has died."""
+        """Ask a node where to connect, retrying if it names a dead node."""
         while True:
             self._address = await address_for(url, self._person)
             with contextlib.suppress(OSError):
@@ -47,7 +47,7 @@ class Customer:
                 return
 
     def is_at(self, url: str) -> bool:
-        """Whether this node is the one that they are connected to."""
+        """Whether the customer is connected to this node."""
         return self._address.startswith(url.replace("http", "ws", 1))
 
     async def write(self) -> None:
@@ -63,37 +63,37 @@ class Customer:
 
 
 class Day:
-    """What is true of the conversations, and the desks that have to show it."""
+    """The expected state of the conversations, and the desks that must show it."""
 
     def __init__(self, desks: dict[str, DeskPage]) -> None:
         self.desks = desks
-        self.waiting: list[str] = []  # the longest first
+        self.waiting: list[str] = []  # longest wait first
         self.agent_of: dict[str, str] = {}
         self._texts = itertools.count(1)
 
     def asked(self, customer: Customer) -> None:
-        """Note that somebody wrote."""
+        """Record that a customer wrote."""
         if customer.name not in self.waiting:
             self.waiting.append(customer.name)
 
     def answer_next(self, agent: str) -> str:
-        """Let an agent answer who has waited longest for them; return who that was."""
+        """Have an agent answer their longest-waiting customer; return that customer."""
         desk, name = self.desks[agent], self.waits_for(agent)[0]
         desk.page.keyboard.press("Alt+U")
         expect(desk.selected).to_have_text(name)
         text = f"answer {next(self._texts)}"
         desk.say(text)
-        desk.sees(text)  # stored: a question that comes before that would count as answered
+        desk.sees(text)  # wait until stored: an earlier question would count as answered
         self.waiting.remove(name)
         self.agent_of.setdefault(name, agent)
         return name
 
     def waits_for(self, agent: str) -> list[str]:
-        """Who waits for an answer by this agent, or by anybody."""
+        """The customers waiting for this agent or for any agent."""
         return [name for name in self.waiting if self.agent_of.get(name, agent) == agent]
 
     def check(self) -> None:
-        """Compare each agent's list, and its number, with the truth."""
+        """Compare each agent's list and count with the expected state."""
         for agent, desk in self.desks.items():
             wait_until(
                 partial(self._is_right, agent, desk),
@@ -116,13 +116,13 @@ def staff(tmp_path: Path) -> Iterator[Staff]:
 
 @pytest.fixture
 def thread() -> Iterator[LoopThread]:
-    """Start the thread that the customers live in."""
+    """Start the thread that runs the customers."""
     with LoopThread("customers", PATIENCE_S) as thread:
         yield thread
 
 
-def test_nobody_is_forgotten(windows: Windows, staff: Staff, thread: LoopThread) -> None:
-    """At each moment every agent's list "Waiting" is exactly who waits, and at the end nobody."""
+def test_no_waiting_customer_is_missed(windows: Windows, staff: Staff, thread: LoopThread) -> None:
+    """Every agent's "Waiting" list is exact at each step, and empty at the end."""
     windows.expect_outage()
     windows.context["viewport"] = {"width": 1280, "height": 3000}  # room for all rows
     desks = {}
@@ -145,7 +145,7 @@ def test_nobody_is_forgotten(windows: Windows, staff: Staff, thread: LoopThread)
         if number % 10 == 9:
             day.check()
 
-    # They are answered in turn; some are done with that, some ask again.
+    # They are answered in turn; some are then done, some ask again.
     agents = itertools.cycle(desks)
     answered = 0
     while day.waiting:

@@ -1,4 +1,4 @@
-"""The desk a team works at: who waits, whose a conversation is, notes, and saved replies."""
+"""Teamwork at the desk: the waiting list, assignment, notes and saved replies."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 def a_customer(windows: Windows, url: str, name: str, text: str) -> CustomerPage:
-    """Let somebody write to the desk."""
+    """Open a customer page and write to the desk."""
     customer = windows.customer(url)
     customer.enter(name)
     customer.say(text)
@@ -42,14 +42,14 @@ ZOE, YAN = "Zoe Trail", "Yan Trail"
 
 
 def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
-    """Who waits longest is seen first; each knows whose a conversation is, and what was noted."""
+    """The longest-waiting customer is listed first; both agents see assignments and notes."""
     zoe = a_customer(windows, staff.urls[0], ZOE, "my tent leaks")
     a_customer(windows, staff.urls[1], YAN, "do you ship to Norway?").page.close()
     anna, ben = [
         staff.desk(windows, staff.hire(name), node=node)
         for node, name in enumerate(("Anna", "Ben"))
     ]
-    for desk in (anna, ben):  # where others may wait, of other tests
+    for desk in (anna, ben):  # customers of other tests may be waiting too
         desk.open_tab("Waiting")
         desk.page.get_by_role("searchbox", name="Filter by name").fill("Trail")
         expect(rows(desk).filter(has_text=ZOE)).to_have_count(1)
@@ -60,7 +60,7 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     anna.select(ZOE)
     press(anna, "Take")
     expect(anna.page.locator("#case-whose")).to_have_text("Yours")
-    expect(ben.person(ZOE)).to_have_count(0)  # it is left to her
+    expect(ben.person(ZOE)).to_have_count(0)  # assigned to Anna
     expect(ben.page.get_by_role("tabpanel")).to_contain_text(re.compile("more waits? for"))
     anna.page.get_by_role("button", name="Urgent").click()
     note = anna.page.get_by_role("textbox", name="Note for colleagues")
@@ -79,7 +79,7 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     anna.page.get_by_role("combobox", name="Give to…").select_option("Ben")
     expect(ben.page.locator("#case-whose")).to_have_text("Yours")
     ben.open_tab("Waiting")
-    expect(ben.person(ZOE)).to_contain_text("Urgent")  # who is given somebody has to answer
+    expect(ben.person(ZOE)).to_contain_text("Urgent")  # the assignee must answer
     expect(rows(ben).first).to_contain_text(ZOE)
     ben.say("a new one is on its way")
     zoe.sees("a new one is on its way")
@@ -94,8 +94,8 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     expect(ben.person(ZOE)).to_contain_text("Yours")
 
 
-def test_who_writes_by_rest_has_a_name(windows: Windows, staff: Staff) -> None:
-    """At a desk that was open before: no list and no change of presence told it."""
+def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff: Staff) -> None:
+    """The desk was already open, so neither a list nor a presence update supplied it."""
 
     def post(path: str, body: object, token: str = "") -> Any:
         headers = {"Content-Type": "application/json", "Authorization": f"Bearer {token}"}
@@ -113,8 +113,8 @@ def test_who_writes_by_rest_has_a_name(windows: Windows, staff: Staff) -> None:
     expect(rows(desk).filter(has_text="where is my order?")).to_contain_text("Rita Rest")
 
 
-def test_given_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
-    """Everybody sees whose the customer is, and that somebody else has to answer."""
+def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
+    """All agents see the assignee, and that another agent needs to answer."""
     a_customer(windows, staff.urls[0], "Olga Trail", "hello").page.close()
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
@@ -126,8 +126,8 @@ def test_given_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> Non
     expect(anna.person("Olga Trail")).to_contain_text("Cleo (away)")
 
 
-def test_given_by_keyboard(windows: Windows, staff: Staff) -> None:
-    """From the open list at once, from the closed one by Tab or Enter, which opens it no more."""
+def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
+    """An open list assigns at once; a closed one on Tab or Enter, without reopening."""
     a_customer(windows, staff.urls[0], "Kay Trail", "hello").page.close()
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
@@ -144,11 +144,11 @@ def test_given_by_keyboard(windows: Windows, staff: Staff) -> None:
         expect(anna.page.locator("#case-give:open")).to_have_count(0)
 
 
-def test_the_next_customer_is_viewed_by_nobody(
+def test_next_customer_skips_those_being_viewed(
     windows: Windows, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    """Agents who ask for one come to different customers, and see each other in the list."""
-    with staffed(tmp_path_factory.mktemp("next")) as staff:  # where nobody else waits
+    """Agents get different customers, and see each other in the list."""
+    with staffed(tmp_path_factory.mktemp("next")) as staff:  # no other customers wait
         for name in ("Uma Next", "Una Next", "Udo Next"):
             a_customer(windows, staff.urls[0], name, "hello").page.close()
         desks = [staff.desk(windows, staff.hire(name)) for name in ("Anna", "Ben", "Cleo")]
@@ -167,8 +167,8 @@ def test_the_next_customer_is_viewed_by_nobody(
         windows.close()
 
 
-def test_notes_that_are_refused(windows: Windows, staff: Staff) -> None:
-    """They stand before what was begun since, in their own conversation."""
+def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
+    """They are inserted before any newer draft, in their own conversation."""
     for name in ("Ivo Trail", "Ida Trail"):
         a_customer(windows, staff.urls[0], name, "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
@@ -202,9 +202,9 @@ def test_notes_that_are_refused(windows: Windows, staff: Staff) -> None:
 
 
 def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
-    """Made in a dialog, found by a slash and a part of it, and filled in with both names.
+    """Created in a dialog, found by a slash and a fragment, and filled in with both names.
 
-    It is in the language in which the customer wrote last.
+    It uses the language of the customer's last message.
     """
     xiu = a_customer(windows, staff.urls[0], "Xiu", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
@@ -221,7 +221,7 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     editor.get_by_role("button", name="Save").click()
     expect(editor.get_by_role("combobox").locator("option")).to_have_count(2)
     editor.get_by_role("button", name="Close").click()
-    expect(desk.page.locator("dialog")).to_have_count(0)  # now the box has the keyboard again
+    expect(desk.page.locator("dialog")).to_have_count(0)  # the text box has the focus again
     desk.page.keyboard.type("/greet")
     listed = desk.page.get_by_role("listbox", name="Saved replies").get_by_role("option")
     expect(listed.first).to_contain_text("greeting")
@@ -237,8 +237,8 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     expect(desk.box).to_have_value("Xiu，您好！")
 
 
-def test_a_colleague_learns_what_is_for_them(windows: Windows, staff: Staff) -> None:
-    """By a toast and a row that stays bold until they open it, also after a reload."""
+def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) -> None:
+    """A toast appears, and the row stays bold until opened, even after a reload."""
     for name in ("Mia Peak", "Max Peak"):
         a_customer(windows, staff.urls[0], name, "hello").page.close()
     greta_name = staff.hire("Greta")
@@ -270,15 +270,15 @@ def test_a_colleague_learns_what_is_for_them(windows: Windows, staff: Staff) -> 
     expect(greta.page.locator("#mentions")).to_be_hidden()
 
 
-def test_an_assignment_that_no_event_told(windows: Windows, staff: Staff) -> None:
-    """A later event counts more entries than the page knows, so that it asks for them."""
+def test_missed_assignment_event_is_recovered(windows: Windows, staff: Staff) -> None:
+    """A later event reports more entries than the page has, so the page fetches them."""
     a_customer(windows, staff.urls[0], "Lou Peak", "hello").page.close()
     traffic = Traffic(lets_in=lambda _wire, event: event["key"] != CASE)
     gero = staff.desk(windows, staff.hire("Gero"), prepare=traffic.prepare)
     gero.open_tab("All")
     expect(gero.person("Lou Peak")).to_be_visible()
     ben = staff.desk(windows, staff.hire("Ben"))
-    ben.open_tab("All")  # there the newest is on top, whatever other tests have left
+    ben.open_tab("All")  # newest first, whatever other tests left behind
     ben.select("Lou Peak")
     ben.page.get_by_role("combobox", name="Give to…").select_option("Gero")
 
@@ -291,7 +291,7 @@ def test_an_assignment_that_no_event_told(windows: Windows, staff: Staff) -> Non
     expect(gero.person("Lou Peak")).to_contain_text("from Ben")
 
 
-def test_a_small_screen_holds_still(windows: Windows, staff: Staff) -> None:
+def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> None:
     """An answer moves no line of the conversation, and no toast covers a button."""
     a_customer(windows, staff.urls[0], "Emma Schmidt-Wolkenstein-Hohenfels", "hello").page.close()
     staff.hire("Dora")
@@ -315,8 +315,10 @@ def test_a_small_screen_holds_still(windows: Windows, staff: Staff) -> None:
     assert toast["y"] > buttons["y"] + buttons["height"]
 
 
-def test_an_agent_has_to_write_the_mail(windows: Windows, staff: Staff) -> None:
-    """To who has left an address, if no mail server is configured; a reload closes nothing."""
+def test_agent_must_send_mail_manually_without_a_mail_server(
+    windows: Windows, staff: Staff
+) -> None:
+    """Applies to customers who left an address; a reload closes nothing."""
     ina = a_customer(windows, staff.urls[0], "Ina Peak", "hello")
     ina.open_reach()
     ina.page.locator("#reach-email").fill("ina@example.com")
@@ -336,7 +338,7 @@ def test_an_agent_has_to_write_the_mail(windows: Windows, staff: Staff) -> None:
 
 
 def test_earlier_conversations(windows: Windows, staff: Staff) -> None:
-    """Neither the one that was just done nor one that was reopened is an earlier one."""
+    """A conversation that was just closed or was reopened does not count as earlier."""
     kim = a_customer(windows, staff.urls[0], "Kim Peak", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.open_tab("All")

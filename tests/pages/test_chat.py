@@ -50,8 +50,10 @@ def test_talk_both_ways(windows: Windows, urls: list[str], desk: DeskPage) -> No
     expect(customer.box).to_have_value("")
 
 
-def test_nobody_is_selected_by_the_page(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Else it would read for the agent; it says who waits instead, and leads there."""
+def test_desk_selects_no_conversation_automatically(
+    windows: Windows, urls: list[str], desk: DeskPage
+) -> None:
+    """That would mark it as read; the page links to the waiting customer instead."""
     berta = enter(windows, urls[0], "Berta")
     berta.say("Do you ship to Norway?")
     berta.sees("Do you ship to Norway?")
@@ -72,7 +74,7 @@ def test_nobody_is_selected_by_the_page(windows: Windows, urls: list[str], desk:
 
 
 def test_unread_dot(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """A message of somebody else makes a dot, which outlives a reload and goes on selecting."""
+    """Another customer's message adds a dot that survives a reload and clears on selection."""
     enter(windows, urls[0], "Carl")
     dora = enter(windows, urls[0], "Dora")
     desk.select("Carl")
@@ -99,7 +101,7 @@ def shared_desk_urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[
 
 
 def test_two_desks_have_the_same_dots(windows: Windows, shared_desk_urls: list[str]) -> None:
-    """Read marks are kept by the cluster: another desk on another node shows no dot either."""
+    """Read marks are stored by the cluster: another desk on another node shows no dot either."""
     urls = shared_desk_urls
     desk = windows.desk(urls[1], node=urls[1])
     enter(windows, urls[0], "Ernst")
@@ -138,8 +140,10 @@ def test_history_after_reload(windows: Windows, urls: list[str], desk: DeskPage)
     assert desk.texts() == ["first", "second"]
 
 
-def test_all_users_keeps_who_left(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Somebody who left is no longer online, but stays among all users, with the conversation."""
+def test_offline_customer_stays_in_the_list_of_all_users(
+    windows: Windows, urls: list[str], desk: DeskPage
+) -> None:
+    """The conversation remains available too."""
     customer = enter(windows, urls[0], "Hanna")
     customer.say("bye")
     customer.sees("bye")
@@ -154,7 +158,7 @@ def test_all_users_keeps_who_left(windows: Windows, urls: list[str], desk: DeskP
 
 
 def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Markup in messages and in a name is shown letter by letter and never runs."""
+    """Markup in messages and in a name is shown literally and never runs."""
     name = "<b onclick=alert(1)>Ida</b>"
     customer = enter(windows, urls[0], name)
     desk.select(name)
@@ -169,7 +173,7 @@ def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage
 
 
 def test_older_messages(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Older messages come on scrolling up, and what is being read stays where it is."""
+    """Older messages load on scrolling up, and the scroll position is preserved."""
     customer = enter(windows, urls[0], "Ida")
     customer.is_connected("n1")
     write_many(customer, "Ida", 130)
@@ -191,7 +195,7 @@ def test_older_messages(windows: Windows, urls: list[str], desk: DeskPage) -> No
 def test_follows_the_newest_only_near_the_end(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
-    """At the end a new message scrolls into sight; further up the page holds still and says so."""
+    """At the end a new message scrolls into view; further up only an indicator appears."""
     customer = enter(windows, urls[0], "Jan")
     customer.is_connected("n1")
     write_many(customer, "Jan", 40)
@@ -212,7 +216,7 @@ def test_follows_the_newest_only_near_the_end(
 
 
 def test_drafts_stay_with_their_customer(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """What the desk began to write to one customer is not sent to another."""
+    """A draft for one customer is not sent to another."""
     enter(windows, urls[0], "Karl")
     enter(windows, urls[0], "Lena")
     desk.select("Karl")
@@ -224,7 +228,7 @@ def test_drafts_stay_with_their_customer(windows: Windows, urls: list[str], desk
 
 
 def test_fits_a_phone(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """At 390 px nothing sticks out sideways, whatever the length of names and words."""
+    """At 390 px nothing overflows horizontally, whatever the length of names and words."""
     name = "M" * 64
     customer = enter(windows, urls[0], name)
     customer.say("w" * 500)

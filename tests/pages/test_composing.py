@@ -1,4 +1,4 @@
-"""What Enter does, while an input method composes and otherwise, and how much may be written."""
+"""The text box: Enter with and without an input method (IME), and length limits."""
 
 from __future__ import annotations
 
@@ -43,8 +43,7 @@ def test_enter_and_shift_enter(customer: CustomerPage) -> None:
     expect(customer.box).to_have_value("")
 
 
-def test_nothing_is_no_message(customer: CustomerPage) -> None:
-    """Enter in an empty box, or one with spaces, sends nothing."""
+def test_blank_message_is_not_sent(customer: CustomerPage) -> None:
     customer.say("")
     customer.say("  \n ")
     customer.say("something")
@@ -53,7 +52,7 @@ def test_nothing_is_no_message(customer: CustomerPage) -> None:
 
 
 def test_enter_that_picks_a_candidate(customer: CustomerPage) -> None:
-    """In Chrome's order an Enter during composition does not send; the next one does."""
+    """In Chrome's event order an Enter during composition does not send; the next one does."""
     keyboard = customer.page.context.new_cdp_session(customer.page)
     customer.box.evaluate(
         """box => box.addEventListener("keydown", (event) => {
@@ -83,7 +82,7 @@ def test_enter_that_picks_a_candidate(customer: CustomerPage) -> None:
 
 
 def test_enter_after_the_composition_ended(customer: CustomerPage) -> None:
-    """In Safari's order the composition ends before the Enter that picked: it does not send."""
+    """Safari ends the composition before the Enter that picks a candidate; it must not send."""
     sent_at_once = customer.box.evaluate(
         """box => {
             const enter = { key: "Enter", keyCode: 229, bubbles: true, cancelable: true };
@@ -98,12 +97,12 @@ def test_enter_after_the_composition_ended(customer: CustomerPage) -> None:
     assert customer.texts() == []
     # The page's rule is about 50 ms by the browser's clock.
     customer.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
-    press_enter(customer)  # some builds go on saying 229; this is a real Enter
+    press_enter(customer)  # some builds keep reporting 229; this is a real Enter
     customer.sees("ㄋㄧˇ")
 
 
-def test_enter_during_a_composition_that_says_nothing(customer: CustomerPage) -> None:
-    """An Enter between start and end of a composition does not send, whatever it says itself."""
+def test_unflagged_enter_during_a_composition(customer: CustomerPage) -> None:
+    """An Enter between start and end of a composition does not send, whatever its flags."""
     customer.box.evaluate(
         """box => {
             box.dispatchEvent(new CompositionEvent("compositionstart"));
@@ -117,8 +116,7 @@ def test_enter_during_a_composition_that_says_nothing(customer: CustomerPage) ->
     customer.sees("にほん")
 
 
-def test_enter_in_the_name(windows: Windows, urls: list[str]) -> None:
-    """An Enter that picks a candidate does not send the name in either."""
+def test_ime_enter_does_not_submit_the_name(windows: Windows, urls: list[str]) -> None:
     customer = windows.customer(urls[0])
     keyboard = customer.page.context.new_cdp_session(customer.page)
     customer.name.focus()
@@ -145,7 +143,7 @@ PICK = """(box) => {
 
 
 def test_enter_that_picks_a_candidate_chooses_no_reply(windows: Windows, urls: list[str]) -> None:
-    """The list of saved replies opens by each character that input methods write for a slash."""
+    """The saved replies open on every character that input methods produce for a slash."""
     customer = windows.customer(urls[0])
     customer.enter("Lin")
     customer.say("hello")
@@ -165,7 +163,7 @@ def test_enter_that_picks_a_candidate_chooses_no_reply(windows: Windows, urls: l
     expect(desk.box).to_have_value("Tents are waterproof.")
 
 
-# Each field of a form: its id, and whether Enter may send the form, in the orders of browsers.
+# For each form field: its id, and whether Enter can submit in each browser's event order.
 GUARDS = """() => [...document.querySelectorAll(
     "form input:not([type=file], [hidden]), form textarea")]
     .map((field) => {
@@ -197,7 +195,7 @@ GUARDS = """() => [...document.querySelectorAll(
 def test_every_field_is_guarded(
     windows: Windows, urls: list[str], staff: Staff, path: str, fields: list[str]
 ) -> None:
-    """No Enter of an input method sends any form of any page, in Chrome's order or in Safari's."""
+    """An IME Enter submits no form on any page, in Chrome's or Safari's event order."""
     node = staff.urls[0] if path == "/sign-in" else urls[0]
     page = windows.page(f"{node}{path}")
     page.wait_for_load_state("networkidle")
@@ -212,7 +210,7 @@ def choose_enter(customer: CustomerPage, choice: str) -> None:
 
 
 def test_enter_may_make_a_new_line(customer: CustomerPage) -> None:
-    """Whoever chooses so sends by Ctrl+Enter, Cmd+Enter or the button; a reload remembers."""
+    """Ctrl+Enter, Cmd+Enter or the button then sends; the setting survives a reload."""
     expect(customer.box).to_have_attribute("enterkeyhint", "send")
     choose_enter(customer, "Inserts a new line")
     expect(customer.box).to_have_attribute("enterkeyhint", "enter")
@@ -232,7 +230,7 @@ def test_enter_may_make_a_new_line(customer: CustomerPage) -> None:
 
 
 def test_a_touch_keyboard(windows: Windows, urls: list[str]) -> None:
-    """There Enter makes a new line and the button sends, unless the person chose otherwise."""
+    """Enter inserts a new line and the button sends, unless the user chose otherwise."""
     size = {"width": PHONE_WIDTH_PX, "height": 760}
     windows.context = {"has_touch": True, "is_mobile": True, "viewport": size}
     customer = windows.customer(urls[0])
@@ -245,7 +243,7 @@ def test_a_touch_keyboard(windows: Windows, urls: list[str]) -> None:
     customer.sees("one\ntwo")
     customer.page.reload()
     customer.sees("one\ntwo")
-    expect(customer.box).not_to_be_focused()  # its keyboard would cover what was said
+    expect(customer.box).not_to_be_focused()  # the keyboard would cover the messages
     assert customer.box.evaluate("box => parseFloat(getComputedStyle(box).fontSize)") >= 16
     choose_enter(customer, "Sends the message")
     customer.say("three")
@@ -260,8 +258,9 @@ addEventListener("DOMContentLoaded", () => {
 
 
 @pytest.mark.parametrize("sizes_itself", [True, False])
-def test_the_box_grows(windows: Windows, urls: list[str], sizes_itself: bool) -> None:
-    """With the lines that are written, up to some; then what is in it scrolls."""
+def test_text_box_grows_up_to_a_limit_then_scrolls(
+    windows: Windows, urls: list[str], sizes_itself: bool
+) -> None:
 
     def prepare(page: Page) -> None:
         if not sizes_itself:
@@ -280,8 +279,8 @@ def test_the_box_grows(windows: Windows, urls: list[str], sizes_itself: bool) ->
     assert customer.box.evaluate("box => box.scrollHeight > box.clientHeight")
 
 
-def test_how_much_may_be_written(customer: CustomerPage) -> None:
-    """What is left is told near the limit, in bytes; what is too long is told and not sent."""
+def test_message_length_limit(customer: CustomerPage) -> None:
+    """The remaining bytes are shown near the limit; an oversized text is flagged and not sent."""
     left = customer.page.locator("#text-left")
     customer.box.fill("a" * (MAX_MESSAGE_BYTES // 2))
     expect(left).to_be_hidden()
@@ -301,8 +300,7 @@ def test_how_much_may_be_written(customer: CustomerPage) -> None:
     expect(alert).to_be_hidden()
 
 
-def test_a_text_is_always_somewhere(windows: Windows, urls: list[str]) -> None:
-    """It leaves the box only when it stands in the conversation."""
+def test_text_leaves_the_box_only_once_it_is_displayed(windows: Windows, urls: list[str]) -> None:
     traffic = Traffic(lets_out=lambda _wire, event: event["key"] != MESSAGE)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     customer.enter("Vera C")

@@ -1,4 +1,4 @@
-"""What agents know of a customer, how the customer can be reached, and who is blocked."""
+"""Customer profiles at the desk, contact details and blocking."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
 
 
 def row(desk: DeskPage, label: str) -> Locator:
-    """Find what the panel says of the customer under a label."""
+    """Find a value in the customer panel by its label."""
     rows = desk.page.locator("#customer-details dl > div")
     return rows.filter(has=desk.page.get_by_text(label, exact=True)).locator("dd")
 
 
-def test_where_a_customer_is(windows: Windows, shop: Shop) -> None:
+def test_panel_shows_visit_details(windows: Windows, shop: Shop) -> None:
     """The page without its query, site, language, browser and local time; then the next page."""
     windows.context = {
         "user_agent": IPHONE,
@@ -65,8 +65,8 @@ def test_where_a_customer_is(windows: Windows, shop: Shop) -> None:
     expect(row(desk, "Looking at")).to_have_text("Tents")
 
 
-def test_browsers_tell_nothing_if_so_configured(windows: Windows, tmp_path: Path) -> None:
-    """One key keeps the browser from sending it, and a node from taking it."""
+def test_visit_details_can_be_disabled(windows: Windows, tmp_path: Path) -> None:
+    """One key stops the browser from sending them and nodes from accepting them."""
     auth = {"mode": "accounts"}
     windows.expect_outage()
     with ClusterProcesses(tmp_path, nodes=1, auth=auth, support={"visits": False}) as cluster:
@@ -77,8 +77,7 @@ def test_browsers_tell_nothing_if_so_configured(windows: Windows, tmp_path: Path
         assert asked.bodies("/api/customers/") == [{}]
 
 
-def test_what_a_site_says(windows: Windows, shop: Shop) -> None:
-    """What its server has signed stands apart from what any page could say."""
+def test_signed_site_data_is_shown_apart_from_unsigned_data(windows: Windows, shop: Shop) -> None:
     signed = json.loads(who("77", "Zoé"))
     claims = jwt.decode(signed["token"], SECRET, algorithms=["HS256"])
     claims |= {"email": "zoe@example.com", "fields": {"Plan": "pro", "Orders": 3}}
@@ -109,8 +108,10 @@ def test_what_a_site_says(windows: Windows, shop: Shop) -> None:
         ({"P" * 41: "x"}, "names of 1 to 40 characters"),
     ],
 )
-def test_too_much_of_it(windows: Windows, shop: Shop, fields: dict[str, str], problem: str) -> None:
-    """The page is told what is wrong; the chat goes on."""
+def test_too_much_site_data(
+    windows: Windows, shop: Shop, fields: dict[str, str], problem: str
+) -> None:
+    """The host page receives an error; the chat keeps working."""
     windows.expect_outage()
     told = json.dumps({"name": "Max", "fields": fields})
     widget = Widget(windows.page(shop.origin + shop.page(f'zmqchat("identify", {told})')))
@@ -121,7 +122,7 @@ def test_too_much_of_it(windows: Windows, shop: Shop, fields: dict[str, str], pr
     widget.say("all the same")
 
 
-def test_who_writes_while_nobody_is_there(windows: Windows, staff: Staff) -> None:
+def test_contact_form_appears_when_no_agent_is_available(windows: Windows, staff: Staff) -> None:
     """One line asks for an e-mail address and a name; agents see both, and any later change."""
     customer = windows.customer(staff.urls[0])
     asked = customer.page.get_by_role("form", name="How to reach you")
@@ -152,10 +153,10 @@ def test_who_writes_while_nobody_is_there(windows: Windows, staff: Staff) -> Non
     expect(row(desk, "E-mail")).to_have_text("m@example.com")
 
 
-def test_nobody_has_to_say_who_they_are(windows: Windows, staff: Staff) -> None:
-    """The question can be closed, and does not come back with the next message or a reload.
+def test_contact_form_can_be_dismissed(windows: Windows, staff: Staff) -> None:
+    """It does not return with the next message or a reload.
 
-    It would once everybody has left the desk, to ask for an e-mail address: so somebody is there.
+    An agent stays online here, because the form does return once the desk is empty.
     """
     staff.desk(windows, staff.hire("Ina"))
     customer = windows.customer(staff.urls[0])
@@ -176,7 +177,7 @@ def in_panel(desk: DeskPage, name: str) -> Locator:
 
 
 def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
-    """Refused by all nodes, told so, also after a reload; others of the same address write on."""
+    """All nodes reject them with a notice, even after a reload; others at the address can write."""
     windows.expect_outage()
     spammer = windows.customer(staff.urls[1])
     spammer.enter("Spam")

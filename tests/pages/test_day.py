@@ -1,4 +1,4 @@
-"""A whole day: two customers and two agents on three nodes, and what goes wrong meanwhile."""
+"""A whole day: two customers and two agents on three nodes, and faults along the way."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ BILL: FilePayload = {"name": "bill.txt", "mimeType": "text/plain", "buffer": b"o
 
 @pytest.fixture
 def staff(tmp_path: Path) -> Iterator[Staff]:
-    """Three nodes that keep accounts."""
+    """Three nodes in accounts mode."""
     with staffed(tmp_path, nodes=3) as staff:
         yield staff
 
 
 def arrives(windows: Windows, url: str, name: str) -> CustomerPage:
-    """Let somebody come to the customer's page."""
+    """Open the customer page as a new visitor."""
     customer = windows.customer(url)
     customer.enter(name)
     expect(customer.status).to_have_text("Connected")
@@ -37,14 +37,14 @@ def arrives(windows: Windows, url: str, name: str) -> CustomerPage:
 
 
 def node_of(page: Page, staff: Staff) -> str:
-    """Which node a page is connected to, by its own word."""
+    """The node that a page reports being connected to."""
     name = page.locator("#status").get_attribute("data-node") or ""
     assert name in staff.cluster.nodes, name
     return name
 
 
 def test_a_whole_day(windows: Windows, staff: Staff) -> None:
-    """From first contact to the next morning, with nothing lost and nothing twice."""
+    """From first contact to the next morning, with no lost or duplicated messages."""
     windows.expect_outage()
     li = arrives(windows, staff.urls[2], "Li Lei")
     wang = arrives(windows, staff.urls[0], "Wang Fang")
@@ -87,7 +87,7 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     expect(bob.bubble("我在上海,订单还没有到")).to_be_in_viewport()
 
     # A node dies while somebody types and while somebody sends.
-    while node_of(wang.page, staff) == "n3":  # which has to serve Li Lei's page once more
+    while node_of(wang.page, staff) == "n3":  # n3 must serve Li Lei's page again
         wang.page.reload()
         expect(wang.status).to_have_text("Connected")
     wang.say("hello")
@@ -105,7 +105,7 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     for page in (li, anna, bob, wang):
         expect(page.status).to_have_text("Connected")
 
-    # Reloaded with something unsent.
+    # A reload with an unsent message.
     li.page.context.set_offline(True)
     li.say("written without a network")
     expect(li.bubble("written without a network")).not_to_have_attribute("data-state", "stored")
@@ -128,7 +128,7 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     second.sees("from the other tab")
     expect(second.page.locator(".day").filter(has_text="Yesterday")).to_be_visible()
 
-    # All of it, once, for everybody.
+    # Every page shows every message exactly once.
     bob.select("Wang Fang")
     bob.sees("half a thought")
     assert bob.texts() == wang.texts() == ["hello", "said while a node dies", "half a thought"]

@@ -1,4 +1,4 @@
-"""What was begun to be written, and where it stays until it is stored."""
+"""Drafts, and how the browser retains them until the message is stored."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ KEPT = """() => Object.entries(localStorage)
 
 
 def kept(page: Page) -> Any:
-    """Return the drafts that the browser keeps, by conversation."""
+    """Return the drafts in browser storage, by conversation."""
     return dict(page.evaluate(KEPT))
 
 
 def test_a_draft_is_kept_for_every_tab(windows: Windows, urls: list[str]) -> None:
-    """Also if the page goes before it was written down, and after the tab is gone."""
+    """Even if the page unloads before the draft was saved, and after the tab is closed."""
     customer = windows.customer(urls[0])
     customer.enter("Anke")
     customer.box.fill("half a")
@@ -42,7 +42,7 @@ def test_a_draft_is_kept_for_every_tab(windows: Windows, urls: list[str]) -> Non
 
 
 def test_a_draft_that_another_tab_sends(windows: Windows, urls: list[str]) -> None:
-    """It leaves the box of this one, unless something else was written there meanwhile."""
+    """It is cleared from this tab, unless it was edited here meanwhile."""
     customer = windows.customer(urls[0])
     customer.enter("Alma")
     customer.box.fill("where is it?")
@@ -62,11 +62,10 @@ def test_a_draft_that_another_tab_sends(windows: Windows, urls: list[str]) -> No
     expect(customer.box).to_have_value("my own")
 
 
-def test_writing_is_written_down_in_pauses(windows: Windows, urls: list[str]) -> None:
-    """Not with each letter."""
+def test_draft_saving_is_debounced(windows: Windows, urls: list[str]) -> None:
     customer = windows.customer(urls[0])
     customer.enter("Birk")
-    expect(customer.box).to_be_focused()  # then everything listens
+    expect(customer.box).to_be_focused()  # all listeners are attached by then
     writes = customer.page.evaluate(
         """async () => {
             const keys = [];
@@ -89,8 +88,8 @@ def test_writing_is_written_down_in_pauses(windows: Windows, urls: list[str]) ->
     assert kept(customer.page) == {"Birk": "many letters"}
 
 
-def test_a_draft_goes_when_its_message_is_stored(windows: Windows, urls: list[str]) -> None:
-    """Not before, and meanwhile it is not in the box again; what follows it is a new one."""
+def test_draft_is_deleted_when_its_message_is_stored(windows: Windows, urls: list[str]) -> None:
+    """Until then it is retained but not shown in the box; further typing starts a new draft."""
     held = Traffic(lets_out=lambda wire, event: wire.number > 2 or event["key"] != MESSAGE)
     customer = windows.customer(urls[0], prepare=held.prepare)
     customer.enter("Cleo D")
@@ -109,8 +108,9 @@ def test_a_draft_goes_when_its_message_is_stored(windows: Windows, urls: list[st
     expect(customer.box).to_have_value("next")
 
 
-def test_a_draft_goes_with_its_message_or_conversation(windows: Windows, urls: list[str]) -> None:
-    """Deleting the message deletes it, and nothing stays of a conversation that is forgotten."""
+def test_draft_is_deleted_with_its_message_or_conversation(
+    windows: Windows, urls: list[str]
+) -> None:
     held = Traffic(lets_out=lambda _wire, event: event["key"] != MESSAGE)
     customer = windows.customer(urls[0], prepare=held.prepare)
     customer.enter("Dirk")
@@ -128,8 +128,7 @@ def test_a_draft_goes_with_its_message_or_conversation(windows: Windows, urls: l
     assert "secret" not in customer.page.evaluate("JSON.stringify({...localStorage})")
 
 
-def test_where_storage_is_denied(windows: Windows, urls: list[str]) -> None:
-    """The page itself remembers, for as long as it is open."""
+def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, urls: list[str]) -> None:
     for name in ("Edda", "Emil"):
         windows.customer(urls[1]).enter(name)
 
@@ -146,7 +145,7 @@ def test_where_storage_is_denied(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_note_survives_a_reload(windows: Windows, urls: list[str]) -> None:
-    """As an answer does; once it is added, nothing of it stays."""
+    """Like a reply draft; it is deleted once the note is added."""
     windows.customer(urls[1]).enter("Fanny")
     desk = windows.desk(urls[0])
     desk.select("Fanny")

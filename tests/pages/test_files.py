@@ -1,4 +1,4 @@
-"""What the files of the pages must and must not contain."""
+"""Static checks of the page files."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from zmqchat.web.bundle import widget_script
 SCRIPTS = sorted(PAGES.rglob("*.js"))
 PROTOCOL = (PAGES / "net/protocol.js").read_text(encoding="utf-8")
 
-# Everything by which a browser takes text for markup or for a program.
+# Every API that makes a browser interpret text as markup or code.
 SINKS = re.compile(
     r"innerHTML|outerHTML|insertAdjacentHTML|setHTML|document\.write|createContextualFragment"
     r"|DOMParser|srcdoc|\beval\b|new Function|javascript:"
 )
-# What the Content-Security-Policy forbids, or what comes from elsewhere.
+# Anything that the Content-Security-Policy forbids or that loads from another origin.
 INLINE = re.compile(r"<style|\sstyle=|\son\w+=|<script(?![^>]*\ssrc=)|(?:src|href)=\"(?!/)|//cdn")
 
-# What Safari 15 cannot parse, or does not have: one look-behind, and no script of a page runs.
-# Types hold for the built-in objects of ES2022 only, so that the compiler finds newer ones.
+# Features that Safari 15 lacks: a single look-behind stops all scripts of a page. Type checking is
+# limited to the ES2022 built-ins, so the compiler catches newer ones.
 TOO_NEW = re.compile(
     r"\(\?<[=!]|\bstatic \{|/[dgimsuy]*v[dgimsuy]*(?=[.,;)])|\bAbortSignal\.(?:any|timeout)"
     r"|\brequestIdleCallback|\bcanParse\b|\bstartViewTransition|\bshowPopover|\bCloseWatcher"
@@ -35,21 +35,20 @@ TOO_NEW = re.compile(
 
 
 def test_pages_exist() -> None:
-    """The checks below look at something."""
+    """Guards against the checks below passing vacuously."""
     assert len(SCRIPTS) > 10
     pages = ["customer", "desk", "framed", "look", "mail", "no-site", "not-found", "ops"]
     assert [*HTML] == [f"{page}.html" for page in [*pages, "sign-in", "statistics", "team"]]
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_no_script_makes_markup_of_text(path: Path) -> None:
-    """Text has no way to become markup."""
+def test_no_script_interprets_text_as_markup(path: Path) -> None:
     assert SINKS.findall(path.read_text(encoding="utf-8")) == []
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
 def test_scripts_run_in_old_browsers(path: Path) -> None:
-    """An iPhone of 2021 opens every page."""
+    """Every page must work on a 2021 iPhone."""
     assert TOO_NEW.findall(path.read_text(encoding="utf-8")) == []
 
 
@@ -65,7 +64,7 @@ def test_scripts_import_files_that_exist(path: Path) -> None:
 
 @pytest.mark.parametrize("page", HTML)
 def test_html_has_nothing_inline_and_nothing_foreign(page: str) -> None:
-    """Scripts and styles are files of this folder."""
+    """Scripts and styles are files in this folder."""
     assert INLINE.findall(HTML[page]) == []
     files = re.findall(r'"/pages/any/(?:page-)?(.+?)"', HTML[page])
     assert len(files) > 5
@@ -73,8 +72,8 @@ def test_html_has_nothing_inline_and_nothing_foreign(page: str) -> None:
         assert (PAGES / name).is_file(), name
 
 
-def test_the_widget_is_small_and_old_fashioned() -> None:
-    """Any site can afford it, and browsers of 2019 can read it."""
+def test_widget_is_small_and_uses_old_syntax() -> None:
+    """It must be light enough for any site, and parse in 2019 browsers."""
     widget = widget_script("")
     assert len(widget) <= 15_000
     old = r"\?\.\w|\?\?|\bimport\b|\bawait\b|#\w+\(|\bdata-\w+=|\.style\s*="
@@ -82,14 +81,14 @@ def test_the_widget_is_small_and_old_fashioned() -> None:
 
 
 def constant(name: str) -> str:
-    """Return how protocol.js writes a constant."""
+    """Return the source text of a constant in protocol.js."""
     found = re.search(rf"^export const {name} = (.+?);$", PROTOCOL, re.MULTILINE | re.DOTALL)
     assert found is not None, name
     return found[1]
 
 
 def test_close_codes_agree() -> None:
-    """The page and the server agree which closes are for good."""
+    """The page and the server agree which close codes are terminal."""
     first, last = int(constant("FIRST_TERMINAL_CLOSE")), int(constant("LAST_TERMINAL_CLOSE"))
     codes = range(1000, 5000)
     assert [code for code in codes if not may_reconnect(code)] == list(range(first, last + 1))
@@ -105,7 +104,7 @@ def test_keys_agree() -> None:
 
 
 def test_types_hold() -> None:
-    """The types that comments promise hold, as far as the TypeScript compiler can tell."""
+    """The JSDoc types pass the TypeScript compiler."""
     compiler = shutil.which("tsc")
     if compiler is None:
         pytest.skip("tsc is missing")
@@ -117,8 +116,8 @@ def test_types_hold() -> None:
     assert result.returncode == 0
 
 
-def test_customers_have_names_of_their_own() -> None:
-    """Files of tests share nodes, where a name is an account with a conversation."""
+def test_customer_names_are_unique_across_test_files() -> None:
+    """Test files share nodes, where a name is an account with a conversation."""
     users: dict[str, set[str]] = {}
     for path in Path(__file__).parent.glob("test_*.py"):
         text = path.read_text(encoding="utf-8")

@@ -1,4 +1,4 @@
-"""What somebody gets who installs a release, and has nothing else."""
+"""The first run after a clean install of a release."""
 
 from __future__ import annotations
 
@@ -34,15 +34,15 @@ def run(*argv: str | Path, cwd: Path) -> str:
 
 
 def files_of(folder: Path) -> set[Path]:
-    """The files below a folder, by their paths in it."""
+    """The files below a folder, by relative path."""
     return {file.relative_to(folder) for file in folder.rglob("*") if file.is_file()}
 
 
 @pytest.fixture(scope="module")
 def programs(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Make a release as it is published, and install it; return the folder of its programs.
+    """Build and install a release; return the folder of its executables.
 
-    Only what it depends on comes from the environment of the tests.
+    Only its dependencies come from the test environment.
     """
     folder = tmp_path_factory.mktemp("release")
     source = folder / "source"
@@ -66,7 +66,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 class FirstChat(NamedTuple):
-    """A chat that runs in a folder where nothing was."""
+    """A chat started in an empty folder."""
 
     url: str
     desk_link: str
@@ -74,7 +74,7 @@ class FirstChat(NamedTuple):
 
 @pytest.fixture(scope="module")
 def chat(programs: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[FirstChat]:
-    """Run `zmqchat up` there, and read where it says to go."""
+    """Run `zmqchat up` in an empty folder and read the URLs that it prints."""
     folder = tmp_path_factory.mktemp("empty")
     log = tmp_path_factory.mktemp("log") / "up.log"
     with Process(log, (str(programs / "zmqchat"), "up"), cwd=folder, env={"PYTHONPATH": ""}) as up:
@@ -86,7 +86,7 @@ def chat(programs: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[F
 
 
 def test_a_first_answer(chat: FirstChat, windows: Windows) -> None:
-    """A customer writes, and whoever follows the link answers."""
+    """A customer writes, and the agent who follows the link answers."""
     customer = windows.customer(chat.url)
     question = "Do you ship to Oslo?"  # the example asks something else
     customer.say(question)
@@ -103,7 +103,7 @@ def test_a_first_answer(chat: FirstChat, windows: Windows) -> None:
 
 
 def test_the_first_example(chat: FirstChat, programs: Path, tmp_path: Path) -> None:
-    """The program at the top of docs/client.md, as it stands there but for a port in use."""
+    """Runs the first program in docs/client.md, unchanged except for the port."""
     text = (ROOT / "docs" / "client.md").read_text()
     found = re.search(r"```python\n(.*?)```", text, re.DOTALL)
     assert found is not None

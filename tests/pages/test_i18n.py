@@ -1,4 +1,4 @@
-"""The pages speak Chinese and English, and say nothing that is not in both."""
+"""Translations: every text of the pages exists in both Chinese and English."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 WORDS = PAGES / "i18n"
 LANGUAGES = sorted(WORDS.glob("*.js"))
-WIDGET = PAGES / "widget/i18n.js"  # which stands alone, on pages of others
+WIDGET = PAGES / "widget/i18n.js"  # standalone, since it runs on third-party pages
 SCRIPTS = sorted(
     set(PAGES.rglob("*.js")) - {*LANGUAGES, *WIDGET.parent.glob("*.js"), PAGES / "widget.js"}
 )
@@ -33,27 +33,27 @@ TECHNICAL = {
     "noopener noreferrer nofollow",
     "<script async ${written}></script>",
 }
-# Tables of letters, and styles.
+# Character tables and styles.
 CODE = re.compile(r"^(?:\S=\S+ ?)+$|^:root\{")
-OWN_NAMES = ["中文", "English"]  # of the languages
+OWN_NAMES = ["中文", "English"]  # each language's name for itself
 LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\.)*)`')
-# Errors are for whoever reads the console; what a page shows of them is put into words.
+# Error messages are for the console; pages show translated texts instead.
 THROWN = re.compile(r"(?:new (?:Error|Refused|Unreachable|Limited)\()[^;]*;", re.DOTALL)
 VISIBLE = re.compile(r"[^\W\d_]{2,}[,.:;!?…]* [^\W\d_]+|[\u3000-\u9fff]|^[A-Z][a-z]+[.…]$")
 
 
 def entries(path: Path) -> dict[str, str]:
-    """Return the phrases of a language, as they are written."""
+    """Return the source text of a language's phrases."""
     return dict(ENTRY.findall(path.read_text(encoding="utf-8")))
 
 
 def places(phrase: str) -> set[str]:
-    """Return what is filled into a phrase."""
+    """Return the placeholders of a phrase."""
     return set(re.findall(r"\{(\w+)\}", phrase))
 
 
 def test_languages_have_the_same_keys() -> None:
-    """Every phrase is there in every language, with the same places to fill, and none is empty."""
+    """Every phrase is non-empty and has the same placeholders in every language."""
     english, chinese = entries(WORDS / "en.js"), entries(WORDS / "zh.js")
     assert len(english) > 80
     assert english.keys() == chinese.keys()
@@ -63,7 +63,7 @@ def test_languages_have_the_same_keys() -> None:
 
 
 def test_the_widget_has_both_languages() -> None:
-    """The few words that it has with it have the same keys, and are not empty."""
+    """Its bundled phrases have the same keys and are not empty."""
     widget = WIDGET.read_text(encoding="utf-8")
     languages = dict(re.findall(r"(?ms)^  (en|zh): \{$(.*?)^  \},$", widget))
     keys = {code: re.findall(r'(?m)^ +(\w+):\s+"', text) for code, text in languages.items()}
@@ -71,15 +71,14 @@ def test_the_widget_has_both_languages() -> None:
     assert keys["en"] == keys["zh"]
 
 
-def test_every_refusal_and_close_has_words() -> None:
-    """Whatever the server refuses, and however it closes for good, the pages have words for it."""
+def test_every_error_and_terminal_close_code_is_translated() -> None:
     keys = entries(WORDS / "en.js").keys()
     assert {f"refused.{code}" for code in ErrorCode} <= keys
     assert {f"closed.{int(code)}" for code in CloseCode if not may_reconnect(code)} <= keys
 
 
 def test_every_phrase_is_used() -> None:
-    """No page asks for words that are not there, and there are none that no page asks for."""
+    """There are no missing and no unused keys."""
     asked = set()
     html = "\n".join(HTML.values())
     for text in (html, *(path.read_text(encoding="utf-8") for path in SCRIPTS)):
@@ -91,7 +90,7 @@ def test_every_phrase_is_used() -> None:
 
 
 class Texts(HTMLParser):
-    """Collects what an HTML file would show by itself."""
+    """Collects the hard-coded text of an HTML file."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -99,7 +98,7 @@ class Texts(HTMLParser):
         self._silent = 0
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        """Note attributes that are read by people."""
+        """Record user-visible attributes."""
         if tag == "noscript":
             self._silent += 1
         shown = ["title", "alt", "placeholder", "aria-label"]
@@ -108,27 +107,27 @@ class Texts(HTMLParser):
         self.found += [value for name, value in attrs if name in shown and value]
 
     def handle_endtag(self, tag: str) -> None:
-        """Go on after what is only shown without scripts, in all languages at once."""
+        """Resume after the no-script fallback, which is in all languages at once."""
         if tag == "noscript":
             self._silent -= 1
 
     def handle_data(self, data: str) -> None:
-        """Note text that has letters."""
+        """Record text that has letters."""
         if not self._silent and re.search(r"[^\W\d_]", data):
             self.found.append(data.strip())
 
 
 @pytest.mark.parametrize("page", HTML)
-def test_html_says_nothing_by_itself(page: str) -> None:
-    """All its words are filled in; until then a tab shows the project's name."""
+def test_html_has_no_hard_coded_text(page: str) -> None:
+    """Until the translations load, the tab shows the project name."""
     texts = Texts()
     texts.feed(HTML[page])
     assert texts.found == ["zmqchat"]
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_scripts_say_nothing_by_themselves(path: Path) -> None:
-    """No literal of a script looks like something that people are to read."""
+def test_scripts_have_no_hard_coded_text(path: Path) -> None:
+    """No string literal looks like user-visible text."""
     code = THROWN.sub("", COMMENT.sub("", path.read_text(encoding="utf-8")))
     literals = [left or right for left, right in LITERAL.findall(code)]
     shown = [text for text in literals if VISIBLE.search(text) and not CODE.search(text)]
@@ -161,8 +160,8 @@ def mark_words(page: Page) -> None:
     page.route("**/i18n/en.js", marked)
 
 
-def test_customers_read_nothing_but_words(windows: Windows, urls: list[str]) -> None:
-    """Whatever stands on the customer's page is a phrase, a name, a message or a time."""
+def test_customer_page_is_fully_translated(windows: Windows, urls: list[str]) -> None:
+    """Every text is a phrase, a name, a message or a time."""
     customer = windows.customer(urls[0], prepare=mark_words)
     settings = customer.page.locator("#settings-button")
     settings.click()
@@ -177,8 +176,8 @@ def test_customers_read_nothing_but_words(windows: Windows, urls: list[str]) -> 
     assert {text for text in left if not is_time(text)} <= {"Jo", "hello there", *OWN_NAMES}
 
 
-def test_agents_read_nothing_but_words(windows: Windows, staff: Staff) -> None:
-    """Whatever stands on the desk is a phrase, a name, a message or a time."""
+def test_desk_is_fully_translated(windows: Windows, staff: Staff) -> None:
+    """Every text is a phrase, a name, a message or a time."""
     customer = windows.customer(staff.urls[1])
     customer.enter("Kitty")
     customer.say("hello there")
@@ -205,8 +204,7 @@ def test_agents_read_nothing_but_words(windows: Windows, staff: Staff) -> None:
     assert left - set(people) - set(lines) <= known
 
 
-def test_the_sign_in_reads_nothing_but_words(windows: Windows, staff: Staff) -> None:
-    """Whatever stands on the page to sign in is a phrase."""
+def test_sign_in_page_is_fully_translated(windows: Windows, staff: Staff) -> None:
     windows.expect_outage()
     page = windows.page(f"{staff.urls[0]}/sign-in#link=none", prepare=mark_words)
     expect(page.get_by_role("alert")).to_contain_text("⟦")
@@ -219,7 +217,7 @@ def is_time(text: str) -> bool:
 
 
 def test_chinese_is_chosen_by_the_browser(windows: Windows, urls: list[str]) -> None:
-    """Whoever's browser asks for Chinese reads Chinese, with its own words for the desk's tabs."""
+    """A browser that prefers Chinese gets Chinese, including the desk's tabs."""
     windows.context = {"locale": "zh-CN"}
     customer = windows.page(f"{urls[0]}/")
     expect(customer).to_have_title("在线客服")
@@ -231,10 +229,10 @@ def test_chinese_is_chosen_by_the_browser(windows: Windows, urls: list[str]) -> 
 
 
 @pytest.mark.parametrize(("locale", "clock"), [("de-DE", "13:05"), ("en-US", "1:05 PM")])
-def test_times_are_those_of_the_region(
+def test_times_use_the_regional_format(
     windows: Windows, urls: list[str], locale: str, clock: str
 ) -> None:
-    """A browser for a language that the pages do not speak shows no American times."""
+    """A browser with an unsupported language does not fall back to US time formats."""
     windows.context = {"locale": locale}
     shown = windows.customer(urls[0]).page.evaluate(
         """async () => {
@@ -245,8 +243,8 @@ def test_times_are_those_of_the_region(
     assert shown.replace("\u202f", " ") == clock
 
 
-def test_words_that_do_not_come(windows: Windows, urls: list[str]) -> None:
-    """The page stays as it is, says so, and can be asked again."""
+def test_translation_fails_to_load(windows: Windows, urls: list[str]) -> None:
+    """The page keeps its language, shows an error and allows a retry."""
     windows.expect_outage()
     page = windows.page(f"{urls[0]}/")
     page.route("**/i18n/zh.js", lambda route: route.abort())
@@ -259,7 +257,7 @@ def test_words_that_do_not_come(windows: Windows, urls: list[str]) -> None:
 
 
 def test_the_language_is_switched(windows: Windows, urls: list[str]) -> None:
-    """Everything on the page follows at once, what is typed stays, and a reload remembers."""
+    """The page updates at once, typed text stays, and the choice survives a reload."""
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Lola")
     customer.say("hello")

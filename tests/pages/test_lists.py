@@ -1,4 +1,4 @@
-"""The desk's lists: what a row tells, in which order rows stand, and how they are found."""
+"""The desk's lists: row contents, ordering and filtering."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from tests.support.processes import ClusterProcesses
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 CROWD = 5000
-WAITING = 2000  # of them, those who wrote longest ago
+WAITING = 2000  # the customers with the oldest messages
 ERASED = 12
 ORDER = """list => [...list.querySelectorAll(".person")].map((row) => row.dataset.name)"""
 
 
 def a_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
-    """Let somebody write."""
+    """Open a customer page and send a message."""
     customer = windows.customer(url)
     customer.enter(name)
     for text in texts:
@@ -41,8 +41,8 @@ def order(desk: DeskPage) -> list[str]:
     return names
 
 
-def test_a_row_tells_what_was_said_last(windows: Windows, urls: list[str]) -> None:
-    """By whom, how long ago, and how much of it is unread, by the marks of the cluster."""
+def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
+    """With its sender, its age and the unread count from the cluster's read marks."""
     desk = windows.desk(urls[0])
     a_customer(windows, urls[1], "Zita")
     desk.select("Zita")
@@ -63,9 +63,8 @@ def test_a_row_tells_what_was_said_last(windows: Windows, urls: list[str]) -> No
     expect(row.locator(".unread")).to_be_hidden()
 
 
-def test_time_goes_on(windows: Windows, urls: list[str]) -> None:
-    """Rows that nobody touches say how old they are."""
-    windows.expect_outage()  # two hours in a moment: no node answers so soon
+def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -> None:
+    windows.expect_outage()  # skipping two hours times out the connection
     a_customer(windows, urls[1], "Boris", "hello")
     desk = windows.desk(urls[0], prepare=lambda page: page.clock.install())
     desk.open_tab("All")
@@ -77,8 +76,8 @@ def test_time_goes_on(windows: Windows, urls: list[str]) -> None:
     expect(when).to_have_text("waits 2 h")
 
 
-def test_who_wrote_last_stands_first(windows: Windows, urls: list[str]) -> None:
-    """But nothing moves under a hand that is about to press it, until the hand is gone."""
+def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[str]) -> None:
+    """Reordering is paused while the user is about to click a row."""
     people = {name: a_customer(windows, urls[1], name, "hi") for name in ("Cid", "Dan", "Eva")}
     desk = windows.desk(urls[0])
     desk.open_tab("All")
@@ -117,7 +116,7 @@ def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
 
 
 def test_the_filter(windows: Windows, urls: list[str]) -> None:
-    """Finds parts of names whatever their case and accents, and waits for an input method."""
+    """Matches parts of names, ignoring case and accents, and waits for IME composition."""
     for name in ("Müller", "王小明"):
         a_customer(windows, urls[1], name, f"from {name}")
     desk = windows.desk(urls[0])
@@ -145,7 +144,7 @@ def test_the_filter(windows: Windows, urls: list[str]) -> None:
     expect(desk.person("王小明")).to_be_visible()
 
 
-def test_what_is_known_of_a_customer(windows: Windows, urls: list[str]) -> None:
+def test_customer_details(windows: Windows, urls: list[str]) -> None:
     """Account, first and last message, how many, and whether they are online: nothing more."""
     hugo = a_customer(windows, urls[1], "Hugo", "one", "two")
     desk = windows.desk(urls[0])
@@ -161,8 +160,8 @@ def test_what_is_known_of_a_customer(windows: Windows, urls: list[str]) -> None:
     expect(known.locator("#customer-presence")).to_contain_text("offline")
 
 
-def test_lists_are_replaced_when_read_anew(windows: Windows, urls: list[str]) -> None:
-    """After an erasure that a node cannot name, nothing older than the answer is believed."""
+def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None:
+    """After an unspecified erasure, all data older than the response is discarded."""
     a_customer(windows, urls[1], "Irma")
     a_customer(windows, urls[1], "Ines", "one", "two", "three")
     traffic = Traffic()
@@ -196,7 +195,7 @@ def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 def fill(database: Path) -> None:
-    """Store a message of each of many customers, number 1 the newest."""
+    """Store one message for each of many customers; number 1 is the newest."""
     now_ms = int(time.time() * 1000)
     numbers = range(1, CROWD + 1)
     at = {n: now_ms - n * 1000 for n in numbers}
@@ -237,7 +236,7 @@ def all_of_them(windows: Windows, url: str) -> DeskPage:
 
 @pytest.mark.long
 def test_thousands_of_conversations(windows: Windows, crowded: str) -> None:
-    """They scroll without a pause that is felt, few are in the document, and all are reached."""
+    """Scrolling is smooth, few rows are in the DOM, and all can be reached."""
     desk = all_of_them(windows, crowded)
     panel = desk.page.locator("#all-panel")
     work = Work(desk.page)
@@ -271,7 +270,7 @@ def test_thousands_of_conversations(windows: Windows, crowded: str) -> None:
 
 
 @pytest.mark.long
-def test_thousands_who_wait(windows: Windows, crowded: str) -> None:
+def test_thousands_of_waiting_customers(windows: Windows, crowded: str) -> None:
     """All are listed, however old their conversations are, and a message costs the page little."""
     desk = windows.desk(crowded)
     desk.open_tab("Waiting")
@@ -289,13 +288,12 @@ def test_thousands_who_wait(windows: Windows, crowded: str) -> None:
     assert (work.done_ms() - before) / count < LONG_TASK_MS
 
 
-def test_what_is_read_holds_still(windows: Windows, crowded: str) -> None:
-    """Rows that go to the top do not push those away that somebody looks at."""
+def test_scroll_position_is_stable_when_rows_reorder(windows: Windows, crowded: str) -> None:
     desk = windows.desk(crowded)
     desk.open_tab("All")
     panel = desk.page.locator("#all-panel")
     count = desk.page.locator("#all-count")
-    expect(count).to_have_text(re.compile(r"\+$"))  # all that it reads by itself
+    expect(count).to_have_text(re.compile(r"\+$"))  # all that it loads automatically
     known = int(str(count.text_content())[:-1])
     panel.evaluate("panel => { panel.scrollTop = 3000; }")
     row = desk.person("customer 48")

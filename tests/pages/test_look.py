@@ -1,4 +1,4 @@
-"""What the pages look like: contrast, targets, themes, a phone, and what comes and goes."""
+"""Appearance and accessibility: contrast, target sizes, themes, phones and transient UI."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from tests.support.browser.staff import Staff
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-TARGET_PX = 44  # of a finger
-MOUSE_TARGET_PX = 36  # at the desk, on a screen that a mouse belongs to
+TARGET_PX = 44  # minimum touch target
+MOUSE_TARGET_PX = 36  # minimum at the desk, on devices with a mouse
 PHONE = {"width": PHONE_WIDTH_PX, "height": 760}
 PHONE_WITH_KEYBOARD = {"width": PHONE_WIDTH_PX, "height": 420}
 THEMES = ("light", "dark")
@@ -30,7 +30,7 @@ SMALL_TARGETS = """(least) => [...document.querySelectorAll("button, input, text
 
 
 def is_accessible(page: Page) -> None:
-    """Let axe look for what some people could not read, hear or reach, in both themes."""
+    """Run the axe accessibility checks in both themes."""
     for theme in THEMES:
         page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
         results = Axe().run(page)
@@ -45,14 +45,14 @@ def is_accessible(page: Page) -> None:
 
 
 def fits(page: Page) -> None:
-    """Nothing sticks out sideways, and the box to write in is there."""
+    """Assert that nothing overflows horizontally and the text box is visible."""
     assert page.evaluate("document.documentElement.scrollWidth") == page.viewport_size["width"]  # type: ignore[index]
     assert page.locator("#log").evaluate("log => log.scrollWidth - log.clientWidth") == 0
     expect(page.locator("#text")).to_be_in_viewport(ratio=1)
 
 
 def watch_toasts(page: Page) -> None:
-    """Let a page keep in `window.toasts` what comes up over it: a slow test may miss it."""
+    """Record a page's toasts in `window.toasts`, since a slow test could miss them."""
     page.evaluate(
         """() => {
             window.toasts = [];
@@ -66,12 +66,12 @@ def watch_toasts(page: Page) -> None:
 
 @pytest.fixture
 def unsent() -> Traffic:
-    """Let no message out."""
+    """Block outgoing messages."""
     return Traffic(lets_out=lambda _wire, event: event["key"] != MESSAGE)
 
 
 def refuse(unsent: Traffic) -> None:
-    """Answer the message that was not let out, as a node would that does not take it."""
+    """Reject the blocked message, as a node would."""
     event = {"code": "forbidden", "msg": "", "retryable": False}
     client_id = unsent.sent(MESSAGE)[0]["clientId"]
     unsent.wires[-1].answer({"key": ERROR, "data": {**event, "clientId": client_id}})
@@ -80,7 +80,7 @@ def refuse(unsent: Traffic) -> None:
 def test_the_customers_page_is_accessible(
     windows: Windows, urls: list[str], unsent: Traffic
 ) -> None:
-    """Before and after coming in, with settings, a question and a message that failed."""
+    """Before and after entering, with settings, a question and a message that failed."""
     customer = windows.customer(urls[0], prepare=unsent.prepare)
     is_accessible(customer.page)
     customer.enter("Mara")
@@ -127,10 +127,10 @@ def test_the_desk_is_accessible(windows: Windows, staff: Staff) -> None:
     is_accessible(desk.page)
 
 
-def test_what_comes_and_goes_at_the_desk_is_accessible(
+def test_transient_desk_states_are_accessible(
     windows: Windows, urls: list[str], unsent: Traffic
 ) -> None:
-    """What is new, found, chosen, refused or blocked, in as few looks as show all of it."""
+    """Covers new, found, chosen, rejected and blocked items in as few axe runs as possible."""
     windows.expect_outage()
     customer = windows.customer(urls[1])
     customer.enter("Noor")
@@ -179,7 +179,7 @@ def test_what_comes_and_goes_at_the_desk_is_accessible(
 
 
 def test_the_sign_in_is_accessible(windows: Windows, staff: Staff) -> None:
-    """With an error."""
+    """Checked with an error displayed."""
     windows.expect_outage()
     page = windows.page(f"{staff.urls[0]}/sign-in#link=none")
     expect(page.get_by_role("alert")).to_contain_text("This link was used already")
@@ -187,7 +187,7 @@ def test_the_sign_in_is_accessible(windows: Windows, staff: Staff) -> None:
 
 
 def test_light_and_dark(windows: Windows, urls: list[str]) -> None:
-    """As the system is, until the person chooses; a reload remembers."""
+    """The theme follows the system until the user chooses; the choice survives a reload."""
     page = windows.page(f"{urls[0]}/")
     shown: dict[str, Any] = {}
     for theme in THEMES:
@@ -203,8 +203,8 @@ def test_light_and_dark(windows: Windows, urls: list[str]) -> None:
     assert page.evaluate(BACKGROUND) == shown["light"]
 
 
-def test_a_phone_shows_one_at_a_time(windows: Windows, urls: list[str]) -> None:
-    """Choosing somebody shows the conversation, and Back the lists; nothing unseen is read."""
+def test_phone_shows_one_pane_at_a_time(windows: Windows, urls: list[str]) -> None:
+    """Selecting shows the conversation and Back the lists; unseen messages stay unread."""
     windows.context = {"viewport": PHONE}
     desk = windows.desk(urls[0], node=urls[0])
     customer = windows.customer(urls[1])
@@ -226,10 +226,10 @@ def test_a_phone_shows_one_at_a_time(windows: Windows, urls: list[str]) -> None:
 
 
 @pytest.mark.parametrize("direction", ["ltr", "rtl"])
-def test_a_small_screen_in_both_directions(
+def test_small_screen_in_both_text_directions(
     windows: Windows, urls: list[str], direction: str
 ) -> None:
-    """One's own messages are on the side where lines end, whichever that is; nothing sticks out."""
+    """Own messages align to the end of the line, and nothing overflows."""
     windows.context = {"viewport": PHONE_WITH_KEYBOARD}
     customer = windows.customer(urls[0])
     customer.page.evaluate("(dir) => { document.documentElement.dir = dir; }", direction)
@@ -243,10 +243,10 @@ def test_a_small_screen_in_both_directions(
     assert (box["x"] > PHONE_WIDTH_PX / 2) is (direction == "ltr")
 
 
-def test_the_button_is_off_while_there_is_nothing_to_send(
+def test_send_button_is_disabled_while_there_is_nothing_to_send(
     windows: Windows, urls: list[str]
 ) -> None:
-    """Also for spaces, after sending, and with a draft that was kept."""
+    """Covers whitespace, the state after sending, and a restored draft."""
     customer = windows.customer(urls[0])
     customer.enter("Quinn")
     send = customer.page.get_by_role("button", name="Send")
@@ -263,7 +263,7 @@ def test_the_button_is_off_while_there_is_nothing_to_send(
 
 
 def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
-    """A connection that comes or goes is told for a moment, each once, however many attempts."""
+    """Each disconnect and reconnect is shown briefly and once, however many attempts it takes."""
     traffic = Traffic()
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     watch_toasts(customer.page)
@@ -283,8 +283,7 @@ def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
     ]
 
 
-def test_nothing_moves_for_who_does_not_want_it(windows: Windows, urls: list[str]) -> None:
-    """A browser that asks for less motion gets none."""
+def test_reduced_motion_disables_animations(windows: Windows, urls: list[str]) -> None:
     windows.context = {"reduced_motion": "reduce"}
     traffic = Traffic()
     customer = windows.customer(urls[0], node=urls[0], prepare=traffic.prepare)
@@ -296,7 +295,7 @@ def test_nothing_moves_for_who_does_not_want_it(windows: Windows, urls: list[str
 
 
 def test_the_view_follows_the_newest_message(windows: Windows, urls: list[str]) -> None:
-    """Sender and time stand above each message; one's own are beside one's own letter."""
+    """Sender and time appear above each message; own messages are next to the user's initial."""
     customer: CustomerPage = windows.customer(urls[0])
     customer.enter("Thea")
     desk: DeskPage = windows.desk(urls[1])

@@ -1,4 +1,4 @@
-"""An answer that finds nobody goes out by e-mail, and its link leads back to the conversation."""
+"""A reply to an absent customer is e-mailed, with a link back to the conversation."""
 
 from __future__ import annotations
 
@@ -22,21 +22,21 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 @pytest.fixture
 def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[PostOffice]:
-    """Run a mail server that nodes believe."""
+    """Run a mail server that nodes trust."""
     with PostOffice(tmp_path) as office:
         monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
         yield office
 
 
 def links(text: str) -> list[str]:
-    """The links of a mail, as they stand in its text."""
+    """The links in the text of an e-mail."""
     return re.findall(r"https?://\S+", text)
 
 
-def test_an_answer_follows_who_has_left(
+def test_reply_is_mailed_to_a_customer_who_left(
     windows: Windows, office: PostOffice, tmp_path: Path
 ) -> None:
-    """One mail for all that was said; its link opens this conversation anywhere, once confirmed."""
+    """One e-mail covers all replies; its link opens this conversation anywhere, once confirmed."""
     (tmp_path / "mail.password").write_text(PASSWORD)
     mail = {"server": office.address, "user": USER, "password_file": "mail.password"}
     mail |= {"sender": "chat@shop.example"}

@@ -1,4 +1,4 @@
-"""Calling somebody who looks elsewhere: only for news, once, and by one tab."""
+"""Sounds and notifications: only for new messages, once, and from one tab."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-# Counts what would be heard and shown; `away` is whether somebody looks elsewhere.
+# Records sounds and notifications; `away` simulates an unfocused page.
 COUNT_NOTICES = """() => {
     window.heard = 0;
     window.notified = [];
@@ -38,33 +38,33 @@ COUNT_NOTICES = """() => {
         close() {}
     };
 }"""
-NOTES = 2  # of a chime
+NOTES = 2  # per chime
 BURST_MS = 3000
 
 
 def prepare(page: Page) -> None:
-    """Count the notices of a page that is about to be loaded."""
+    """Record the notifications of a page that is about to be loaded."""
     page.add_init_script(f"({COUNT_NOTICES})()")
 
 
 def leave(page: Page, away: bool = True) -> None:
-    """Look elsewhere, or come back."""
+    """Make the page lose or regain the user's attention."""
     page.evaluate("(away) => { window.away = away; }", away)
 
 
 def noticed(page: Page) -> tuple[int, list[Any]]:
-    """Return how many notes were heard, and what was shown."""
+    """Return the number of notes played and the notifications shown."""
     heard: tuple[int, list[Any]] = tuple(page.evaluate("[window.heard, window.notified]"))
     return heard
 
 
 def hears(page: Page, chimes: int) -> None:
-    """Wait until so many chimes were heard."""
+    """Wait until this many chimes have played."""
     page.wait_for_function("(notes) => window.heard === notes", arg=chimes * NOTES)
 
 
 def wait_out_the_burst(page: Page) -> None:
-    """Wait until the next message may be heard."""
+    """Wait until the next message may play a sound."""
     page.wait_for_timeout(BURST_MS)
     page.wait_for_function(
         """async () => {
@@ -75,7 +75,7 @@ def wait_out_the_burst(page: Page) -> None:
 
 
 def a_pair(windows: Windows, urls: list[str], name: str) -> tuple[CustomerPage, DeskPage]:
-    """Open both pages, each with a hand on it."""
+    """Open both pages and interact with each."""
     customer = windows.customer(urls[1], prepare=prepare)
     customer.enter(name)
     customer.say("hello")
@@ -87,14 +87,14 @@ def a_pair(windows: Windows, urls: list[str], name: str) -> tuple[CustomerPage, 
 
 
 def ask_for_notifications(page: Page) -> None:
-    """Switch them on in the settings."""
+    """Enable notifications in the settings."""
     page.get_by_role("button", name="Settings").click()
     page.get_by_role("checkbox", name="Desktop notifications").click()
     page.keyboard.press("Escape")
 
 
-def test_one_sound_a_burst(windows: Windows, urls: list[str]) -> None:
-    """Not for what is looked at, nor for one's own; a switch turns it off."""
+def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
+    """None for a visible conversation or for own messages; a setting turns it off."""
     customer, desk = a_pair(windows, urls, "Nadia")
     customer.say("seen")
     desk.sees("seen")
@@ -120,8 +120,9 @@ def test_one_sound_a_burst(windows: Windows, urls: list[str]) -> None:
     assert noticed(desk.page) == (2 * NOTES, [])
 
 
-def test_a_conversation_that_is_not_open(windows: Windows, urls: list[str]) -> None:
-    """Calls although the page is looked at."""
+def test_unselected_conversation_notifies_on_a_focused_page(
+    windows: Windows, urls: list[str]
+) -> None:
     other, desk = a_pair(windows, urls, "Oleg")
     a_pair_of = windows.customer(urls[1])
     a_pair_of.enter("Olga N")
@@ -131,8 +132,10 @@ def test_a_conversation_that_is_not_open(windows: Windows, urls: list[str]) -> N
     other.page.close()
 
 
-def test_the_browser_is_asked_on_a_click_only(windows: Windows, urls: list[str]) -> None:
-    """Then it shows who wrote what, and a click leads there; a refusal is told."""
+def test_notification_permission_is_requested_only_on_click(
+    windows: Windows, urls: list[str]
+) -> None:
+    """Notifications show sender and text and open the conversation; a denial is reported."""
     customer, desk = a_pair(windows, urls, "Pavel")
     assert desk.page.evaluate("window.asked") == 0
     ask_for_notifications(desk.page)
@@ -150,8 +153,8 @@ def test_the_browser_is_asked_on_a_click_only(windows: Windows, urls: list[str])
     expect(customer.page.get_by_text("The browser does not allow")).to_be_visible()
 
 
-def test_what_was_missed_is_not_news(windows: Windows, urls: list[str]) -> None:
-    """A node that restarts makes no page ring: what it sends again, or history has, is old."""
+def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> None:
+    """After a node restart, resent messages and history are not treated as new."""
     traffic = Traffic(lets_in=lambda _wire, event: event["key"] != MESSAGE)
 
     def both(page: Page) -> None:
@@ -174,8 +177,8 @@ def test_what_was_missed_is_not_news(windows: Windows, urls: list[str]) -> None:
     assert noticed(desk.page) == (NOTES, [])
 
 
-def test_one_tab_speaks(windows: Windows, urls: list[str]) -> None:
-    """Of two tabs one calls; none does while another one shows the conversation."""
+def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
+    """None does while another tab shows the conversation."""
     first = windows.customer(urls[0], prepare=prepare)
     first.enter("Rahel")
     first.say("hello")
@@ -202,8 +205,8 @@ def test_one_tab_speaks(windows: Windows, urls: list[str]) -> None:
     assert sum(noticed(one)[0] for one in (first.page, page)) == NOTES
 
 
-def test_the_title_counts(windows: Windows, urls: list[str]) -> None:
-    """What a customer has not seen yet, in whichever language; none once it is seen."""
+def test_title_shows_the_unread_count(windows: Windows, urls: list[str]) -> None:
+    """In any language; the count clears once the messages are seen."""
     customer, desk = a_pair(windows, urls, "Sven")
     customer.page.evaluate(
         """() => {
@@ -225,8 +228,8 @@ def test_the_title_counts(windows: Windows, urls: list[str]) -> None:
     expect(customer.page).to_have_title("Chat with us")
 
 
-# As on Android, where only a service worker may show notifications. This browser has no place to
-# show one, so what it was asked for is noted.
+# As on Android, where only a service worker may show notifications. This browser cannot display
+# them, so the requests are recorded.
 ANDROID = """() => {
     window.Notification = function () { throw new TypeError("Illegal constructor"); };
     window.Notification.permission = "granted";

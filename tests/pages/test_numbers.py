@@ -1,4 +1,4 @@
-"""A customer says how it was, agents see it, and an admin finds it among the team's numbers."""
+"""Customer ratings, as agents see them and in the admin's statistics."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from zmqchat.protocol.client_events import Role
 
 
 def numbers(desk: DeskPage) -> Page:
-    """Follow the link at the desk, which admins have."""
+    """Follow the admin-only statistics link at the desk."""
     desk.page.get_by_role("link", name="Numbers").click()
     desk.page.wait_for_url("**/numbers?**")
     return desk.page
@@ -27,8 +27,8 @@ def numbers(desk: DeskPage) -> Page:
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_a_rating_from_the_customer_to_the_numbers(windows: Windows, staff: Staff) -> None:
-    """Asked for once it is done, changed, seen at the desk; gone when the customer writes on."""
+def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Staff) -> None:
+    """It is requested on closing and can be changed; the prompt goes with the next message."""
     customer = a_customer(windows, staff.urls[0], "Wim", "where is my tent?")
     question = customer.page.get_by_text("How did we do?")
     petra = staff.desk(windows, staff.hire("Petra", role=Role.ADMIN), node=1)
@@ -68,7 +68,7 @@ def test_a_rating_from_the_customer_to_the_numbers(windows: Windows, staff: Staf
 
 @pytest.mark.parametrize("is_noticed", [True, False])
 def test_a_rating_without_a_connection(windows: Windows, staff: Staff, *, is_noticed: bool) -> None:
-    """What was added is sent as soon as there is one again, also if it went into a dead one."""
+    """It is sent on reconnect, even if it was first written to a dead connection."""
     windows.expect_outage()
     traffic = Traffic()
     customer = windows.customer(staff.urls[0], prepare=traffic.prepare)
@@ -104,8 +104,8 @@ def test_a_rating_without_a_connection(windows: Windows, staff: Staff, *, is_not
     expect(line).to_have_value("warm and kind")
 
 
-def test_the_numbers_are_for_admins(windows: Windows, staff: Staff) -> None:
-    """Agents are told so, and have no link."""
+def test_statistics_are_for_admins(windows: Windows, staff: Staff) -> None:
+    """Agents get an explanation and no link."""
     desk = staff.desk(windows, staff.hire("Ben"))
     expect(desk.agent).to_have_text("Ben")
     expect(desk.page.locator("[href='/numbers']:visible")).to_have_count(0)
@@ -114,8 +114,8 @@ def test_the_numbers_are_for_admins(windows: Windows, staff: Staff) -> None:
     expect(desk.page.locator("#numbers")).to_be_hidden()
 
 
-def test_the_page_of_numbers_is_light_and_accessible(windows: Windows, staff: Staff) -> None:
-    """On a screen and a phone, in at most 100 kB, for the span that is chosen."""
+def test_statistics_page_is_light_and_accessible(windows: Windows, staff: Staff) -> None:
+    """On a screen and a phone, in at most 100 kB, for the selected date range."""
     page = numbers(staff.desk(windows, staff.hire("Cleo", role=Role.ADMIN)))
     wire = Wire()
     wire.tap(page)
@@ -132,8 +132,8 @@ def test_the_page_of_numbers_is_light_and_accessible(windows: Windows, staff: St
     expect(page.get_by_role("alert")).to_have_text("The first day is after the last one.")
 
 
-def test_dates_in_the_address(windows: Windows, staff: Staff) -> None:
-    """As people write them; what is no date is named, and the last days are shown."""
+def test_dates_in_the_url(windows: Windows, staff: Staff) -> None:
+    """Common spellings are accepted; an invalid date is reported and recent days are shown."""
     windows.context = {"locale": "de-DE"}
     page = numbers(staff.desk(windows, staff.hire("Dora", role=Role.ADMIN)))
     page.goto(f"{staff.urls[0]}/numbers?from=05.01.2026&to=2026/1/8")
@@ -141,7 +141,7 @@ def test_dates_in_the_address(windows: Windows, staff: Staff) -> None:
     expect(dates).to_have_text(["5 Jan", "6 Jan", "7 Jan", "8 Jan"])
     expect(page.get_by_role("link", name="Save as CSV")).to_have_attribute(
         "href",
-        re.compile("separator=%3B"),  # as spreadsheets expect it there
+        re.compile("separator=%3B"),  # as spreadsheets expect in that locale
     )
     page.goto(f"{staff.urls[0]}/numbers?from=someday")
     expect(page.get_by_role("alert")).to_contain_text("“someday” is no date")

@@ -1,4 +1,4 @@
-"""Admins see how the cluster does, who is connected, and a node that dies."""
+"""The cluster page for admins: status, connected users and node failures."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_an_admin_looks_after_the_cluster(windows: Windows, tmp_path: Path) -> None:
-    """Ends the connection of a customer, and sees a node that was killed; on a phone, too."""
+def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
+    """The admin disconnects a customer and sees a killed node; also on a phone."""
     with staffed(tmp_path, nodes=3) as staff:
         windows.expect_outage()
         customer = windows.customer(staff.urls[1])
@@ -49,8 +49,8 @@ def test_an_admin_looks_after_the_cluster(windows: Windows, tmp_path: Path) -> N
         expect(page.get_by_role("link", name="n2")).to_be_visible()
 
 
-def test_the_cluster_is_for_admins(windows: Windows, staff: Staff) -> None:
-    """Agents are told so."""
+def test_cluster_page_is_for_admins(windows: Windows, staff: Staff) -> None:
+    """Agents get an explanation."""
     page = staff.desk(windows, staff.hire("Ben")).page
     page.goto(f"{staff.urls[0]}/ops")
     expect(page.get_by_role("alert")).to_have_text("Only admins can see how the cluster does.")

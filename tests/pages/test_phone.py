@@ -1,4 +1,4 @@
-"""A phone with its keyboard open: what was said last, and the box, are in sight."""
+"""On a phone with the keyboard open, the last message and the text box stay visible."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.support.browser.staff import Staff
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 TOUCH: dict[str, Any] = {"has_touch": True, "is_mobile": True}
-# A browser that lays its keyboard over the page: the window stays as large as it was.
+# Simulates a keyboard that overlays the page without resizing the window.
 OVERLAY = """class Visible extends EventTarget {
     scale = 1;
     height = innerHeight;
@@ -33,7 +33,7 @@ Object.defineProperty(window, "visualViewport", { value: visible });"""
 
 
 def talk(windows: Windows, url: str, name: str, lines: int, **options: Any) -> CustomerPage:
-    """Say more than a phone can show."""
+    """Send more messages than fit on a phone."""
     customer = windows.customer(url, **options)
     customer.enter(name)
     send = customer.page.get_by_role("button", name="Send", exact=True)
@@ -45,7 +45,7 @@ def talk(windows: Windows, url: str, name: str, lines: int, **options: Any) -> C
 
 
 def test_the_page_shrinks(windows: Windows, urls: list[str]) -> None:
-    """What was said last stays in sight when the keyboard opens, and with files chosen too."""
+    """The last message stays visible when the keyboard opens, even with pending attachments."""
     windows.context = {"viewport": PHONE, **TOUCH}
     customer = talk(windows, urls[0], "Rosa P", 9)
     customer.box.tap()
@@ -69,7 +69,7 @@ def answer(desk: DeskPage, text: str) -> None:
 
 
 def test_a_file_that_is_not_sent_hides_nothing(windows: Windows, urls: list[str]) -> None:
-    """It stays where it was written: what follows comes into sight, with the keyboard open too."""
+    """It stays in place and later messages scroll into view, even with the keyboard open."""
     windows.expect_outage()
     customer = talk(windows, urls[0], "Rudi P", 9)
     desk = windows.desk(urls[1])
@@ -91,8 +91,8 @@ def test_a_file_that_is_not_sent_hides_nothing(windows: Windows, urls: list[str]
     assert customer.texts()[-3:] == ["refused", "an answer", "thanks"]
 
 
-def test_what_is_written_during_an_upload(windows: Windows, urls: list[str]) -> None:
-    """It comes into sight below the picture, which moves to its place when it has arrived."""
+def test_message_written_during_an_upload(windows: Windows, urls: list[str]) -> None:
+    """It appears below the picture, which moves to its place when it has arrived."""
     held: list[Route] = []
     windows.context = {"viewport": PHONE_WITH_KEYBOARD}
     customer = talk(
@@ -120,7 +120,7 @@ def test_what_is_written_during_an_upload(windows: Windows, urls: list[str]) -> 
 
 @pytest.mark.parametrize("width", [320, 360, 390, 412, 640])
 def test_the_settings_are_on_the_screen(windows: Windows, urls: list[str], width: int) -> None:
-    """Also where another button stands beside theirs, as in the frame of a site."""
+    """Even with another button next to the settings button, as in the widget's frame."""
     windows.context = {"viewport": {"width": width, "height": 800}, **TOUCH}
     page = talk(windows, urls[0], f"Rita {width}", 1).page
     page.locator(".head").evaluate("(head) => head.append(document.createElement('button'))")
@@ -130,7 +130,7 @@ def test_the_settings_are_on_the_screen(windows: Windows, urls: list[str], width
 
 
 @pytest.mark.parametrize("zoom", [1, 2])
-def test_questions_leave_room(windows: Windows, staff: Staff, zoom: int) -> None:
+def test_prompts_leave_room(windows: Windows, staff: Staff, zoom: int) -> None:
     """One at a time, in a line; each can be closed, and a reload does not bring it back."""
     windows.context = {"viewport": {"width": 360 // zoom, "height": 640 // zoom}, **TOUCH}
     customer = windows.customer(staff.urls[0])
@@ -159,8 +159,9 @@ def test_questions_leave_room(windows: Windows, staff: Staff, zoom: int) -> None
     expect(reach).to_be_hidden()
 
 
-def test_a_question_that_was_closed(windows: Windows, staff: Staff) -> None:
-    """How it was is asked again only when the customer has written again."""
+def test_dismissed_rating_prompt_returns_only_after_a_new_message(
+    windows: Windows, staff: Staff
+) -> None:
     customer = windows.customer(staff.urls[0])
     customer.say("hello")
     customer.sees("hello")
@@ -181,7 +182,7 @@ def test_a_question_that_was_closed(windows: Windows, staff: Staff) -> None:
 
 
 def lay_over(page: Page) -> None:
-    """Let the keyboard of a page lie over it."""
+    """Make the keyboard overlay a page."""
     page.add_init_script(OVERLAY)
 
 
@@ -192,8 +193,8 @@ def bottom(page: Page) -> Any:
     return box["y"] + box["height"], page.evaluate("scrollY")
 
 
-def test_the_keyboard_lies_over_the_page(windows: Windows, urls: list[str]) -> None:
-    """The page ends where the keyboard begins, and is whole again when it is gone."""
+def test_keyboard_overlays_the_page(windows: Windows, urls: list[str]) -> None:
+    """The page ends where the keyboard begins, and regains its height when it closes."""
     windows.context = {"viewport": PHONE, **TOUCH}
     customer = talk(windows, urls[0], "Sepp P", 9, prepare=lay_over)
     height = PHONE["height"]
@@ -204,25 +205,25 @@ def test_the_keyboard_lies_over_the_page(windows: Windows, urls: list[str]) -> N
     box = customer.box.bounding_box()
     assert box is not None
     assert box["y"] + box["height"] <= height - 340
-    customer.page.evaluate("visualViewport.cover(60)")  # a bar of the browser
+    customer.page.evaluate("visualViewport.cover(60)")  # a browser toolbar
     assert bottom(customer.page) == (height, 0)
     assert box["width"] < PHONE_WIDTH_PX
 
 
-def test_whoever_zooms_in_is_left_alone(windows: Windows, urls: list[str]) -> None:
-    """A part of the page is what they want to see."""
+def test_pinch_zoom_does_not_resize_the_page(windows: Windows, urls: list[str]) -> None:
+    """The user wants to see only part of the page."""
     windows.context = {"viewport": PHONE, **TOUCH}
     customer = talk(windows, urls[0], "Toni P", 1, prepare=lay_over)
     customer.page.evaluate("visualViewport.scale = 2; visualViewport.cover(380)")
     assert bottom(customer.page) == (PHONE["height"], 0)
 
 
-# Text at 200 %, as a phone's settings make it, and the same room as browser zoom leaves it.
+# Text at 200 % by phone settings, and the equivalent space under browser zoom.
 LARGE_TEXT = """const sheet = new CSSStyleSheet();
 sheet.replaceSync(":root { font-size: 200% !important }");
 document.adoptedStyleSheets = [sheet];"""
 ZOOMS = {"text": 1, "zoom": 2}
-SCREENS = ((360, 640), (360, 360), (640, 360), (640, 180))  # without and with a keyboard, each way
+SCREENS = ((360, 640), (360, 360), (640, 360), (640, 180))  # both orientations, keyboard or not
 VISIBLE_LOG = """(log) => {
     const { top, bottom } = log.getBoundingClientRect();
     return (bottom - top) / parseFloat(getComputedStyle(log).fontSize);
@@ -249,7 +250,7 @@ def can_write(page: Page, chat: Page | FrameLocator, zoom: int) -> None:
 
 @pytest.mark.parametrize("kind", ZOOMS)
 def test_large_text(windows: Windows, urls: list[str], kind: str) -> None:
-    """There is room to read and write, and the question for an e-mail address opens on a tap."""
+    """There is room to read and write, and the contact form opens on a tap."""
     windows.context = {"viewport": PHONE, **TOUCH}
     page = windows.page(
         urls[0], prepare=lambda page: page.add_init_script(LARGE_TEXT if kind == "text" else "")

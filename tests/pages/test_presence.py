@@ -15,12 +15,12 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 def shows(desk: DeskPage, name: str, presence: str, words: str) -> None:
-    """Wait until somebody is shown as this, for eyes and for ears."""
+    """Wait until a user has this presence, both visually and for screen readers."""
     expect(desk.person(name)).to_have_attribute("data-presence", presence)
     expect(desk.person(name)).to_contain_text(words)
 
 
-def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
+def test_users_of_a_frozen_node_are_unknown_until_it_resumes(
     windows: Windows, tmp_path: Path
 ) -> None:
     """They may be online, and count as such, also on a page that is loaded meanwhile."""
@@ -30,7 +30,7 @@ def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
         for name, url in (("Vera", first), ("Willi", second)):
             windows.customer(url, node=url).enter(name)
             shows(desk, name, "online", "online")
-        windows.expect_outage()  # the nodes end before the windows
+        windows.expect_outage()  # the nodes stop before the windows close
         cluster.send("n2", signal.SIGSTOP)
         shows(desk, "Willi", "unknown", "maybe online")
         desk.page.reload()

@@ -1,4 +1,4 @@
-"""A page whose node is gone, silent or unwilling."""
+"""A page whose node is down, unresponsive or rejects it."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ REFUSED_NAMES = {
 }
 WELCOME = 0
 TOO_MANY_REQUESTS = 429
-OTHERS = 20  # who ask at the same address
+OTHERS = 20  # other clients at the same address
 PING_INTERVAL_MS = 10_000
 ANSWER_DEADLINE_MS = 5_000
 
 
 def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
-    """A page goes on at the other node after a kill -9; what was written meanwhile arrives once."""
+    """The page fails over after a kill -9; messages written meanwhile arrive exactly once."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
         first, second = cluster.urls
         windows.expect_outage()
@@ -51,7 +51,7 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
         burst = [f"burst {number}" for number in range(8)]
         for number, text in enumerate(burst):
             if number == 4:
-                cluster.processes["n1"].send(signal.SIGKILL)  # in the midst of them
+                cluster.processes["n1"].send(signal.SIGKILL)  # while they are being sent
             customer.say(text)
         cluster.kill("n1")
         expect(customer.status).not_to_have_attribute("data-node", "n1")
@@ -68,7 +68,7 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
 
 
 def test_an_acknowledgement_is_lost(windows: Windows, urls: list[str]) -> None:
-    """A message never acknowledged is found to be stored, or sent again, and is there once."""
+    """The message is found in the store or resent, and appears exactly once."""
     sent: list[str] = []
 
     def connect(page: WebSocketRoute) -> None:
@@ -104,7 +104,7 @@ def test_an_acknowledgement_is_lost(windows: Windows, urls: list[str]) -> None:
 
 
 def test_the_node_falls_silent(windows: Windows, urls: list[str]) -> None:
-    """A node that takes a ping and says nothing for five seconds is left."""
+    """The page leaves a node that does not answer a ping within five seconds."""
     connections: list[str] = []
     pings: list[str] = []
 
@@ -137,7 +137,7 @@ def test_the_node_falls_silent(windows: Windows, urls: list[str]) -> None:
     customer.page.clock.run_for(PING_INTERVAL_MS)
     wait_for(customer, 1, pings)
     customer.page.clock.run_for(ANSWER_DEADLINE_MS)
-    customer.page.clock.run_for(500)  # the first wait is no longer
+    customer.page.clock.run_for(500)  # the maximum first backoff
     customer.is_connected("n2")
     assert len(connections) == 2
 
@@ -153,7 +153,7 @@ def closing(code: int, connections: list[WebSocketRoute]) -> Callable[[Page], No
 
 
 def test_a_terminal_close(windows: Windows, urls: list[str]) -> None:
-    """A close code that forbids coming back is told in words, with a button to try all the same."""
+    """The page explains the close and offers a button to retry anyway."""
     connections: list[WebSocketRoute] = []
     customer = windows.customer(urls[0], prepare=closing(4503, connections))
     customer.enter("Quirin")
@@ -165,7 +165,7 @@ def test_a_terminal_close(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_close_that_asks_to_reconnect(windows: Windows, urls: list[str]) -> None:
-    """A close code below 4500 makes the page come back by itself, again and again."""
+    """After a close code below 4500 the page always reconnects automatically."""
     connections: list[WebSocketRoute] = []
     customer = windows.customer(urls[0], prepare=closing(4001, connections))
     customer.enter("Rosa")
@@ -175,8 +175,8 @@ def test_a_close_that_asks_to_reconnect(windows: Windows, urls: list[str]) -> No
 
 
 def test_a_name_is_refused(windows: Windows, urls: list[str]) -> None:
-    """A name that nobody may have is refused by the server, and can be mended."""
-    windows.expect_outage()  # the browser notes the server's refusals as errors of its own
+    """The server rejects an invalid name, and the user can correct it."""
+    windows.expect_outage()  # the browser logs rejected requests as console errors
     customer = windows.customer(urls[0])
     for name, problem in REFUSED_NAMES.items():
         customer.enter(name)
@@ -186,7 +186,7 @@ def test_a_name_is_refused(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_name_is_normalised(windows: Windows, urls: list[str]) -> None:
-    """What looks the same is the same name: composed, and without outer spaces."""
+    """Names are Unicode-composed and trimmed."""
     customer = windows.customer(urls[0])
     customer.enter("  Zoe\u0301 ")
     customer.say("it is me")
@@ -196,10 +196,10 @@ def test_a_name_is_normalised(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_message_is_refused(windows: Windows, urls: list[str]) -> None:
-    """A message that no node takes says why, and can be tried again or deleted."""
+    """A rejected message shows the reason, and can be retried or deleted."""
     customer = windows.customer(urls[0])
     customer.enter("Tina")
-    text = "\u001c"  # to Python a space, to browsers a character
+    text = "\u001c"  # whitespace to Python, but not to browsers
     customer.say(text)
     refused = customer.page.locator('.message[data-state="refused"]')
     expect(refused).to_contain_text("Not sent: there is nothing to be seen in it")
@@ -210,7 +210,7 @@ def test_a_message_is_refused(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_message_is_too_long(windows: Windows, urls: list[str]) -> None:
-    """A text beyond the limit stays in the box, with the numbers."""
+    """A text beyond the limit stays in the box, and the sizes are shown."""
     customer = windows.customer(urls[0])
     customer.enter("Udo")
     text = "语" * 22_000
@@ -223,7 +223,7 @@ def test_a_message_is_too_long(windows: Windows, urls: list[str]) -> None:
 
 
 def test_too_many_requests(windows: Windows, tmp_path: Path) -> None:
-    """Pages miss nothing that are refused for a while, as somebody beside them asks too much."""
+    """Pages lose nothing while rate-limited because of another client at their address."""
     refused: list[str] = []
 
     def note(response: Response) -> None:
@@ -235,7 +235,7 @@ def test_too_many_requests(windows: Windows, tmp_path: Path) -> None:
             with contextlib.suppress(HTTPError):
                 urlopen(f"{url}/api/online").close()
 
-    windows.expect_outage()  # as which the browser sees it
+    windows.expect_outage()  # the browser treats it as an outage
     limits = {**NO_LIMITS, "requests_per_address_per_s": 1}
     with ClusterProcesses(tmp_path, nodes=1, limits=limits) as cluster:
         (url,) = cluster.urls

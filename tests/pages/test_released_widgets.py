@@ -1,4 +1,4 @@
-"""The widget's script as released versions served it, which browsers keep for a week."""
+"""The widget's script as released versions served it, which browsers cache for a week."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a page has missed while it had no connection."""
+"""Catching up on messages that a page missed while disconnected."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HISTORY = re.compile(r"/getHistoryChat/|/api/conversations\?")
 
 
 def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) -> None:
-    """After a reconnect it asks for what follows the last it has, and reads no history."""
+    """After a reconnect it resumes from its last message and loads no history."""
 
     def on_first_until_cut(wire: Wire, event: Event) -> bool:
         return wire.number > 1 or event["key"] != MESSAGE or event["data"]["seq"] == 1
@@ -45,7 +45,7 @@ def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) ->
 
 
 def test_too_much_was_missed(windows: Windows, urls: list[str]) -> None:
-    """Where a node will not send it all, the newest page of the history replaces what was there."""
+    """If the node will not resend everything, the newest history page replaces the messages."""
 
     def refuse_to_resume(wire: Wire, event: Event) -> bool:
         if event["key"] != RESUME:
@@ -72,8 +72,8 @@ def test_too_much_was_missed(windows: Windows, urls: list[str]) -> None:
     assert customer.texts() == ["one", "missed"]
 
 
-def test_the_desk_is_told_what_changed(windows: Windows, urls: list[str]) -> None:
-    """Conversations that began while it was away are in its list; only its head is read again."""
+def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[str]) -> None:
+    """Conversations started meanwhile are listed; only the top of the list is reloaded."""
     traffic = Traffic(
         lets_in=lambda wire, event: wire.number > 1 or event["key"] not in {MESSAGE, CASE}
     )
@@ -99,8 +99,8 @@ def test_the_desk_is_told_what_changed(windows: Windows, urls: list[str]) -> Non
     assert [request.url for request in read if not newest.search(request.url)] == []
 
 
-def test_another_database(windows: Windows, urls: list[str]) -> None:
-    """A page that learns of another database loads itself anew: its seqs mean nothing there."""
+def test_page_reloads_when_the_database_changes(windows: Windows, urls: list[str]) -> None:
+    """Its seqs are meaningless in a different database."""
 
     def rename_database(wire: Wire, event: Event) -> bool:
         if event["key"] != 0 or wire.number != 2:

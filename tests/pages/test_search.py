@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 class SearchBox:
-    """The search of a desk."""
+    """The desk's search box."""
 
     def __init__(self, page: Page) -> None:
         self.field = page.get_by_role("searchbox", name="Search messages")
@@ -28,7 +28,7 @@ class SearchBox:
         self.field.press("Enter")
 
     def hit(self, text: str) -> Locator:
-        """Find a hit by what it says."""
+        """Find a hit by its text."""
         return self.result.get_by_role("button").filter(has_text=text)
 
 
@@ -39,7 +39,7 @@ def desk(windows: Windows, urls: list[str]) -> DeskPage:
 
 
 def a_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
-    """Let somebody write."""
+    """Open a customer page and write to the desk."""
     customer = windows.customer(url)
     customer.enter(name)
     for text in texts:
@@ -49,7 +49,7 @@ def a_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPa
 
 
 def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Is found, marked, and leads to the message; Escape shows the lists again."""
+    """The hit is highlighted and opens the message; Escape returns to the lists."""
     a_customer(windows, urls[1], "Wei", "我在北京工作", "and something else")
     a_customer(windows, urls[1], "Xaver", "hello")
     desk.select("Xaver")
@@ -70,8 +70,10 @@ def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskP
     expect(desk.person("Wei")).to_be_visible()
 
 
-def test_a_customer_by_the_address(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """It is found a moment after it was left, and leads to the conversation."""
+def test_customer_is_found_by_email_address(
+    windows: Windows, urls: list[str], desk: DeskPage
+) -> None:
+    """The address is searchable shortly after it was entered, and opens the conversation."""
     customer = a_customer(windows, urls[1], "Tomas", "hello from Tomas")
     customer.page.evaluate(
         """() => fetch("/api/customers/Tomas", {
@@ -93,8 +95,8 @@ def test_a_customer_by_the_address(windows: Windows, urls: list[str], desk: Desk
     expect(desk.bubble("hello from Tomas")).to_be_visible()
 
 
-def test_a_message_long_ago(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """History is read around it, and on to the newest; what is being read stays in sight."""
+def test_hit_on_an_old_message(windows: Windows, urls: list[str], desk: DeskPage) -> None:
+    """History loads around it and onward to the newest, preserving the scroll position."""
     customer = a_customer(windows, urls[1], "Yara", "a needle in the hay")
     write_many(customer, "Yara", 350)
     desk.select("Yara")
@@ -113,8 +115,8 @@ def test_a_message_long_ago(windows: Windows, urls: list[str], desk: DeskPage) -
     expect(desk.page.locator(".message[aria-current]")).to_have_count(1)
 
 
-def test_there_is_more(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Pages follow one another, and arrows move from hit to hit and back to the field."""
+def test_results_are_paginated(windows: Windows, urls: list[str], desk: DeskPage) -> None:
+    """Arrow keys move between hits and back to the field."""
     customer = a_customer(windows, urls[1], "Zeno")
     write_many(customer, "Zeno", 40)
     search = SearchBox(desk.page)
@@ -132,8 +134,8 @@ def test_there_is_more(windows: Windows, urls: list[str], desk: DeskPage) -> Non
     expect(search.hit("number").nth(before)).to_be_visible()
 
 
-def test_what_goes_wrong_is_said(windows: Windows, desk: DeskPage) -> None:
-    """In words, with a way to try again; nothing found is no mistake."""
+def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
+    """A retry is offered; an empty result is not an error."""
     windows.expect_outage()
     search = SearchBox(desk.page)
     search.find("nobody ever said this")
@@ -154,7 +156,7 @@ def test_what_goes_wrong_is_said(windows: Windows, desk: DeskPage) -> None:
 
 
 def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
-    """No other node is asked the same, whether one says so or does not answer in time."""
+    """The query is not retried on another node, whether it is rejected or times out."""
     windows.expect_outage()
     asked: list[str] = []
     search = SearchBox(desk.page)
@@ -184,8 +186,7 @@ def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
     assert len(asked) == 3
 
 
-def test_an_input_method(desk: DeskPage) -> None:
-    """An Enter that picks a candidate does not search."""
+def test_ime_enter_does_not_search(desk: DeskPage) -> None:
     search = SearchBox(desk.page)
     keyboard = desk.page.context.new_cdp_session(desk.page)
     search.field.focus()

@@ -1,4 +1,4 @@
-"""Keys that lead from one conversation to the next, and the help that lists them."""
+"""Keyboard shortcuts for switching conversations, and their help dialog."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 @pytest.fixture
 def desk(windows: Windows, urls: list[str], request: pytest.FixtureRequest) -> DeskPage:
-    """Open the desk, where three have written, C last, and B is selected."""
+    """Open the desk after three customers wrote, C last, and select B."""
     test = request.node.name[-24:]
     for name in ("A", "B", "C"):
         customer = windows.customer(urls[1])
@@ -31,8 +31,8 @@ def desk(windows: Windows, urls: list[str], request: pytest.FixtureRequest) -> D
     return desk
 
 
-def test_from_one_to_the_next(desk: DeskPage) -> None:
-    """Also while something is written, which stays with its customer."""
+def test_move_up_and_down_the_list(desk: DeskPage) -> None:
+    """They also work while typing; the draft stays with its customer."""
     desk.box.fill("a draft for B")
     desk.box.press("Alt+j")
     expect(desk.selected).to_have_text(re.compile(" A$"))
@@ -45,7 +45,7 @@ def test_from_one_to_the_next(desk: DeskPage) -> None:
     expect(desk.box).to_be_focused()
 
 
-def test_to_who_waits_longest(desk: DeskPage) -> None:
+def test_jump_to_the_longest_wait(desk: DeskPage) -> None:
     """From A, who wrote first, to the next, and from the last to A again."""
     desk.page.set_viewport_size({"width": 1280, "height": 10_000})  # room for all rows
     desk.open_tab("Waiting")
@@ -62,7 +62,7 @@ def test_to_who_waits_longest(desk: DeskPage) -> None:
         expect(desk.selected).to_have_text(name)
 
 
-def test_help_lists_them(desk: DeskPage) -> None:
+def test_help_lists_the_shortcuts(desk: DeskPage) -> None:
     """A question mark outside of fields shows it, as does a button; Escape closes it."""
     desk.box.fill("")
     desk.box.press("?")
@@ -82,8 +82,8 @@ def test_help_lists_them(desk: DeskPage) -> None:
     expect(help_).to_have_count(0)
 
 
-def test_they_can_be_switched_off(desk: DeskPage) -> None:
-    """A reload remembers; while an input method composes they do nothing either."""
+def test_shortcuts_can_be_disabled(desk: DeskPage) -> None:
+    """The setting survives a reload; shortcuts are also ignored during IME composition."""
     desk.page.keyboard.press("Control+k")
     expect(desk.page.get_by_role("searchbox", name="Search messages")).to_be_focused()
     compose = "(box, name) => box.dispatchEvent(new CompositionEvent(name, { bubbles: true }))"

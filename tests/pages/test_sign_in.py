@@ -21,7 +21,7 @@ GUESS_AND_SEND = """async (name) => {
 
 
 class SignIn:
-    """The page, and who signs in there."""
+    """The sign-in page and the account to use."""
 
     def __init__(self, windows: Windows, staff: Staff) -> None:
         self.url = staff.urls[0]
@@ -36,7 +36,7 @@ class SignIn:
         return self._windows.page(address, prepare=self.asked.prepare)
 
     def attempts(self) -> list[dict[str, str]]:
-        """What was posted to sign in."""
+        """The posted sign-in requests."""
         return self.asked.bodies("/api/sign-in")
 
 
@@ -47,8 +47,8 @@ def sign_in(windows: Windows, staff: Staff) -> SignIn:
     return SignIn(windows, staff)
 
 
-def test_by_keyboard(sign_in: SignIn) -> None:
-    """Name, password and Enter lead to the desk; a wrong password can be mended at once."""
+def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
+    """Name, password and Enter lead to the desk; a wrong password can be corrected at once."""
     page = sign_in.open()
     expect(page.get_by_label("Account")).to_be_focused()
     page.keyboard.type(sign_in.name)
@@ -65,7 +65,7 @@ def test_by_keyboard(sign_in: SignIn) -> None:
 
 
 def test_too_many_attempts(sign_in: SignIn) -> None:
-    """The page says for how long to wait."""
+    """The page says how long to wait."""
     page = sign_in.open()
     page.get_by_label("Account").fill(sign_in.name)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
@@ -73,8 +73,8 @@ def test_too_many_attempts(sign_in: SignIn) -> None:
     expect(page.get_by_role("alert")).to_have_text("Too many attempts: please wait a second.")
 
 
-def test_a_link_that_works_once(sign_in: SignIn) -> None:
-    """It signs in by itself, and does not stay in the address."""
+def test_one_time_link(sign_in: SignIn) -> None:
+    """It signs in automatically and is removed from the URL."""
     page = sign_in.open("?next=/desk", fragment=f"#link={sign_in.link}")
     page.wait_for_url(f"{sign_in.url}/desk")
     expect(page.locator("#agent")).to_have_text("Anna")
@@ -82,7 +82,7 @@ def test_a_link_that_works_once(sign_in: SignIn) -> None:
 
 
 def test_a_link_that_was_used(sign_in: SignIn) -> None:
-    """The page says so and offers the other way; the link is not in the address any more."""
+    """The page reports it, offers password sign-in and removes the link from the URL."""
     sign_in.open(fragment=f"#link={sign_in.link}").wait_for_url("**/desk")
     page = sign_in.open(fragment=f"#link={sign_in.link}")
     expect(page.get_by_role("alert")).to_contain_text("This link was used already")
@@ -118,14 +118,15 @@ def test_a_link_for_an_account_without_a_password(sign_in: SignIn, staff: Staff)
         ("http%3A%2F%2F%5B", "/desk"),
     ],
 )
-def test_goes_on_only_to_this_server(sign_in: SignIn, wanted: str, path: str) -> None:
-    """Where to go after signing in is never another host, however it is written."""
+def test_redirect_after_sign_in_stays_on_this_server(
+    sign_in: SignIn, wanted: str, path: str
+) -> None:
     page = sign_in.open(f"?next={wanted}", fragment=f"#link={sign_in.link}")
     page.wait_for_url(f"{sign_in.url}{path}")
 
 
 def test_enter_that_picks_a_candidate(sign_in: SignIn, staff: Staff) -> None:
-    """An Enter that belongs to an input method does not send the form."""
+    """An IME Enter does not submit the form."""
     name = staff.hire("王")
     page = sign_in.open()
     page.get_by_label("Password", exact=True).fill(PASSWORD)

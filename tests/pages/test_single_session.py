@@ -14,7 +14,7 @@ ELSEWHERE = "Disconnected: logged in elsewhere"
 
 
 def test_use_here(windows: Windows, urls: list[str]) -> None:
-    """The desk is where it was opened last, or where "Use here" was pressed last."""
+    """The active desk is the one opened last, or where "Use here" was pressed last."""
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Vera")
     first = windows.desk(urls[0], node=urls[0])
@@ -23,7 +23,7 @@ def test_use_here(windows: Windows, urls: list[str]) -> None:
     second.is_connected("n2")
     for here, there, node in ((first, second, "n1"), (second, first, "n2")):
         expect(here.status).to_have_text(ELSEWHERE)
-        here.page.evaluate("dispatchEvent(new Event('online'))")  # what wakes a page that waits
+        here.page.evaluate("dispatchEvent(new Event('online'))")  # wakes a waiting page
         expect(here.status).to_have_text(ELSEWHERE)
         here.page.get_by_role("button", name="Use here").click()
         here.is_connected(node)
@@ -36,8 +36,8 @@ def test_use_here(windows: Windows, urls: list[str]) -> None:
     customer.is_connected("n1")
 
 
-def test_a_page_that_reconnects_goes_on(windows: Windows, urls: list[str]) -> None:
-    """It offers what WELCOME gave it, so that the node closes its older connection quietly."""
+def test_reconnecting_page_keeps_its_session(windows: Windows, urls: list[str]) -> None:
+    """It presents the value from WELCOME, so that the node closes its older connection quietly."""
     pages: list[WebSocketRoute] = []
     ends: list[int | None] = []  # how the node closed the first connection
 
@@ -46,7 +46,7 @@ def test_a_page_that_reconnects_goes_on(windows: Windows, urls: list[str]) -> No
         pages.append(page)
         if len(pages) == 1:
             server.on_close(lambda code, _reason: ends.append(code))
-            page.on_close(lambda _code, _reason: None)  # the node does not hear of it
+            page.on_close(lambda _code, _reason: None)  # the node does not see the close
 
     def prepare(page: Page) -> None:
         page.route_web_socket(SOCKETS, connect)

@@ -20,7 +20,7 @@ def colleague(page: Page, account: str) -> Locator:
 
 
 def open_team(windows: Windows, staff: Staff, name: str) -> Page:
-    """Sign in, and come by the link of the desk."""
+    """Sign in and follow the desk's link to the team page."""
     desk = staff.desk(windows, name).page
     desk.locator("header").get_by_role("link", name="Team").click()
     expect(desk.get_by_role("button", name="Invite a colleague")).to_be_visible()
@@ -28,15 +28,15 @@ def open_team(windows: Windows, staff: Staff, name: str) -> Page:
 
 
 def invite(page: Page, name: str, account: str) -> None:
-    """Fill in the form of an invitation, and send it."""
+    """Fill in and submit the invitation form."""
     page.get_by_role("button", name="Invite a colleague").click()
     page.get_by_label("Name, as others see it").fill(name)
     page.get_by_label("Account", exact=True).fill(account)
     page.keyboard.press("Enter")
 
 
-def test_a_colleague_from_invitation_to_the_end(windows: Windows, staff: Staff) -> None:
-    """Comes by the link on another node, is listed as here, and is out once disabled."""
+def test_colleague_from_invitation_to_deactivation(windows: Windows, staff: Staff) -> None:
+    """They join by link on another node, are listed as online, and lose access once disabled."""
     page = open_team(windows, staff, staff.hire("Ida", role=Role.ADMIN))
     invite(page, "Rosa", "rosa-team")
     row = colleague(page, "rosa-team")
@@ -64,7 +64,7 @@ def test_a_colleague_from_invitation_to_the_end(windows: Windows, staff: Staff) 
 
 def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> None:
     """A colleague gets another name and role, and by a new link another password."""
-    windows.expect_outage()  # what is refused stands in the console, too
+    windows.expect_outage()  # rejected requests also appear in the console
     name = staff.hire("Tom")
     page = open_team(windows, staff, staff.hire("Ida", role=Role.ADMIN))
     invite(page, "Tim", name)
@@ -93,8 +93,8 @@ def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> 
     his.wait_for_url("**/desk")
 
 
-def test_agents_are_told_to_ask_an_admin(windows: Windows, staff: Staff) -> None:
-    """They see no link, and nothing of the team behind it."""
+def test_team_page_is_for_admins(windows: Windows, staff: Staff) -> None:
+    """Agents see no link, and the page refers them to an admin."""
     desk = staff.desk(windows, staff.hire("Anna")).page
     expect(desk.locator("#agent")).to_have_text("Anna")
     expect(desk.get_by_role("link", name="Team")).to_have_count(0)
@@ -104,7 +104,7 @@ def test_agents_are_told_to_ask_an_admin(windows: Windows, staff: Staff) -> None
     is_accessible(desk)
 
 
-def test_the_team_is_accessible_and_says_nothing_but_words(windows: Windows, staff: Staff) -> None:
+def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: Staff) -> None:
     """With its dialogs, on a screen and on a phone."""
     staff.disable(staff.hire("Eva"))
     name = staff.hire("Ida", role=Role.ADMIN)

@@ -1,4 +1,4 @@
-"""How a conversation reads: days, groups, what is new, what was read, and links."""
+"""Conversation rendering: days, groups, unread markers, read receipts and links."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ ROWS = """rows => rows.map((row) => row.className === "day"
 
 
 def message(seq: int, time: str, sender: str = DESK, agent: str | None = None) -> dict[str, Any]:
-    """Make a message as the history has it."""
+    """Build a message in the history format."""
     names = {"conversation": "x", "sender": sender, "receiver": "x", "agent": agent}
     rest = {"createTime": time, "clientId": None, "kind": "text"}
     return {"id": f"{seq:016x}", "seq": seq, "msg": f"m{seq}", **names, **rest}
 
 
 def with_history(page: Page, messages: Iterable[dict[str, Any]]) -> None:
-    """Answer with these messages whatever page of whosever history is asked for."""
+    """Answer every history request with these messages."""
     data = list(messages)
 
     def answer(route: Route) -> None:
@@ -41,7 +41,7 @@ def with_history(page: Page, messages: Iterable[dict[str, Any]]) -> None:
 
 
 def rows(customer: CustomerPage) -> Any:
-    """Return what stands in the conversation, row by row."""
+    """Return the contents of the conversation, row by row."""
     return customer.page.locator(".messages > li:not(.aside)").evaluate_all(ROWS)
 
 
@@ -52,10 +52,10 @@ def rows(customer: CustomerPage) -> Any:
         ("America/New_York", ["2025-02-28", "m1", "2025-03-01", "m2", "m3"]),
     ],
 )
-def test_days_are_the_viewers(
+def test_days_use_the_viewers_time_zone(
     windows: Windows, urls: list[str], zone: str, days: list[str]
 ) -> None:
-    """Days begin where the viewer is, and each message has its time for who asks."""
+    """Each message also shows its time on demand."""
     times = ("2025-03-01T01:00:00.000Z", "2025-03-01T15:59:00.000Z", "2025-03-01T16:01:00.000Z")
     windows.context = {"timezone_id": zone}
     customer = windows.customer(
@@ -86,8 +86,8 @@ def test_today_becomes_yesterday(windows: Windows, urls: list[str]) -> None:
     expect(day).to_have_text("Saturday, March 1")
 
 
-def test_those_of_one_sender_are_drawn_together(windows: Windows, urls: list[str]) -> None:
-    """For five minutes, by account and agent; each still says who wrote it to who hears it."""
+def test_messages_of_one_sender_are_grouped(windows: Windows, urls: list[str]) -> None:
+    """Within five minutes, by account and agent; screen readers still get each sender."""
     history = [
         message(1, "2025-03-01T10:00:00.000Z", agent="Anna"),
         message(2, "2025-03-01T10:04:59.000Z", agent="Anna"),
@@ -105,8 +105,10 @@ def test_those_of_one_sender_are_drawn_together(windows: Windows, urls: list[str
     assert authors == ["Anna", "Anna", "Bert", "Bert", "Wolf", "Wolf"]
 
 
-def test_what_was_new_at_opening(windows: Windows, urls: list[str]) -> None:
-    """A line stands before it, and stays although it counts as read, until an answer is written."""
+def test_divider_marks_messages_that_were_unread_on_opening(
+    windows: Windows, urls: list[str]
+) -> None:
+    """It stays after they are marked as read, until a reply is written."""
     customer = windows.customer(urls[0])
     customer.enter("Xena")
     customer.say("read before")
@@ -132,7 +134,7 @@ def test_what_was_new_at_opening(windows: Windows, urls: list[str]) -> None:
 
 
 def to_end(desk: DeskPage) -> None:
-    """Leave the first of many new messages for the last."""
+    """Jump from the first of many new messages to the last."""
     desk.page.get_by_role("button", name=NEW_BELOW).click()
     expect(desk.page.locator(".message").last).to_be_in_viewport()
 
@@ -142,8 +144,8 @@ def how_many_below(desk: DeskPage) -> int:
     return int(desk.page.get_by_role("button", name=NEW_BELOW).inner_text().split()[0])
 
 
-def test_opens_at_what_is_new(windows: Windows, urls: list[str]) -> None:
-    """However much it is; a button counts what is below, and it is read when its end was seen."""
+def test_opens_at_the_first_unread_message(windows: Windows, urls: list[str]) -> None:
+    """A button counts the messages below; they are marked as read once the end was seen."""
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Delia")
     customer.say("read before")
@@ -169,12 +171,12 @@ def test_opens_at_what_is_new(windows: Windows, urls: list[str]) -> None:
 
 
 def hold_standing(page: Page, name: str, held: list[Route]) -> None:
-    """Keep back how far somebody's conversation was read."""
+    """Delay the response with a conversation's read marks."""
     page.route(f"**/api/conversations/{name}", held.append)
 
 
-def test_what_is_new_pulls_nobody_away(windows: Windows, urls: list[str]) -> None:
-    """Who has scrolled, searched or written before it was known what is new stays there."""
+def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str]) -> None:
+    """A user who has already scrolled, searched or written stays in place."""
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Edda")
     customer.say("read before")
@@ -220,7 +222,7 @@ def test_what_is_new_pulls_nobody_away(windows: Windows, urls: list[str]) -> Non
 
 
 def test_a_phone_that_shows_the_lists_meanwhile(windows: Windows, urls: list[str]) -> None:
-    """What is new is seen first all the same, once the conversation has the screen."""
+    """The conversation still opens at the first unread message when it becomes visible."""
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Fred")
     write_many(customer, "Fred", 40)
@@ -240,8 +242,9 @@ def test_a_phone_that_shows_the_lists_meanwhile(windows: Windows, urls: list[str
     expect(desk.person("Fred")).to_have_attribute("data-unread", "true")
 
 
-def test_how_many_are_new_below(windows: Windows, urls: list[str]) -> None:
-    """While older ones are read, a button counts what came since, and leads there."""
+def test_button_counts_new_messages_below_and_jumps_to_them(
+    windows: Windows, urls: list[str]
+) -> None:
     customer = windows.customer(urls[0], node=urls[0])
     customer.enter("Yuri")
     customer.is_connected("n1")
@@ -261,7 +264,7 @@ def test_how_many_are_new_below(windows: Windows, urls: list[str]) -> None:
 
 
 def test_sent_and_read(windows: Windows, urls: list[str]) -> None:
-    """Both sides see what of their own the other has read, at once and after a reload."""
+    """Both sides see read receipts, immediately and after a reload."""
     customer = windows.customer(urls[0])
     customer.enter("Zinaida")
     customer.say("one")
@@ -284,8 +287,8 @@ def test_sent_and_read(windows: Windows, urls: list[str]) -> None:
     expect(desk.bubble("answer").locator(".note")).to_have_text("Read")
 
 
-def test_nothing_is_read_while_nobody_is_there(windows: Windows, urls: list[str]) -> None:
-    """An open conversation is read by who has the page in front, and did something lately."""
+def test_nothing_is_marked_read_while_the_user_is_away(windows: Windows, urls: list[str]) -> None:
+    """The page must be in the foreground and the user recently active."""
     traffic = Traffic()
 
     def prepare(page: Page) -> None:
@@ -316,8 +319,7 @@ def test_nothing_is_read_while_nobody_is_there(windows: Windows, urls: list[str]
     wait_for(desk, 3, marks)
 
 
-def test_marks_that_were_missed(windows: Windows, urls: list[str]) -> None:
-    """What was read while there was no connection is known with the next one."""
+def test_missed_read_marks_arrive_after_reconnect(windows: Windows, urls: list[str]) -> None:
     traffic = Traffic(lets_in=lambda wire, event: wire.number > 1 or event["key"] != READ)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     customer.enter("Abel")
@@ -332,8 +334,10 @@ def test_marks_that_were_missed(windows: Windows, urls: list[str]) -> None:
     expect(customer.bubble("read me").locator(".note")).to_have_text("Read")
 
 
-def test_nothing_is_read_before_it_is_known_what_was(windows: Windows, urls: list[str]) -> None:
-    """Else a page that opens would take everything for read, and show nothing as new."""
+def test_nothing_is_marked_read_before_the_read_marks_load(
+    windows: Windows, urls: list[str]
+) -> None:
+    """Otherwise an opening page would mark everything as read and show nothing as new."""
     held: list[Route] = []
     traffic = Traffic()
 
@@ -345,7 +349,7 @@ def test_nothing_is_read_before_it_is_known_what_was(windows: Windows, urls: lis
         page.route(re.compile(r"/api/conversations/"), hold)
 
     def marks_once_answered() -> list[Event]:
-        while held:  # a page that has waited for too long asks once more
+        while held:  # the page retries after a timeout
             held.pop().continue_()
         return traffic.sent(READ)
 
@@ -378,7 +382,7 @@ LINKS = {
 
 
 def test_links(windows: Windows, urls: list[str]) -> None:
-    """Addresses of the web become links that tell nothing of this page; all else stays text."""
+    """Web URLs become links that leak nothing about this page; everything else stays text."""
     customer = windows.customer(urls[0])
     customer.enter("Corinna")
     for text, addresses in LINKS.items():
@@ -394,7 +398,7 @@ def test_links(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_link_leads_to_the_address_in_the_text(windows: Windows, urls: list[str]) -> None:
-    """With letters outside ASCII too."""
+    """Including non-ASCII characters."""
     customer = windows.customer(urls[0])
     customer.enter("Cosma")
     customer.say("https://müller.example/löwe")
@@ -404,7 +408,7 @@ def test_a_link_leads_to_the_address_in_the_text(windows: Windows, urls: list[st
 
 
 def test_a_text_of_nothing_but_brackets_is_quick(windows: Windows, urls: list[str]) -> None:
-    """Looking for links takes no longer than the text is long."""
+    """Link detection takes linear time."""
     customer = windows.customer(urls[0])
     took_ms = customer.page.evaluate(
         """async () => {
@@ -426,8 +430,8 @@ LONG_TEXTS = (
 )
 
 
-def test_the_rest_of_a_long_text_is_shown_to_who_asks(windows: Windows, urls: list[str]) -> None:
-    """By the keyboard as well, which goes on where the rest begins; most addresses stay text."""
+def test_long_text_is_expanded_on_request(windows: Windows, urls: list[str]) -> None:
+    """Also by keyboard, with focus moving to the revealed part; most URLs stay plain text."""
     customer = windows.customer(urls[0])
     customer.enter("Ottilie")
     for text in LONG_TEXTS:
@@ -448,8 +452,8 @@ def test_the_rest_of_a_long_text_is_shown_to_who_asks(windows: Windows, urls: li
         expect(message).to_have_attribute("data-state", "stored")
 
 
-def test_marks_cover_no_other_message(windows: Windows, urls: list[str]) -> None:
-    """However many of them stand on one letter."""
+def test_combining_marks_cover_no_other_message(windows: Windows, urls: list[str]) -> None:
+    """However many are stacked on one letter."""
     customer = windows.customer(urls[0])
     customer.enter("Orla")
     customer.say("what stands above")
@@ -463,7 +467,7 @@ def test_marks_cover_no_other_message(windows: Windows, urls: list[str]) -> None
 
 @pytest.mark.long
 def test_a_thousand_messages(windows: Windows, urls: list[str]) -> None:
-    """All of them are reached by scrolling up, without a pause that is felt."""
+    """All of them are reached by scrolling up, without a noticeable pause."""
     customer = windows.customer(urls[0])
     customer.enter("Quentin")
     write_many(customer, "Quentin", 1000)
@@ -484,5 +488,5 @@ def test_a_thousand_messages(windows: Windows, urls: list[str]) -> None:
             after = work.done_ms()
             longest, before = max(longest, after - before), after
         log.evaluate("log => { log.scrollTop = 0; }")
-        expect(bubbles.nth(known)).to_be_attached()  # the next page of the history is here
+        expect(bubbles.nth(known)).to_be_attached()  # the next history page has loaded
     assert longest < LONG_TASK_MS

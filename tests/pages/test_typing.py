@@ -1,4 +1,4 @@
-"""Who types, and which agent looks at what: told at once, and never left standing."""
+"""Typing and viewing indicators: shown immediately and never stale."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ REPEATED_MS = 4000
 def a_customer(
     windows: Windows, url: str, name: str, traffic: Traffic | None = None
 ) -> CustomerPage:
-    """Let somebody chat, who has written once."""
+    """Open a customer page and send one message."""
     customer = windows.customer(url, prepare=traffic.prepare if traffic else None)
     customer.enter(name)
     customer.say(f"from {name}")
@@ -29,7 +29,7 @@ def a_customer(
 
 
 def test_each_side_sees_the_other_type(windows: Windows, urls: list[str]) -> None:
-    """Until the message is there: in words that are read out once, in the list and above it."""
+    """Shown in the list and the conversation until the message arrives, and announced once."""
     customer = a_customer(windows, urls[0], "Uma")
     desk = windows.desk(urls[1])
     desk.select("Uma")
@@ -49,7 +49,7 @@ def test_each_side_sees_the_other_type(windows: Windows, urls: list[str]) -> Non
 
 
 def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
-    """Who else looks at a conversation or answers in it, on two nodes; never oneself."""
+    """Agents on two nodes see who else is viewing or answering, but never themselves."""
     customer = a_customer(windows, staff.urls[0], "Vincent")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.select("Vincent")
@@ -74,8 +74,8 @@ def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
     expect(anna.person("Wanda").locator(".line")).to_have_text("from Wanda")
 
 
-def test_what_nobody_repeats_is_forgotten(windows: Windows, urls: list[str]) -> None:
-    """Somebody whose node died does not type for ever; one's own other tabs are not somebody."""
+def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> None:
+    """For example when the sender's node dies; the user's own other tabs are ignored."""
     customer = a_customer(windows, urls[0], "Ursula")
     traffic = Traffic()
     desk = windows.desk(urls[1], prepare=traffic.prepare)
@@ -86,15 +86,15 @@ def test_what_nobody_repeats_is_forgotten(windows: Windows, urls: list[str]) -> 
     traffic.wires[0].answer({"key": TYPING, "data": {**hint, "user": "eve", "displayName": "Eve"}})
     line = desk.page.locator("#typing")
     expect(line).to_have_text("Eve looking on")
-    desk.page.clock.run_for(FORGOTTEN_MS - 2000)  # real time goes on as well
+    desk.page.clock.run_for(FORGOTTEN_MS - 2000)  # real time also passes
     expect(line).to_have_text("Eve looking on")
     desk.page.clock.run_for(2000)
     expect(line).to_have_text("")
     expect(customer.page.locator("#typing")).to_have_text("")
 
 
-def test_it_is_repeated_while_it_lasts(windows: Windows, urls: list[str]) -> None:
-    """Every 4 s; a text that nobody touches is no typing, and neither is a page out of sight."""
+def test_typing_is_refreshed_while_it_lasts(windows: Windows, urls: list[str]) -> None:
+    """Every 4 s; an idle draft or a hidden page does not count as typing."""
     traffic = Traffic()
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     customer.page.clock.install()

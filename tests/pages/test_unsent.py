@@ -1,4 +1,4 @@
-"""What was written and is not stored yet: kept, sent again, given up only by the person."""
+"""Unsent messages are retained and retried; only the user can discard them."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 STATES = '.message[data-state="{}"]'
 
 
-def test_a_reload_with_messages_that_wait(windows: Windows, urls: list[str]) -> None:
-    """What no node took before a reload is sent after it, once, in order; the draft stays too."""
+def test_reload_with_pending_messages(windows: Windows, urls: list[str]) -> None:
+    """They are sent after the reload, once and in order; the draft stays too."""
     traffic = Traffic(lets_out=lambda wire, event: wire.number > 1 or event["key"] != MESSAGE)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
     customer.enter("Ulrike")
@@ -31,11 +31,11 @@ def test_a_reload_with_messages_that_wait(windows: Windows, urls: list[str]) -> 
     assert ids == ids[:2] * 2
     customer.page.reload()
     customer.sees("two")
-    assert len(traffic.sent(MESSAGE)) == 4  # what is stored is not kept any more
+    assert len(traffic.sent(MESSAGE)) == 4  # stored messages are no longer pending
 
 
 def test_a_busy_node(windows: Windows, urls: list[str]) -> None:
-    """A message refused for now is sent again by itself, with the same client id."""
+    """A temporarily rejected message is retried automatically with the same client id."""
 
     def refuse_twice(wire: Wire, event: Event) -> bool:
         if event["key"] != MESSAGE or len(traffic.sent(MESSAGE)) > 2:
@@ -55,7 +55,7 @@ def test_a_busy_node(windows: Windows, urls: list[str]) -> None:
 
 
 def test_a_refused_message_stays_refused(windows: Windows, urls: list[str]) -> None:
-    """Its reason is shown also after a reload; it is sent when the person says so, or deleted."""
+    """Its reason survives a reload; the user can retry or delete it."""
 
     def refuse_first(wire: Wire, event: Event) -> bool:
         if event["key"] != MESSAGE or event["data"]["msg"] in accepted:
@@ -87,7 +87,7 @@ def test_a_refused_message_stays_refused(windows: Windows, urls: list[str]) -> N
 
 
 def test_two_tabs_hold_one_message(windows: Windows, urls: list[str]) -> None:
-    """A second tab sends what the first one could not; the message is one, and both know it."""
+    """A second tab sends what the first one could not; both show a single message."""
     traffic = Traffic(
         lets_out=lambda _wire, event: event["key"] != MESSAGE,
         lets_in=lambda _wire, event: event["key"] not in {MESSAGE, ACK},
@@ -103,7 +103,7 @@ def test_two_tabs_hold_one_message(windows: Windows, urls: list[str]) -> None:
     second.enter("Yolanda")
     second.sees("from a tab")
     assert second.texts() == ["from a tab"]
-    expect(first.bubble("from a tab")).to_have_count(0)  # nothing of it waits here any more
+    expect(first.bubble("from a tab")).to_have_count(0)  # no longer pending here
     first.page.reload()
     first.sees("from a tab")
     assert first.texts() == ["from a tab"]
@@ -116,7 +116,7 @@ DENY = """for (const name of ["localStorage", "sessionStorage"]) {
 
 
 def test_storage_is_denied(windows: Windows, urls: list[str]) -> None:
-    """The page works without; only a reload forgets."""
+    """The page still works, but a reload loses unsent messages."""
 
     def prepare(page: Page) -> None:
         page.add_init_script(DENY)

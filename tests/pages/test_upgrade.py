@@ -1,4 +1,4 @@
-"""Pages while nodes are upgraded behind one address, where any request may get to any node."""
+"""Pages while nodes are upgraded behind one address, where any request may reach any node."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.support.processes import ClusterProcesses, Process
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-# Who answers for documents, and who for their scripts and styles.
+# Which node serves documents, and which serves their scripts and styles.
 WAYS = {"old, new": ("old", "new"), "new, old": ("new", "old"), "any": ("any", "any")}
 BALANCER = """
 defaults
@@ -68,7 +68,7 @@ def entrances(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, st
 def test_a_page_has_the_files_of_its_version(
     windows: Windows, entrances: dict[str, str], way: str, path: str
 ) -> None:
-    """Whichever nodes the balancer asks for them; a node lets browsers keep no other files."""
+    """Whichever node the balancer picks; files of other versions are never cacheable."""
     others: list[str] = []
 
     def check(response: Response) -> None:
@@ -94,7 +94,7 @@ def test_a_page_has_the_files_of_its_version(
 def test_pages_move_to_a_node_of_the_other_version(
     windows: Windows, entrances: dict[str, str], opened: str, connected: str
 ) -> None:
-    """As when the node that they came from is restarted: people talk and see each other."""
+    """As when their node restarts: messages and presence keep working."""
     page, node = entrances[opened], entrances[connected]
     customer = windows.customer(page, node=node)
     name = f"from {opened}"
@@ -107,9 +107,7 @@ def test_pages_move_to_a_node_of_the_other_version(
     customer.sees("hi")
 
 
-def test_a_page_whose_version_is_gone_starts_again(
-    windows: Windows, entrances: dict[str, str]
-) -> None:
+def test_page_reloads_when_its_version_is_gone(windows: Windows, entrances: dict[str, str]) -> None:
     """Its node was upgraded between the document and its scripts."""
     documents: list[str] = []
 

@@ -1,4 +1,4 @@
-"""A customer where accounts are kept: the identity that the browser keeps, and how it ends."""
+"""Visitors in accounts mode: the lifecycle of the identity stored in the browser."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ FORGE = """() => {
 
 
 class Visit:
-    """A page, with what it asks and its traffic."""
+    """A page with recorded requests and traffic."""
 
     def __init__(self, windows: Windows, url: str) -> None:
         self.asked = Asked()
@@ -58,18 +58,18 @@ class Visit:
 
 @pytest.fixture
 def visit(windows: Windows, staff: Staff) -> Visit:
-    """Prepare a visit that nothing disturbs."""
-    windows.expect_outage()  # the browser notes refusals as errors of its own
+    """Prepare a visit without injected faults."""
+    windows.expect_outage()  # the browser logs rejected requests as console errors
     return Visit(windows, staff.urls[0])
 
 
 def bearer(customer: CustomerPage) -> str:
-    """What a page shows nodes that knows a visitor."""
+    """The Authorization header that a page sends for a visitor."""
     return f"Bearer {customer.identity['token']}"
 
 
 def begins_anew(customer: CustomerPage, former: str) -> None:
-    """Wait until the page is that of somebody else, and see that nothing is left of the last."""
+    """Wait until the page has a new visitor, and check that no data of the previous one remains."""
     customer.page.wait_for_function(
         "(user) => !(localStorage['zmqchat-identity'] ?? user).includes(user)", arg=former
     )
@@ -79,7 +79,7 @@ def begins_anew(customer: CustomerPage, former: str) -> None:
 
 
 def test_an_identity_is_kept(visit: Visit) -> None:
-    """A new visitor asks for an identity once; everything afterwards is asked with it."""
+    """A new visitor requests an identity once and uses it for all later requests."""
     customer = visit.open()
     expect(customer.page.get_by_text("You are Visitor")).to_be_visible()
     customer.enter("Ann")
@@ -102,7 +102,7 @@ def test_an_identity_is_kept(visit: Visit) -> None:
 
 
 def test_an_old_identity_is_renewed(visit: Visit) -> None:
-    """After thirty days it is traded for a fresh one of the same visitor; before that it is not."""
+    """It is exchanged for a fresh one for the same visitor after thirty days, not earlier."""
     customer = visit.open()
     customer.say("first")
     customer.sees("first")
@@ -119,7 +119,7 @@ def test_an_old_identity_is_renewed(visit: Visit) -> None:
 
 
 def test_a_browser_that_empties_storage(visit: Visit) -> None:
-    """As Safari does after seven days: a cookie of the node brings the visitor back, until then."""
+    """Safari does this after seven days; the node's cookie restores the visitor while it lasts."""
     customer = visit.open()
     with customer.page.expect_response("**/api/visitor-cookie"):
         customer.enter("Ida")
@@ -138,8 +138,8 @@ def test_a_browser_that_empties_storage(visit: Visit) -> None:
 
 
 @pytest.mark.parametrize("how", ["forged", "erased", "replaced by a password"])
-def test_an_identity_that_is_not_good_any_more(visit: Visit, staff: Staff, how: str) -> None:
-    """The page forgets it with all that was written under it, and begins anew."""
+def test_invalid_identity_is_discarded(visit: Visit, staff: Staff, how: str) -> None:
+    """The page deletes everything written under it and starts over."""
     visit.traffic.lets_out = lambda _wire, event: event["key"] != MESSAGE
     customer = visit.open()
     customer.enter("Cleo")
@@ -164,7 +164,7 @@ def test_an_identity_that_is_not_good_any_more(visit: Visit, staff: Staff, how: 
 
 
 def test_a_conversation_is_forgotten(visit: Visit) -> None:
-    """Only after a question that says what is lost; then the next person here finds nothing."""
+    """A confirmation explains what is lost; the next user of the browser finds nothing."""
     customer = visit.open()
     customer.enter("Eva")
     customer.say("stored")
@@ -185,7 +185,7 @@ def test_a_conversation_is_forgotten(visit: Visit) -> None:
 
 
 def test_another_tab_forgets(visit: Visit) -> None:
-    """What one tab shows of a visitor goes when another tab of the browser forgets it."""
+    """A tab clears its visitor when another tab forgets them."""
     first = visit.open()
     first.enter("Fay")
     first.say("stored")
@@ -202,8 +202,8 @@ def test_another_tab_forgets(visit: Visit) -> None:
     begins_anew(first, user)
 
 
-def test_another_tab_keeps_a_name(visit: Visit) -> None:
-    """Meanwhile the identity is never gone, which would tell this tab to forget the person."""
+def test_another_tab_saves_a_name(visit: Visit) -> None:
+    """The identity is never briefly absent, which would make this tab forget the visitor."""
     first = visit.open()
     first.enter("Gil")
     page = first.page.context.new_page()
@@ -223,7 +223,7 @@ def test_another_tab_keeps_a_name(visit: Visit) -> None:
 
 
 def test_storage_is_denied(visit: Visit) -> None:
-    """The identity is kept by the page itself, for as long as it lives."""
+    """The identity is held in memory while the page is open."""
     visit.script = DENY
     customer = visit.open()
     customer.say("all the same")
@@ -237,8 +237,8 @@ def test_storage_is_denied(visit: Visit) -> None:
     assert len(set(proofs) - {None}) == 1
 
 
-def test_only_from_the_site(windows: Windows, tmp_path: Path) -> None:
-    """Where the site has to vouch for everybody, a page that knows nobody asks nothing."""
+def test_site_identity_required(windows: Windows, tmp_path: Path) -> None:
+    """A page without an identity then makes no requests."""
     (tmp_path / "shop.secret").write_text("s" * 32)
     site = {"name": "shop", "secret_file": "shop.secret", "origins": ["https://shop.example"]}
     auth = {"mode": "accounts", "identity": "required", "sites": [site]}
@@ -263,8 +263,8 @@ def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
 
 
 @pytest.mark.parametrize("who", ["this one", "somebody else"])
-def test_a_node_that_cannot_tell_who_was_erased(visit: Visit, staff: Staff, who: str) -> None:
-    """The page reads again, and goes on if it was somebody else."""
+def test_unspecified_erasure(visit: Visit, staff: Staff, who: str) -> None:
+    """The page reloads its data and continues if another user was erased."""
     customer = visit.open()
     customer.enter("Ike")
     customer.say("stored")
@@ -281,8 +281,8 @@ def test_a_node_that_cannot_tell_who_was_erased(visit: Visit, staff: Staff, who:
         customer.sees("stored")
 
 
-def test_tickets_that_let_nobody_in(visit: Visit) -> None:
-    """Two new tickets are asked for, then the page says so and waits for the person."""
+def test_rejected_tickets(visit: Visit) -> None:
+    """The page tries two new tickets, then shows an error and waits for the user."""
     customer = visit.open()
     customer.enter("Jim")
     expect(customer.status).to_have_text("Connected")
@@ -308,7 +308,7 @@ def test_tickets_that_let_nobody_in(visit: Visit) -> None:
 
 
 def test_a_disabled_account(visit: Visit, staff: Staff) -> None:
-    """The page says so and does not come back; a reload makes nobody somebody new."""
+    """The page reports it and does not reconnect; a reload creates no new identity."""
     customer = visit.open()
     customer.enter("Kimi")
     customer.say("stored")
@@ -323,7 +323,7 @@ def test_a_disabled_account(visit: Visit, staff: Staff) -> None:
 
 
 def test_too_many_requests(visit: Visit) -> None:
-    """Who is asked too often is asked again later: a proxy, since nodes count no such requests."""
+    """The page retries later; the limit is a proxy's, since nodes do not limit these requests."""
 
     def refuse(route: Route) -> None:
         origin = route.request.headers.get("origin", "*")
@@ -341,7 +341,7 @@ def test_too_many_requests(visit: Visit) -> None:
 
 
 def test_too_many_messages(windows: Windows, tmp_path: Path) -> None:
-    """Those that came too soon are sent again by themselves, not before a second has passed."""
+    """Rate-limited messages are resent automatically after at least a second."""
     sent_at: dict[str, list[float]] = {}
 
     def note(_wire: Wire, event: Event) -> bool:
@@ -366,13 +366,13 @@ def test_too_many_messages(windows: Windows, tmp_path: Path) -> None:
         again = [times for times in sent_at.values() if len(times) > 1]
         assert again
         for first, second, *_ in again:
-            assert second - first > 0.5  # as this process saw it
+            assert second - first > 0.5  # as measured by this process
         ids = {data["clientId"] for data in visit.traffic.sent(MESSAGE)}
         assert len(ids) == len(texts)
 
 
-def test_the_conversation_as_a_file(windows: Windows, staff: Staff) -> None:
-    """All of it, oldest first, with who wrote and when."""
+def test_transcript_download(windows: Windows, staff: Staff) -> None:
+    """It has all messages, oldest first, with sender and time."""
     customer = windows.customer(staff.urls[0])
     customer.enter("Zoé")
     texts = [f"text {number}" for number in range(3)]

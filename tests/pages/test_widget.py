@@ -1,4 +1,4 @@
-"""The chat on the pages of a site, which is another origin and lets frames keep nothing."""
+"""The widget on a cross-origin site, where frames are denied storage."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ EXAMPLE = Path(__file__).parents[2] / "docs/example-host.html"
 def running(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[tuple[Shop, ClusterProcesses]]:
-    """Run a site and its cluster for all tests that do no harm to them."""
+    """Run a site and its cluster for all tests that do not break them."""
     with shop_and_cluster(tmp_path_factory.mktemp("shop"), shared=True) as both:
         yield both
 
@@ -64,10 +64,10 @@ def open_page(windows: Windows, address: str, *, script: str = DENY_FRAMES) -> W
 
 
 def test_a_visitor_chats_on_a_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
-    """The page keeps for the frame what that may not keep, and both sides see what is said."""
+    """The host page stores data on behalf of the frame, and both sides see the messages."""
     widget = open_page(windows, shop.origin + shop.page())
     expect(widget.launcher).to_be_visible()
-    expect(widget.iframe).to_have_count(0)  # nothing is loaded for who does not ask
+    expect(widget.iframe).to_have_count(0)  # nothing loads until the chat is opened
     widget.enter("Ann of the shop")
     widget.say("is this in stock?")
     desk = signed_in_desk(windows, nodes[1])
@@ -83,14 +83,13 @@ def test_a_visitor_chats_on_a_site(windows: Windows, shop: Shop, nodes: list[str
     handle = widget.iframe.element_handle()
     frame = handle.content_frame() if handle else None
     assert frame is not None
-    assert frame.evaluate("window.touched ?? 0") == 0  # it has not even asked for storage
+    assert frame.evaluate("window.touched ?? 0") == 0  # it never accessed storage
     assert frame.url.startswith(f"{nodes[0]}/chat?site=shop&")
     assert all(key.startswith(f"zmqchat:{nodes[0]}/") for key in widget.kept())
     expect(widget.iframe).to_have_attribute("title", "Chat")
 
 
-def test_nothing_can_be_kept(windows: Windows, shop: Shop) -> None:
-    """Where the page has no storage either, the chat works until it is loaded anew."""
+def test_chat_works_until_reload_without_any_storage(windows: Windows, shop: Shop) -> None:
     widget = open_page(windows, shop.origin + shop.page(), script=DENY)
     widget.enter("Bea")
     widget.say("from memory")
@@ -102,13 +101,13 @@ def test_nothing_can_be_kept(windows: Windows, shop: Shop) -> None:
     widget.is_new()
 
 
-def test_calls_before_it_is_loaded(windows: Windows, shop: Shop) -> None:
-    """They wait for it, in order; what is called later is done at once."""
+def test_calls_before_loading_are_queued(windows: Windows, shop: Shop) -> None:
+    """They run in order; later calls run immediately."""
     calls = 'zmqchat("identify", { name: "Cleo" }); zmqchat("open"); window.old = zmqchat;'
     widget = open_page(windows, shop.origin + shop.page(calls))
     expect(widget.launcher).to_have_attribute("aria-expanded", "true")
     expect(widget.frame.locator("#who")).to_have_text("Cleo")
-    widget.page.evaluate("old('toggle')")  # somebody kept the function of the page
+    widget.page.evaluate("old('toggle')")  # a saved reference to the page's stub
     expect(widget.launcher).to_have_attribute("aria-expanded", "false")
     widget.wait_for("close")
     told = [name for name, _ in widget.page.evaluate("said")]
@@ -120,8 +119,8 @@ def test_calls_before_it_is_loaded(windows: Windows, shop: Shop) -> None:
     assert widget.page.evaluate("window.heard") is None
 
 
-def test_a_page_boots_it_by_itself(windows: Windows, shop: Shop) -> None:
-    """Then nothing is there before, and settings are those of the call."""
+def test_manual_boot(windows: Windows, shop: Shop) -> None:
+    """Nothing is rendered before the call, and its settings apply."""
     widget = open_page(windows, shop.origin + shop.page(data='data-boot="manual"'))
     widget.page.wait_for_function("() => !zmqchat.q.length")
     expect(widget.launcher).to_have_count(0)
@@ -133,7 +132,7 @@ def test_a_page_boots_it_by_itself(windows: Windows, shop: Shop) -> None:
 
 
 def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
-    """Whom the site vouches for is not asked for a name; the next finds nothing of the last."""
+    """An identified user is not asked for a name; the next user sees nothing of the previous."""
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("7", "Zoé")})'))
     widget.launcher.click()
     expect(widget.frame.locator("#who")).to_have_text("Zoé")
@@ -159,11 +158,12 @@ def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> No
     expect(widget.page.get_by_role("button")).to_have_count(1)
     widget.call("boot")
     widget.launcher.click()
-    widget.is_new()  # as anybody
+    widget.is_new()  # anonymous
 
 
-def test_a_user_who_left_without_a_word(windows: Windows, shop: Shop) -> None:
-    """On a page that does not say who is there, nobody sees the conversation of who was."""
+def test_page_without_identify_hides_the_previous_users_conversation(
+    windows: Windows, shop: Shop
+) -> None:
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("9", "Xia")})'))
     widget.launcher.click()
     widget.say("only for me")
@@ -176,9 +176,9 @@ def test_a_user_who_left_without_a_word(windows: Windows, shop: Shop) -> None:
     assert "shop:9" not in "".join(widget.page.evaluate("Object.values(localStorage)"))
 
 
-def test_a_token_that_proves_nothing(windows: Windows, shop: Shop) -> None:
-    """The page is told, and can hand over a better one."""
-    windows.expect_outage()  # the browser notes the refusal as an error of its own
+def test_invalid_site_token(windows: Windows, shop: Shop) -> None:
+    """The host page is notified and can supply a valid one."""
+    windows.expect_outage()  # the browser logs the rejection as a console error
     bad = who("5", "Wei", secret="x" * 32)
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {bad})'))
     (error,) = widget.wait_for("error")
@@ -195,8 +195,11 @@ END_IDENTITY = """() => {
 }"""
 
 
-def test_an_identity_that_has_ended(windows: Windows, shop: Shop) -> None:
-    """The site's token is traded again; if that has ended too, the page is told and keeps all."""
+def test_expired_identity(windows: Windows, shop: Shop) -> None:
+    """The site token is exchanged again.
+
+    If it has expired too, the page is notified and no data is lost.
+    """
     windows.expect_outage()
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("6", "Vic")})'))
     widget.launcher.click()
@@ -208,7 +211,7 @@ def test_an_identity_that_has_ended(windows: Windows, shop: Shop) -> None:
     while not trades:
         widget.page.wait_for_timeout(20)
     with widget.page.expect_response(lambda response: "/api/customers/" in response.url):
-        widget.launcher.click()  # which tells agents where the customer is
+        widget.launcher.click()  # reports the customer's page to agents
     for trade in trades:
         trade.continue_()
     widget.page.unroute("**/api/identity")
@@ -230,7 +233,7 @@ def test_an_identity_that_has_ended(windows: Windows, shop: Shop) -> None:
 
 
 def test_an_identity_that_could_not_be_renewed(windows: Windows, shop: Shop) -> None:
-    """Who connects again has it as soon as a node answers."""
+    """Reconnecting renews it as soon as a node responds."""
     windows.expect_outage()
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("21", "Zoe")})'))
     widget.launcher.click()
@@ -246,14 +249,14 @@ def test_an_identity_that_could_not_be_renewed(windows: Windows, shop: Shop) -> 
     widget.wait_for("error")
     expect(widget.status).to_have_text("Disconnected: signed out")
     again = widget.frame.locator("#reconnect")
-    again.evaluate("(button) => setInterval(() => button.click(), 100)")  # until it is loaded anew
+    again.evaluate("(button) => setInterval(() => button.click(), 100)")  # until it reloads
     widget.page.unroute("**/api/identity")
     widget.sees("still me")
     expect(widget.status).to_have_text("Connected")
 
 
 def test_two_tabs_of_the_site(windows: Windows, shop: Shop) -> None:
-    """What one tab shuts down, or who comes in there, ends the other tab's conversation."""
+    """A shutdown or a different user in one tab ends the other tab's conversation."""
     path = shop.page()
     first = open_page(windows, shop.origin + path)
     first.enter("Una")
@@ -273,8 +276,8 @@ def test_two_tabs_of_the_site(windows: Windows, shop: Shop) -> None:
     expect(first.launcher).to_have_attribute("aria-expanded", "false")
 
 
-def test_a_tab_that_does_not_say_who_is_there(windows: Windows, shop: Shop) -> None:
-    """It ends the chat of the site's user, who has it again where the page knows them."""
+def test_tab_without_identify(windows: Windows, shop: Shop) -> None:
+    """It ends the site user's chat, which returns on a page that identifies them."""
     known = f'zmqchat("identify", {who("2", "Ria")})'
     first = open_page(windows, shop.origin + shop.page(known))
     first.launcher.click()
@@ -286,7 +289,7 @@ def test_a_tab_that_does_not_say_who_is_there(windows: Windows, shop: Shop) -> N
     second.launcher.click()
     second.is_new()
     expect(first.iframe).to_have_count(0)
-    assert first.said("error") == []  # the answer would end the chat of the second
+    assert first.said("error") == []  # a reaction would end the second tab's chat
     first.launcher.click()
     assert first.wait_for("error")[0]["code"] == "unauthenticated"
     first.page.evaluate(known)
@@ -294,7 +297,7 @@ def test_a_tab_that_does_not_say_who_is_there(windows: Windows, shop: Shop) -> N
 
 
 def test_two_tabs_of_one_user_who_signed_in_again(windows: Windows, shop: Shop) -> None:
-    """The tab that was left behind goes on as well, and takes nothing from the other one."""
+    """The older tab keeps working and does not disturb the newer one."""
     calls = f"""const identify = () => zmqchat("identify", {who("22", "Eva")});
         zmqchat("on", "error", ({{ code }}) => code === "unauthenticated" && identify());
         identify();"""
@@ -321,7 +324,7 @@ def test_two_tabs_of_one_user_who_signed_in_again(windows: Windows, shop: Shop) 
 
 
 def test_unread_messages(windows: Windows, shop: Shop, nodes: list[str]) -> None:
-    """They are counted while the chat is closed, over a reload, and are read when it is opened."""
+    """They are counted while the chat is closed, across reloads, until it is opened."""
     widget = open_page(windows, shop.origin + shop.page())
     widget.enter("Rex")
     widget.say("call me back")
@@ -364,7 +367,7 @@ def test_unread_messages(windows: Windows, shop: Shop, nodes: list[str]) -> None
 
 
 def test_messages_that_were_missed(windows: Windows, shop: Shop, nodes: list[str]) -> None:
-    """They are unread, but no news: nothing rings for what a node sends again."""
+    """They count as unread, but resent messages trigger no notification."""
     windows.expect_outage()
     traffic = Traffic()
 
@@ -394,7 +397,7 @@ def test_messages_that_were_missed(windows: Windows, shop: Shop, nodes: list[str
 
 
 def test_unread_is_counted_by_watermarks(windows: Windows, nodes: list[str]) -> None:
-    """Whatever comes twice, late or in another order, the number is the same."""
+    """Duplicate, late or reordered events do not change the count."""
     page = windows.page(f"{nodes[0]}/chat?site=shop")
     counts = page.evaluate(
         """async () => {
@@ -414,8 +417,8 @@ def test_unread_is_counted_by_watermarks(windows: Windows, nodes: list[str]) -> 
     assert counts == [2, 2, 3, 1, 1, 0, 1]
 
 
-def test_the_keyboard(windows: Windows, shop: Shop) -> None:
-    """Opening leads into the chat, Escape out of it; an input method keeps its own Escape."""
+def test_keyboard_focus(windows: Windows, shop: Shop) -> None:
+    """Opening focuses the chat and Escape leaves it, except during IME composition."""
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     widget.launcher.focus()
@@ -441,11 +444,11 @@ def test_the_keyboard(windows: Windows, shop: Shop) -> None:
     expect(widget.box).to_be_focused()
     page.locator("#own").focus()
     widget.call("close")
-    expect(page.locator("#own")).to_be_focused()  # nobody takes the focus from elsewhere
+    expect(page.locator("#own")).to_be_focused()  # the focus is not stolen
 
 
-def test_a_phone(windows: Windows, shop: Shop) -> None:
-    """The chat has the whole screen, and with the keyboard open what is left of it."""
+def test_chat_fills_a_phone_screen(windows: Windows, shop: Shop) -> None:
+    """With the keyboard open, it fills the remaining space."""
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
@@ -484,14 +487,14 @@ def test_a_slow_network(windows: Windows, shop: Shop) -> None:
 
 
 def test_a_page_without_a_charset(windows: Windows, shop: Shop) -> None:
-    """The script says how it is encoded, or the browser takes it for Latin-1 like the page."""
+    """The script declares its encoding, or the browser would assume Latin-1 like the page."""
     tag = f'<script src="{shop.chat}/widget.js" data-site="shop"></script>'
     widget = open_page(windows, shop.origin + shop.put(f'<html lang="zh"><body>{tag}'))
     expect(widget.launcher).to_have_attribute("aria-label", re.compile("[一-龥]"))
 
 
 def test_back_on_a_phone(windows: Windows, shop: Shop) -> None:
-    """It closes the chat; after that, or after another way to close it, it leaves the page."""
+    """Back closes the chat; once it is closed, by any means, Back leaves the page."""
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
@@ -512,7 +515,7 @@ def test_back_on_a_phone(windows: Windows, shop: Shop) -> None:
 
 @pytest.mark.parametrize("kind", ZOOMS)
 def test_a_phone_with_large_text(windows: Windows, shop: Shop, kind: str) -> None:
-    """Upright and on its side, with and without a keyboard, the frame has room to write."""
+    """In portrait and landscape, with and without a keyboard, the frame has room to write."""
     windows.context = {"viewport": {"width": 844, "height": 390}, **TOUCH}
     script = DENY_FRAMES + (LARGE_TEXT if kind == "text" else "")
     widget = open_page(windows, shop.origin + shop.page(), script=script)
@@ -532,8 +535,9 @@ def test_a_phone_with_large_text(windows: Windows, shop: Shop, kind: str) -> Non
         ('data-site="shop"', "fr", "Open chat"),
     ],
 )
-def test_languages(windows: Windows, shop: Shop, data: str, lang: str, label: str) -> None:
-    """What the tag says counts, then the page, then the browser."""
+def test_language_precedence_is_tag_then_page_then_browser(
+    windows: Windows, shop: Shop, data: str, lang: str, label: str
+) -> None:
     widget = open_page(windows, shop.origin + shop.page(data=data, lang=lang))
     widget.is_labelled(label)
     widget.launcher.click()
@@ -543,7 +547,7 @@ def test_languages(windows: Windows, shop: Shop, data: str, lang: str, label: st
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_everybody_can_use_it(
+def test_widget_is_accessible(
     windows: Windows, shop: Shop, scheme: Literal["light", "dark"]
 ) -> None:
     """The page with the launcher, and the chat in its frame, on a screen and on a phone."""
@@ -568,13 +572,12 @@ def test_everybody_can_use_it(
 
 
 def is_accessible(page: Page | Frame) -> None:
-    """Let axe look for what some people could not read, hear or reach."""
+    """Run the axe accessibility checks."""
     results = Axe().run(page)
     assert results.violations_count == 0, results.generate_report()
 
 
-def test_the_look_of_the_page_does_not_matter(windows: Windows, shop: Shop) -> None:
-    """Styles of the site do not reach the launcher."""
+def test_site_styles_do_not_affect_the_launcher(windows: Windows, shop: Shop) -> None:
     widget = open_page(windows, shop.origin + shop.page())
     expect(widget.launcher).to_be_visible()
     before = widget.launcher.bounding_box()
@@ -600,10 +603,8 @@ NEXT_PAGE = """() => {
 }"""
 
 
-def test_a_site_that_navigates_without_loading(
-    windows: Windows, shop: Shop, nodes: list[str]
-) -> None:
-    """The chat goes on, where it was on the screen, and agents see the new page."""
+def test_client_side_navigation(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+    """The chat continues in place, and agents see the new page."""
     widget = open_page(windows, shop.origin + shop.page())
     widget.enter("Jana")
     widget.say("which size?")
@@ -633,7 +634,7 @@ AGAIN = """() => new Promise((loaded) => {
 })"""
 
 
-def test_the_tag_twice(windows: Windows, shop: Shop) -> None:
+def test_duplicate_script_tag(windows: Windows, shop: Shop) -> None:
     """There is one chat, which `shutdown` ends; a tag that runs later brings it back."""
     widget = open_page(windows, shop.origin + shop.page())
     widget.enter("Kim")
@@ -646,18 +647,18 @@ def test_the_tag_twice(windows: Windows, shop: Shop) -> None:
     expect(widget.launcher).to_have_count(1)
 
 
-# -- who is believed ----------------------------------------------------------------------------
+# -- origin checks ------------------------------------------------------------------------------
 
 
 @pytest.fixture
 def context(browser: Browser) -> Iterator[BrowserContext]:
-    """Open a browser whose complaints are expected."""
+    """Open a browser context in which console errors are expected."""
     with browser.new_context() as context:
         yield context
 
 
-def test_a_page_that_nobody_listed(context: BrowserContext, shop: Shop) -> None:
-    """It cannot show the chat, and says what its owner has to do."""
+def test_unlisted_origin(context: BrowserContext, shop: Shop) -> None:
+    """The page cannot show the chat, and explains what its owner must do."""
     page = context.new_page()
     page.goto(shop.foreign_origin + shop.page('zmqchat("open")'))
     widget = Widget(page)
@@ -670,8 +671,7 @@ def test_a_page_that_nobody_listed(context: BrowserContext, shop: Shop) -> None:
     expect(widget.cover).to_be_hidden()
 
 
-def test_a_site_that_nobody_listed(context: BrowserContext, shop: Shop) -> None:
-    """It has no chat."""
+def test_unlisted_site_has_no_chat(context: BrowserContext, shop: Shop) -> None:
     page = context.new_page()
     page.goto(shop.origin + shop.page('zmqchat("open")', data='data-site="other"'))
     assert Widget(page).wait_for("error")[0]["code"] == "not_listed"
@@ -693,8 +693,8 @@ SAY = """([from, type]) => {
 }"""
 
 
-def test_messages_of_others(windows: Windows, shop: Shop) -> None:
-    """Of another window neither the page nor the frame believes anything, whatever its origin."""
+def test_messages_from_other_windows_are_ignored(windows: Windows, shop: Shop) -> None:
+    """By both the page and the frame, whatever their origin."""
     widget = open_page(windows, shop.origin + shop.page())
     widget.enter("Olaf")
     expect(widget.status).to_contain_text("Connected")
@@ -722,8 +722,9 @@ def test_messages_of_others(windows: Windows, shop: Shop) -> None:
     expect(widget.frame.locator("html")).to_have_attribute("lang", "en")
 
 
-def test_a_frame_that_has_gone_elsewhere(context: BrowserContext, shop: Shop) -> None:
-    """What stands in the frame instead of the chat is not believed, being of another origin."""
+def test_frame_that_navigated_to_another_origin_is_ignored(
+    context: BrowserContext, shop: Shop
+) -> None:
     page = context.new_page()
     evil = "<script>parent.postMessage({ zmqchat: 1, type: 'unread', count: 9 }, '*')</script>"
     page.route(
@@ -744,7 +745,7 @@ def test_a_frame_that_has_gone_elsewhere(context: BrowserContext, shop: Shop) ->
 
 
 def test_the_example_page(windows: Windows, shop: Shop) -> None:
-    """The page of the documentation works, in the place of its own cluster at this one."""
+    """The documented example page works when pointed at this cluster."""
     text = EXAMPLE.read_text(encoding="utf-8")
     text = text.replace("http://127.0.0.1:8001", shop.chat).replace('"example"', '"shop"')
     widget = open_page(windows, shop.origin + shop.put(text))
@@ -758,8 +759,7 @@ def test_the_example_page(windows: Windows, shop: Shop) -> None:
     expect(widget.launcher).to_be_visible()
 
 
-def test_a_plain_page(windows: Windows, nodes: list[str]) -> None:
-    """The chat of a site is a page of its own as well."""
+def test_site_chat_works_as_a_standalone_page(windows: Windows, nodes: list[str]) -> None:
     page = windows.page(f"{nodes[0]}/chat?site=shop")
     CustomerPage(page).enter("Nora")
     page.reload()
@@ -768,7 +768,7 @@ def test_a_plain_page(windows: Windows, nodes: list[str]) -> None:
 
 
 def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
-    """The widget goes on over another node when the one that served it is gone."""
+    """The widget fails over when the node that served it dies."""
     with shop_and_cluster(tmp_path) as (shop, cluster):
         windows.expect_outage()
         widget = open_page(windows, shop.origin + shop.page())
@@ -789,7 +789,7 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
 
 
 def test_the_nodes_are_frozen(windows: Windows, tmp_path: Path) -> None:
-    """A phone can close the chat meanwhile, and gets it from whichever node answers again."""
+    """A phone can close the chat meanwhile, and loads it from whichever node answers again."""
     with shop_and_cluster(tmp_path) as (shop, cluster):
         windows.expect_outage()
         widget = open_page(windows, shop.origin + shop.page())
@@ -815,8 +815,8 @@ def test_the_nodes_are_frozen(windows: Windows, tmp_path: Path) -> None:
 LOOK = 'data-colour="#ffd400" data-name="Alpine Shop" data-greeting="Hi there!" data-theme="dark"'
 
 
-def test_the_sites_own_look(windows: Windows, shop: Shop) -> None:
-    """Colour, name, greeting, corner and light, by attributes of the tag; and all is readable."""
+def test_custom_appearance(windows: Windows, shop: Shop) -> None:
+    """Tag attributes set colour, name, greeting, corner and theme; everything stays readable."""
     data = f'data-site="shop" data-position="left" {LOOK}'
     widget = open_page(windows, shop.origin + shop.page(data=data))
     widget.enter("Lara")
@@ -836,7 +836,7 @@ def test_the_sites_own_look(windows: Windows, shop: Shop) -> None:
         is_accessible(part)
 
 
-# For each colour the least contrast of what stands on it, and of what is written in it.
+# The minimum contrast of each colour, both as a background and as text.
 LEAST = """async (colours) => {
     const { contrast, palette, rgbOf } = await import("/pages/customer/appearance.js");
     const grounds = [[241, 242, 245], [27, 29, 35]];
@@ -854,15 +854,14 @@ LEAST = """async (colours) => {
 
 
 def test_every_colour_is_readable(windows: Windows, nodes: list[str]) -> None:
-    """Whatever a site chooses."""
     steps = range(0, 256, 51)
     colours = [f"#{r:02x}{g:02x}{b:02x}" for r in steps for g in steps for b in steps]
     page = windows.customer(nodes[0]).page
     assert page.evaluate(LEAST, colours) >= 4.5
 
 
-def test_an_owner_tries_out_a_look(windows: Windows, nodes: list[str]) -> None:
-    """The chat beside the form wears what is chosen, and the tag says it."""
+def test_appearance_preview(windows: Windows, nodes: list[str]) -> None:
+    """The preview chat and the generated tag both follow the form."""
     page = windows.page(f"{nodes[0]}/look")
     widget = Widget(page)
     expect(widget.frame.get_by_role("heading", name="Chat with us")).to_be_visible()
@@ -883,8 +882,8 @@ def test_an_owner_tries_out_a_look(windows: Windows, nodes: list[str]) -> None:
 COLOUR = "root => getComputedStyle(root).getPropertyValue('--colour')"
 
 
-def test_settings_as_people_type_them(context: BrowserContext, shop: Shop) -> None:
-    """Clear spellings are used; for others the site's own stay, and the console says so."""
+def test_settings_are_parsed_leniently(context: BrowserContext, shop: Shop) -> None:
+    """Unambiguous spellings are accepted; others keep the site's value and log to the console."""
     page = context.new_page()
     warnings: list[str] = []
     page.on("console", lambda message: warnings.append(message.text))
@@ -910,8 +909,8 @@ def test_settings_as_people_type_them(context: BrowserContext, shop: Shop) -> No
     ]
 
 
-def test_colours_are_those_of_the_configuration(windows: Windows, shop: Shop) -> None:
-    """The tag takes every name that nodes.yaml takes, for the same colour."""
+def test_colour_names_match_the_configuration(windows: Windows, shop: Shop) -> None:
+    """The tag accepts every name that nodes.yaml accepts, for the same colour."""
     names = webcolors.names()
     page = open_page(windows, shop.origin + shop.page()).page
     page.locator("zmqchat-widget").wait_for(state="attached")
@@ -926,7 +925,7 @@ def test_colours_are_those_of_the_configuration(windows: Windows, shop: Shop) ->
 
 
 def test_a_visitor_in_a_frame_is_asked_for_an_address(windows: Windows, shop: Shop) -> None:
-    """Safari may forget them within days, so the name that the site says is not enough."""
+    """Safari may forget them within days, so the name from the site is not enough."""
     widget = open_page(windows, shop.origin + shop.page('zmqchat("identify", { name: "Lia" })'))
     widget.launcher.click()
     widget.say("hello")
@@ -938,8 +937,7 @@ def test_a_visitor_in_a_frame_is_asked_for_an_address(windows: Windows, shop: Sh
     expect(widget.frame.locator("#reach")).to_be_hidden()
 
 
-def test_a_site_that_knows_little_of_its_user(windows: Windows, shop: Shop) -> None:
-    """Null is nothing, and no name."""
+def test_null_user_fields_are_treated_as_absent(windows: Windows, shop: Shop) -> None:
     known = "{ id: null, name: null, email: null, token: null, fields: { Plan: null } }"
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {known})'))
     widget.launcher.click()

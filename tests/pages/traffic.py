@@ -1,4 +1,4 @@
-"""What passes between a page and its nodes, noted by a test, and over WebSockets bent as well."""
+"""Records the traffic between a page and its nodes, and can alter WebSocket events."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Event = dict[str, Any]
 
 
 class Wire:
-    """One connection of a page: events may be kept from passing, or answered in place of a node."""
+    """One connection of a page; events can be blocked, or answered on behalf of the node."""
 
     def __init__(self, route: WebSocketRoute, traffic: Traffic) -> None:
         self.number = len(traffic.wires) + 1
@@ -73,17 +73,17 @@ class Traffic:
         page.route_web_socket(SOCKETS, lambda route: self.wires.append(Wire(route, self)))
 
     def sent(self, key: int) -> list[Event]:
-        """The data of all events of a key that the page has sent, on whichever connection."""
+        """The data of all events with this key that the page has sent, on any connection."""
         return [event["data"] for wire in self.wires for event in wire.sent if event["key"] == key]
 
     def received(self, key: int) -> list[Event]:
-        """The data of all events of a key that nodes have sent."""
+        """The data of all events with this key that nodes have sent."""
         wires = self.wires
         return [event["data"] for wire in wires for event in wire.received if event["key"] == key]
 
 
 class Asked:
-    """What a page asks of nodes over REST, and how it proves who asks."""
+    """Records a page's REST requests and their credentials."""
 
     def __init__(self) -> None:
         self._requests: list[Request] = []
@@ -93,15 +93,15 @@ class Asked:
         page.on("request", self._note)
 
     def urls(self, part: str) -> list[str]:
-        """All addresses that were asked and have this part."""
+        """All requested URLs that contain this part."""
         return [request.url for request in self._of(part)]
 
     def bodies(self, part: str) -> list[Any]:
-        """What was posted there."""
+        """The bodies posted to matching URLs."""
         return [request.post_data_json for request in self._of(part)]
 
     def proofs(self, part: str) -> list[str | None]:
-        """The Authorization of everything that was asked there."""
+        """The Authorization headers sent to matching URLs."""
         return [request.headers.get("authorization") for request in self._of(part)]
 
     def _note(self, request: Request) -> None:
@@ -114,6 +114,6 @@ class Asked:
 def wait_for(
     page: ChatPage, count: int, seen: Sequence[object] | Callable[[], Sequence[object]]
 ) -> None:
-    """Wait until so many were seen; the time limit of every test is the deadline."""
+    """Wait until this many were seen; bounded by the test timeout."""
     while len(seen() if callable(seen) else seen) < count:
         page.page.wait_for_timeout(20)
