@@ -1,4 +1,4 @@
-"""The kinds of mesh a story is told in: most other tests have a direct one, so here it is long."""
+"""Mesh kinds as test parameters; the direct mesh is marked long, since most other tests use it."""
 
 from __future__ import annotations
 

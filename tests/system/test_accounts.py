@@ -1,4 +1,4 @@
-"""People with accounts move between real nodes that are killed, by what their pages have."""
+"""Signed-in users fail over between real nodes, using only the credentials their pages hold."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ pytestmark = pytest.mark.cluster
 
 SIGN_IN_AGAIN = 4500
 ROUNDS = 40
-PATIENT = 1000  # tries
+PATIENT = 1000  # attempts
 
 
 async def address_on(cluster: ClusterProcesses, name: str, person: Person) -> str:
-    """Ask for an address until it is one of this node.
+    """Request addresses until one points to this node.
 
-    The node with the most sessions gets no more of them, so others come until it has not.
+    The busiest node gets no new sessions, so other clients connect until it is not the busiest.
     """
     wanted = cluster.url_of[name].replace("http", "ws", 1)
     async with contextlib.AsyncExitStack() as others:
@@ -46,7 +46,7 @@ async def address_on(cluster: ClusterProcesses, name: str, person: Person) -> st
 async def killed_while_they_write(
     cluster: ClusterProcesses, victim: str, ann: Client, anna: Client
 ) -> list[Message]:
-    """Kill a node in the midst of writing; return what was acknowledged, before it and after."""
+    """Kill a node during writes; return the messages acknowledged before and after."""
 
     async def write(client: Client, to: str | None) -> list[Message]:
         stored = []
@@ -61,17 +61,17 @@ async def killed_while_they_write(
 
 
 async def refused(address: str, user: str) -> bool:
-    """Connect, and tell whether the ticket let nobody in."""
+    """Connect, and return whether the ticket was rejected."""
     client = V1Client(user)
     await client.open(address, "zmqchat.v1")
     await client.ended()
     return client.close_code == SIGN_IN_AGAIN and client.events == []
 
 
-async def test_people_move_between_nodes_that_are_killed(tmp_path: Path) -> None:
-    """An agent by the renewal token, a visitor by the identity; nothing acknowledged is lost.
+async def test_users_fail_over_when_nodes_are_killed(tmp_path: Path) -> None:
+    """Agents use the renewal token, visitors their identity; no acknowledged message is lost.
 
-    Tickets of a life that is over open nothing: neither on other nodes nor in the next life.
+    Tickets of a dead incarnation are invalid, both on other nodes and after the restart.
     """
     with ClusterProcesses(tmp_path, nodes=3, auth={"mode": "accounts"}) as cluster:
         with open_database(f"sqlite:///{cluster.database}") as transactions:
@@ -100,7 +100,7 @@ async def test_people_move_between_nodes_that_are_killed(tmp_path: Path) -> None
 
 
 async def history(url: str, person: Person) -> dict[str, int]:
-    """Read the seqs of a conversation by client id; each is there once."""
+    """Read the seqs of a conversation by client id; each must occur once."""
     response = await ask(f"{url}/chatMsg/getHistoryChat/{person.user}?limit=500", person)
     rows = {row["clientId"]: row["seq"] for row in data_of(response)}
     assert len(rows) == len(json.loads(response.body)["data"])

@@ -1,4 +1,4 @@
-"""Backups of a cluster that people write to, and what is there once one is restored."""
+"""Backup and restore of a cluster under write load."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ CUSTOMERS = ("u1", "u2", "u3", "u4")
 
 @pytest.fixture(scope="session", params=["server", "sqlite"])
 def make_settings(request: pytest.FixtureRequest) -> Callable[[], dict[str, Any]]:
-    """Makes what a cluster is told of its database, of every kind in turn."""
+    """A factory of cluster database settings, for each kind of database."""
     if request.param == "sqlite":
         return dict
     server: Server = request.getfixturevalue("server")
@@ -40,7 +40,7 @@ def cluster(
 
 
 async def _run(cluster: ClusterProcesses, *args: str) -> tuple[int, str]:
-    """Run a command with the cluster's file; return its exit code and its output."""
+    """Run a command with the cluster's configuration; return its exit code and its output."""
     log = cluster.folder / f"{args[0]}.log"
     config = () if args[0] == "verify" else ("--config", str(cluster.config_file))
     with Process(log, (*ZMQCHAT, *args, *config), cwd=cluster.folder) as process:
@@ -58,7 +58,7 @@ async def _epoch(url: str) -> str:
 def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
     cluster: ClusterProcesses,
 ) -> None:
-    """It is whole, replaces what came later, and is refused while nodes live."""
+    """The restore is complete, replaces later data, and is rejected while nodes are running."""
 
     async def write_and_save() -> tuple[dict[str, dict[str, int]], str]:
         clients = [
@@ -101,7 +101,7 @@ def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
 
 
 async def _go_on(writers: list[Writer]) -> None:
-    """Wait until each has had some more answers."""
+    """Wait until every writer has received more acknowledgements."""
     counts = [len(writer.acknowledged) for writer in writers]
     await until(
         "everybody to go on",

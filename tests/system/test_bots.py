@@ -1,4 +1,4 @@
-"""Bots on real nodes: what they are told, what customers are told of them, and how they end."""
+"""Bots on real nodes: the events they receive, how customers see them, and how they stop."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ from zmqchat.store.transactions import open_database
 pytestmark = pytest.mark.cluster
 
 
-async def test_a_bot_works_and_is_nobody_at_the_desk(tmp_path: Path) -> None:
-    """On any node; it learns of everything, also that a person has taken over."""
+async def test_bot_works_without_counting_as_an_agent(tmp_path: Path) -> None:
+    """On any node it receives all events, including a takeover by a human agent."""
     with ClusterProcesses(tmp_path, auth={"mode": "accounts"}) as cluster:
         first, second = cluster.urls
         with open_database(f"sqlite:///{cluster.database}") as transactions:
@@ -71,7 +71,7 @@ async def test_a_bot_works_and_is_nobody_at_the_desk(tmp_path: Path) -> None:
         team: dict[str, tuple[str, bool]] = {}
         while (
             team != expected
-        ):  # the desk may be at the other node, which knows it a little earlier
+        ):  # the desk may be on the other node, which learns it slightly earlier
             rows = data_of(await ask(f"{first}/api/team", anna))
             team = {one["user"]: (one["role"], one["here"]) for one in rows}
         await desk.say("Let me look.", to=zoe.user)

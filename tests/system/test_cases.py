@@ -1,4 +1,4 @@
-"""What agents do with a conversation, for colleagues on other nodes, and for nobody else."""
+"""Case changes reach agents on other nodes, but never customers."""
 
 from __future__ import annotations
 
@@ -32,21 +32,21 @@ SECRET = "the customer is difficult"
 
 
 async def act(url: str, agent: Person, user: str, **wanted: Any) -> Any:
-    """Let an agent do something with somebody's case; return the answer."""
+    """Have an agent act on a customer's case; return the response."""
     headers = {"X-XSRF-Token": agent.xsrf}
     return await ask(f"{url}/api/conversations/{user}/case", agent, wanted, **headers)
 
 
 def newest(agent: V1Client) -> dict[str, Any]:
-    """The case that an agent was told last."""
+    """The last case update that an agent received."""
     case: dict[str, Any] = max(
         (event["data"]["case"] for event in agent.of(Key.CASE)), key=lambda case: case["version"]
     )
     return case
 
 
-async def test_colleagues_know_whose_a_conversation_is(tmp_path: Path) -> None:
-    """On every node; and no way that serves the customer tells of it, nor of notes."""
+async def test_assignment_reaches_colleagues_on_every_node(tmp_path: Path) -> None:
+    """No customer-facing interface reveals the assignment or notes."""
     auth = {"mode": "accounts"}
     with ClusterProcesses(tmp_path, nodes=2, auth=auth, sessions={"agent": "many"}) as cluster:
         first, second = cluster.urls

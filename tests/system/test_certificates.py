@@ -1,4 +1,4 @@
-"""A cluster that speaks HTTPS by itself, and the signal that renews its certificate."""
+"""A cluster that serves HTTPS directly, and certificate reload on SIGHUP."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ TLS = {"cert": "tls.pem", "key": "tls.key"}
 
 
 def install(folder: Path, name: str) -> bytes:
-    """Make a certificate, put it where a cluster finds it, and return it as it is shown."""
+    """Create and install a certificate for the cluster; return it as nodes present it."""
     make_authority(folder, name)
     for end in ("pem", "key"):
         shutil.copy(folder / f"{name}.{end}", folder / f"tls.{end}")
@@ -34,14 +34,14 @@ def install(folder: Path, name: str) -> bytes:
 
 
 def shown_by(url: str) -> bytes:
-    """The certificate that a node shows."""
+    """The certificate that a node presents."""
     parts = urlsplit(url)
     pem = ssl.get_server_certificate((str(parts.hostname), int(parts.port or 0)))
     return ssl.PEM_cert_to_DER_cert(pem)
 
 
 def test_a_cluster_over_https_renews_its_certificate(tmp_path: Path) -> None:
-    """Nodes send their clients to https, and take a new certificate when they get SIGHUP."""
+    """Nodes give clients https URLs, and load a new certificate on SIGHUP."""
     first = install(tmp_path, "first")
     with ClusterProcesses(tmp_path, tls=TLS) as cluster:
         assert all(url.startswith("https://127.0.0.1:") for url in cluster.urls)
@@ -67,7 +67,7 @@ def test_a_cluster_over_https_renews_its_certificate(tmp_path: Path) -> None:
 
 
 def test_nodes_and_commands_trust_the_clusters_own_certificate(tmp_path: Path) -> None:
-    """Also if no authority has signed it: nodes ask each other for page files, commands ask all."""
+    """Even if self-signed: nodes fetch page files from each other, and commands query nodes."""
     install(tmp_path, "first")
     with ClusterProcesses(tmp_path, tls=TLS) as cluster:
         argv = (*ZMQCHAT, "status", "--config", str(cluster.config_file))
@@ -77,8 +77,7 @@ def test_nodes_and_commands_trust_the_clusters_own_certificate(tmp_path: Path) -
         assert "cannot get page files" not in cluster.log("n1")
 
 
-def test_a_whole_cluster_announces_https_and_is_renewed(tmp_path: Path) -> None:
-    """`zmqchat up` says where to go, and passes a hangup on to its nodes."""
+def test_up_announces_https_and_forwards_sighup(tmp_path: Path) -> None:
     first = install(tmp_path, "first")
     nodes = [{"name": "n1", "http": "127.0.0.1:0"}]
     (tmp_path / "nodes.yaml").write_text(
@@ -94,8 +93,8 @@ def test_a_whole_cluster_announces_https_and_is_renewed(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("spoiled", ["tls.pem", "tls.key"])
-def test_a_node_whose_certificate_cannot_be_used(tmp_path: Path, spoiled: str) -> None:
-    """It says so in one line, with the exit code of a configuration that is wrong."""
+def test_unusable_certificate_stops_the_node(tmp_path: Path, spoiled: str) -> None:
+    """It prints one line and exits with the code for an invalid configuration."""
     install(tmp_path, "first")
     (tmp_path / spoiled).unlink()
     nodes = [{"name": "n1", "http": "127.0.0.1:0"}]

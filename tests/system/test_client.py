@@ -21,7 +21,7 @@ CUSTOMERS = [f"u{number}" for number in range(8)]
 
 
 async def write(customer: Client, over: asyncio.Event) -> int:
-    """Write one message after the other until it is over; return how many."""
+    """Write messages until stopped; return how many."""
     count = 0
     while not over.is_set():
         count += 1
@@ -31,7 +31,7 @@ async def write(customer: Client, over: asyncio.Event) -> int:
 
 
 async def read(desk: Client, counts: dict[str, int]) -> None:
-    """Count what comes: it has to come in order."""
+    """Count incoming messages and check their order."""
     async for event in desk:
         if isinstance(event, Message):
             counts[event.conversation] += 1
@@ -39,7 +39,7 @@ async def read(desk: Client, counts: dict[str, int]) -> None:
 
 
 async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
-    """They go where the node that leaves tells them to, and go on."""
+    """Clients reconnect where the draining node directs them, and continue."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(CUSTOMERS, 0)
@@ -64,7 +64,7 @@ async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
 
 
 async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> None:
-    """Messages are stored by another one, whether they go by WebSocket or by REST."""
+    """Another node stores the messages, whether sent by WebSocket or by REST."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
         async with (
             Client.connect(cluster.urls, Name("u1"), retries=3) as first,
@@ -79,10 +79,8 @@ async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> No
                 assert (await second.send("later", delay=3600)).due_at is not None
 
 
-def test_the_first_example_works_as_it_stands(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    """Against a cluster that keeps accounts, as the one of `scripts/run`."""
+def test_first_example_works_unchanged(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """Runs against a cluster in accounts mode, like that of `scripts/run`."""
     text = (Path(__file__).parents[2] / "docs/client.md").read_text(encoding="utf-8")
     example = text.partition("```python\n")[2].partition("```")[0]
     with ClusterProcesses(tmp_path, nodes=1, auth={"mode": "accounts"}) as cluster:

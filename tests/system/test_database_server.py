@@ -1,4 +1,4 @@
-"""A cluster whose messages are kept on a database server, which may go away for a while."""
+"""A cluster on a database server that has temporary outages."""
 
 from __future__ import annotations
 
@@ -28,14 +28,12 @@ async def _restart(server: Server) -> None:
 
 async def _crash(server: Server) -> None:
     server.kill()
-    await asyncio.sleep(0.3)  # an outage that nobody can miss
+    await asyncio.sleep(0.3)  # long enough for every client to notice
     server.launch()
 
 
-async def test_a_database_server_that_goes_away_loses_nothing(
-    tmp_path: Path, server_type: type[Server]
-) -> None:
-    """It is restarted and killed while four customers write; nodes say so, and go on."""
+async def test_database_outage_loses_no_messages(tmp_path: Path, server_type: type[Server]) -> None:
+    """The server is restarted and killed under write load; nodes report it and recover."""
     with (
         server_type(tmp_path / "server") as server,
         ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster,
@@ -72,7 +70,7 @@ async def test_a_database_server_that_goes_away_loses_nothing(
 
 
 async def _all_go_on(writers: list[Writer]) -> None:
-    """Wait until everybody has had some more messages acknowledged."""
+    """Wait until every writer has had some more messages acknowledged."""
     before = [len(writer.acknowledged) for writer in writers]
     await until(
         "everybody goes on writing",
@@ -84,7 +82,7 @@ async def _all_go_on(writers: list[Writer]) -> None:
 async def _noticed(
     urls: list[str], server: Server, away: Callable[[Server], Awaitable[None]]
 ) -> None:
-    """Send the server away; see that each node is not ready meanwhile, and ready again later."""
+    """Take the server down; check that each node becomes unready and later recovers."""
     watching = [asyncio.ensure_future(_becomes(url, 503)) for url in urls]
     await asyncio.sleep(0)
     await away(server)
@@ -102,7 +100,7 @@ async def _becomes(url: str, code: int) -> bytes:
 
 
 def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> None:
-    """Names that differ in case or accent stay apart, across nodes and after a restart."""
+    """Names that differ in case or accent stay distinct, across nodes and after a restart."""
     names = ("Zoe", "zoe", "zoé")
 
     async def before(urls: list[str]) -> None:
@@ -136,8 +134,8 @@ def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> None:
 
 
 @pytest.mark.long
-async def test_of_two_logins_at_the_same_moment_one_stays(tmp_path: Path, server: Server) -> None:
-    """The server's rows decide: of two nodes that ask at once, one gives the newer login."""
+async def test_one_of_two_simultaneous_logins_survives(tmp_path: Path, server: Server) -> None:
+    """The database decides which of the two logins is newer."""
     with ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster:
         urls = cluster.urls
         last = None
@@ -154,7 +152,7 @@ async def test_of_two_logins_at_the_same_moment_one_stays(tmp_path: Path, server
 
 
 async def _stays(pair: list[V1Client]) -> V1Client:
-    """Wait until one of two is told to go and closed; return the other."""
+    """Wait until one of two sessions is replaced and closed; return the other."""
     await until(
         "one is closed",
         lambda: any(client.close_code for client in pair),

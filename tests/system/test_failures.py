@@ -1,6 +1,6 @@
-"""Nodes that are killed or frozen: desks are told soon, nothing wrong, and nothing is left.
+"""Killed and frozen nodes: desks get prompt, correct presence updates with no stale users.
 
-``scripts/restarts kills`` measures how soon; the limits here are several times as wide.
+``scripts/restarts kills`` measures the delays; the limits here are several times larger.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ VICTIMS = ("n5", "n4", "n5")
 async def test_users_of_a_killed_node_are_soon_not_online(
     tmp_path: Path, topology: str, forwarders: int, most_s: float
 ) -> None:
-    """On no desk; who has come elsewhere is never told as offline; a new life brings no ghosts."""
+    """Users who moved to another node never appear offline, and a restart revives no sessions."""
     with ClusterProcesses(
         tmp_path, nodes=5, topology=topology, forwarders=forwarders, **SETTINGS
     ) as cluster:
@@ -40,10 +40,10 @@ async def test_users_of_a_killed_node_are_soon_not_online(
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-async def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
+async def test_users_of_a_frozen_node_are_unknown_until_it_resumes(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
-    """Then everybody agrees again, the frozen node too."""
+    """Afterwards all nodes agree again, including the frozen one."""
     with ClusterProcesses(
         tmp_path, nodes=3, topology=topology, forwarders=forwarders, **SETTINGS
     ) as cluster:
@@ -57,7 +57,7 @@ async def test_users_of_a_frozen_node_are_unknown_until_it_goes_on(
 
 @pytest.mark.long
 def test_a_crowd_that_loses_its_node_comes_back_unnoticed(tmp_path: Path) -> None:
-    """All of it is connected again before an agent sees one of them offline."""
+    """All clients reconnect before an agent sees any of them offline."""
     program = (sys.executable, "-m", "tests.tools.restarts", "storm")
     with Process(tmp_path / "log", [*program, "--arriving=100", "--returning=100"]) as storm:
         assert storm.wait() == 0, storm.last_words

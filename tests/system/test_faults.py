@@ -1,4 +1,4 @@
-"""A short run of everything that can break; `scripts/faults` runs for as long as it is asked to."""
+"""A short run of every fault; `scripts/faults` does longer runs."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SEED = 7
 
 
 def outcome_of(plan: Plan, database: Database, folder: Path) -> Outcome:
-    """Run a plan with what is possible here, and check that all is well."""
+    """Run a plan with the faults available on this machine, and assert a clean outcome."""
     with changing_network(), Site(folder, database, wires=True) as site:
         faults = possible(site, plan.faults)
         outcome = asyncio.run(Run(site, plan._replace(faults=faults)).outcome())
@@ -47,7 +47,7 @@ def test_nothing_is_lost_whatever_breaks(tmp_path: Path) -> None:
 def test_nothing_is_lost_when_the_database_server_breaks(
     tmp_path: Path, server_type: type[Server]
 ) -> None:
-    """It is killed, frozen, locked and out of reach of a node, with nodes that die meanwhile."""
+    """It is killed, frozen, locked and cut off from a node, while nodes also die."""
     faults = (*SERVER_FAULTS, *LINK_FAULTS, "lock-database", "silent-death")
     plan = Plan(SEED, seconds=15, every_s=1.5, customers=20, faults=faults)
     outcome = outcome_of(plan, ServerDatabase(tmp_path, server_type), tmp_path)
@@ -58,7 +58,7 @@ def test_nothing_is_lost_when_the_database_server_breaks(
 def test_nothing_is_lost_when_another_database_takes_over(
     tmp_path: Path, server_type: type[Server]
 ) -> None:
-    """The member of a cluster that writes is killed or frozen, another one or the proxy killed."""
+    """The writer is killed or frozen, or another member or the proxy is killed."""
     kind = GroupReplication if server_type is MysqlServer else Galera
     if kind is Galera and HAPROXY is None:
         pytest.skip("haproxy is missing")

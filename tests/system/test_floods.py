@@ -1,4 +1,4 @@
-"""Floods from outside: whoever behaves is served, and the nodes' memory stays as it is."""
+"""Under floods, well-behaved clients are still served and node memory stays bounded."""
 
 from __future__ import annotations
 
@@ -33,19 +33,19 @@ from zmqchat.web.server.proxies import FORWARDED_FOR
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-PACE_S = 0.02  # each customer writes so often
+PACE_S = 0.02  # interval between a customer's messages
 CUSTOMERS = 3
 QUIET_S = 2.0
-HEADER_TIMEOUT_S = 10.0  # by then a slow machine, too, has made all connections of a flood
-MOST_P99_S = 1.0  # several times as long as anybody waits
-MOST_TIMES = 10  # as long as in quiet, on a machine that is slow then, too
+HEADER_TIMEOUT_S = 10.0  # enough for a slow machine to open all connections of a flood
+MOST_P99_S = 1.0  # several times the usual latency
+MOST_TIMES = 10  # allowed multiple of the idle latency, for slow machines
 MOST_GROWTH_KIB = 64 * 1024
-MOST_LOOP_MS = 50  # several times what anything takes
+MOST_LOOP_MS = 50  # several times the slowest request
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterProcesses]:
-    """Two nodes with the limits that they have by default, but for one patience."""
+    """Two nodes with default limits, except for one timeout."""
     limits = {"header_timeout_s": HEADER_TIMEOUT_S, "customer": {"messages_per_s": 100}}
     folder = tmp_path_factory.mktemp("floods")
     with ClusterProcesses(folder, shared=True, limits=limits) as running:
@@ -53,10 +53,10 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterProcess
 
 
 class Seen(NamedTuple):
-    """How others fared for a while."""
+    """The service that well-behaved clients received during a period."""
 
     p99_s: float
-    growth_kib: dict[str, int]  # of each node
+    growth_kib: dict[str, int]  # per node
 
 
 def rss_kib(process: Process) -> int:
@@ -68,7 +68,7 @@ def rss_kib(process: Process) -> int:
 
 
 def metric(url: str, name: str) -> float:
-    """A number that a node counts."""
+    """Read one metric of a node."""
     with urllib.request.urlopen(f"{url}/metrics", timeout=15, context=believing()) as answer:
         match = re.search(rf"^{re.escape(name)} ([0-9.e+]+)$", answer.read().decode(), re.MULTILINE)
     assert match is not None, name
@@ -140,7 +140,7 @@ async def by_name(cluster: ClusterProcesses) -> list[V1Client]:
 
 
 async def by_proof(cluster: ClusterProcesses) -> list[V1Client]:
-    """Connect an agent and visitors in accounts mode, each to the node that it is told."""
+    """Connect an agent and visitors in accounts mode, each to the node it is assigned."""
     (url,) = cluster.urls
     visitors = [await visitor(url) for _ in range(CUSTOMERS)]
     return [await connected(url, one) for one in (await sign_in(url, "anna"), *visitors)]
@@ -164,7 +164,7 @@ def endure(
 
 
 def test_ten_thousand_messages_in_a_second(cluster: ClusterProcesses) -> None:
-    """A session that sends them is closed after ten bursts too many; few of them are stored."""
+    """The session is closed after exceeding the limit by ten bursts; few messages are stored."""
     codes: list[int] = []
 
     async def flood(url: str) -> None:
@@ -201,7 +201,7 @@ def test_ten_thousand_messages_in_a_second(cluster: ClusterProcesses) -> None:
 async def half_open(
     address: tuple[str, int], source: str, count: int, *beginnings: bytes
 ) -> list[socket.socket]:
-    """Make connections from one address that each begin in one of these ways, and say no more."""
+    """Open connections from one address that each send one of these prefixes and then stall."""
     loop = asyncio.get_running_loop()
     made = []
     for number in range(count):
@@ -212,7 +212,7 @@ async def half_open(
         with contextlib.suppress(OSError):
             await loop.sock_sendall(one, beginnings[number % len(beginnings)])
         made.append(one)
-        await asyncio.sleep(0)  # who measures is in this loop too
+        await asyncio.sleep(0)  # the measuring clients share this loop
     return made
 
 
@@ -222,7 +222,7 @@ async def half_open(
 def test_two_thousand_half_open_handshakes(
     cluster: ClusterProcesses, sources: int, refused: int, crowded_out: int, late: int
 ) -> None:
-    """Of each address a hundred are kept for a while, and two hundred of all of them."""
+    """Up to a hundred per address and two hundred in total stay open for a while."""
 
     async def flood(url: str) -> None:
         parts = urlsplit(url)
@@ -259,11 +259,11 @@ def is_closed(one: socket.socket) -> bool:
 
 
 def beginnings_of_tls() -> tuple[bytes, bytes]:
-    """What a client says first, and the beginning of the longest that OpenSSL makes room for."""
+    """A ClientHello, and the start of the largest one that OpenSSL allocates memory for."""
     said = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
         believing().wrap_bio(ssl.MemoryBIO(), said).do_handshake()
-    record = b"\x16\x03\x01\x40\x00"  # has 16 KiB of a handshake
+    record = b"\x16\x03\x01\x40\x00"  # announces a 16 KiB handshake record
     length = 131_000
     long = b"\x01" + length.to_bytes(3, "big") + bytes(length)
     parts = [long[start : start + 0x4000] for start in range(0, length - 0x4000, 0x4000)]
@@ -271,8 +271,8 @@ def beginnings_of_tls() -> tuple[bytes, bytes]:
 
 
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
-def test_handshakes_of_tls_that_are_left_half_way(tmp_path: Path) -> None:
-    """However many addresses leave them, memory is bounded, and who comes meanwhile is served."""
+def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
+    """Memory is bounded for any number of addresses, and new clients are still served."""
     make_authority(tmp_path, "server")
     tls = {"cert": f"{tmp_path}/server.pem", "key": f"{tmp_path}/server.key"}
     beginnings = beginnings_of_tls()
@@ -297,11 +297,11 @@ def test_handshakes_of_tls_that_are_left_half_way(tmp_path: Path) -> None:
         assert metric(url, 'zmqchat_limited_total{limit="half_open"}') >= 3800
 
 
-def test_a_stranger_keeps_nobody_out(tmp_path: Path) -> None:
-    """Whose browser has signed in before comes in from anywhere, also after a restart."""
+def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Path) -> None:
+    """A browser that has signed in before can do so from any address, even after a restart."""
 
     async def guess(url: str) -> None:
-        """Guess for so long that the account has to wait for seconds."""
+        """Guess until the account is throttled for several seconds."""
         body = {"name": "anna", "password": "a guess"}
         stranger = Person("stranger", {FORWARDED_FOR: "192.0.2.1"})
         wait_s = tries = 0
@@ -329,7 +329,7 @@ def test_a_stranger_keeps_nobody_out(tmp_path: Path) -> None:
 
 
 def test_a_thousand_sign_ins(tmp_path: Path) -> None:
-    """Who guesses passwords has to wait, and nobody else does; few are looked at at all."""
+    """Only the guessing client is throttled, and few passwords are checked at all."""
     limits = {"customer": {"messages_per_s": 100}}
     auth = {"mode": "accounts"}
     with ClusterProcesses(tmp_path, nodes=1, limits=limits, auth=auth) as cluster:
@@ -350,8 +350,8 @@ def test_a_thousand_sign_ins(tmp_path: Path) -> None:
         assert statuses[429] > 900
 
 
-async def test_no_request_holds_a_node_up(tmp_path: Path) -> None:
-    """The dearest of each kind takes milliseconds of the event loop before others have a turn."""
+async def test_no_request_blocks_the_event_loop(tmp_path: Path) -> None:
+    """The most expensive request of each kind yields within milliseconds."""
     with watched_node(tmp_path) as (cluster, times):
         world = await furnished(cluster)
         spent = {ask: await cost(world, ask, times) for ask in ASKS}

@@ -1,6 +1,6 @@
-"""Forwarders that are gone for a while: one of two, and the only one.
+"""Forwarder outages: one of two, and the only one.
 
-``scripts/restarts`` measures how soon desks know; the limits here are several times as wide.
+``scripts/restarts`` measures the delays; the limits here are several times larger.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from tests.tools.restarts.scenario import SETTINGS, Scene
 
 pytestmark = pytest.mark.cluster
 
-AWAY_S = 7.0  # longer than a node may be silent, and than users linger
+AWAY_S = 7.0  # longer than the node timeout and the users' linger time
 
 
-async def test_with_one_of_two_nothing_changes(tmp_path: Path) -> None:
-    """No desk is told anything but that somebody left; messages arrive; and so with the other."""
+async def test_losing_one_of_two_forwarders_changes_nothing(tmp_path: Path) -> None:
+    """Whichever one is down, messages arrive and desks see only real departures."""
     with ClusterProcesses(
         tmp_path, nodes=2, topology="forwarder", forwarders=2, **SETTINGS
     ) as cluster:
@@ -46,8 +46,8 @@ async def test_with_one_of_two_nothing_changes(tmp_path: Path) -> None:
         await scene.close()
 
 
-async def test_while_the_only_one_is_away_the_others_are_unknown(tmp_path: Path) -> None:
-    """Nobody is told offline who was not, and soon after its return all is right again."""
+async def test_remote_users_are_unknown_while_the_only_forwarder_is_down(tmp_path: Path) -> None:
+    """No user is wrongly reported offline, and presence recovers soon after it returns."""
     with ClusterProcesses(
         tmp_path, nodes=2, topology="forwarder", forwarders=1, **SETTINGS
     ) as cluster:

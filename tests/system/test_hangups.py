@@ -13,7 +13,7 @@ pytestmark = pytest.mark.cluster
 
 
 def test_a_log_that_was_rotated_is_reopened(tmp_path: Path) -> None:
-    """By nodes without a certificate, and by forwarders."""
+    """Applies to nodes without a certificate, and to forwarders."""
     with ClusterProcesses(tmp_path, nodes=1, topology="forwarder", forwarders=1) as cluster:
         for name in ("n1", "f1"):
             log = tmp_path / f"{name}.log"

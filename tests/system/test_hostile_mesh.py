@@ -1,4 +1,4 @@
-"""Strangers on the mesh: what they send is counted and dropped, and the chat goes on."""
+"""Invalid frames on the mesh are counted and dropped, and chat continues."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from zmqchat.protocol.mesh_frames import (
 pytestmark = pytest.mark.cluster
 
 CHAT = ChatFrame(ChatKind.MESSAGE, Audience.ALL, "u1", 1, b'{"key":3,"data":{}}')
-FLAGS = 2 + 2  # where the flags stand, after topic, version and type
+FLAGS = 2 + 2  # offset of the flags, after topic, version and type
 
 
 def _hostile_frames() -> dict[str, bytes]:
@@ -66,7 +66,7 @@ def _metric(url: str, name: str) -> float:
 
 @contextlib.contextmanager
 def _stranger(kind: zmq.SocketType) -> Iterator[zmq.SyncSocket]:
-    """Open a plain socket that keeps no rules."""
+    """Open a raw socket that ignores the protocol."""
     with zmq.Context() as context:
         socket = context.socket(kind)
         socket.setsockopt(zmq.LINGER, 0)
@@ -88,7 +88,7 @@ async def _still_talk(first: str, second: str) -> None:
 
 
 def test_hostile_frames_through_a_forwarder_are_counted_and_dropped(tmp_path: Path) -> None:
-    """Each kind shows under its reason on every node, one of 10 MB does not even pass."""
+    """Every node counts each kind under its reason; a 10 MB frame is not even forwarded."""
     frames = _hostile_frames()
     with (
         ClusterProcesses(tmp_path, nodes=2, topology="forwarder", forwarders=1) as cluster,
@@ -122,7 +122,7 @@ def test_hostile_frames_through_a_forwarder_are_counted_and_dropped(tmp_path: Pa
 
 
 def test_a_frame_of_ten_megabytes_breaks_only_its_own_link(tmp_path: Path) -> None:
-    """A node that hears a hostile publisher cuts it off, counts it, and connects again."""
+    """The node disconnects from the publisher, counts the event, and reconnects."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster, _stranger(zmq.PUB) as socket:
         endpoint = bind(socket, "tcp://127.0.0.1:0")
         connection = sqlite3.connect(cluster.database)

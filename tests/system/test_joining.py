@@ -1,4 +1,4 @@
-"""A node that starts: ready when it hears the others and they hear it, and not much later."""
+"""A starting node becomes ready soon after it is connected to its peers in both directions."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from tests.system.meshes import MESHES
 pytestmark = pytest.mark.cluster
 
 ROUNDS = 3
-NO_ANSWER = "no answer from"  # what is logged when somebody was waited for in vain
+NO_ANSWER = "no answer from"  # logged when waiting for a peer times out
 
 
 def _http_of(cluster: ClusterProcesses, name: str, old: str = "") -> str:
-    """Where a node listens that is not ready yet, as it wrote it into the table of nodes."""
+    """The HTTP address of a node that is not ready yet, from the nodes table."""
 
     def written() -> str:
         with contextlib.closing(sqlite3.connect(cluster.database)) as database:
@@ -36,7 +36,7 @@ def _http_of(cluster: ClusterProcesses, name: str, old: str = "") -> str:
 
 
 def _why_not_ready(url: str) -> str:
-    """What a node that starts says of it."""
+    """The reason that a starting node gives for not being ready."""
     with pytest.raises(urllib.error.HTTPError, match="503") as caught:
         urllib.request.urlopen(f"{url}/readyz", timeout=PATIENCE_S)
     with caught.value as refusal:
@@ -44,7 +44,7 @@ def _why_not_ready(url: str) -> str:
 
 
 def _await_answers_but(url: str, silent: str) -> None:
-    """Wait until only one node has not answered one that starts."""
+    """Wait until all peers but one have answered a starting node."""
     expected = f"node: starting; no answer yet from {silent}"
     wait_until(
         lambda: _why_not_ready(url) == expected,
@@ -54,10 +54,10 @@ def _await_answers_but(url: str, silent: str) -> None:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-async def test_what_a_node_that_is_ready_publishes_is_heard_by_all(
+async def test_frames_of_a_ready_node_reach_all_peers(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
-    """The first message of a conversation, of which nothing follows, both ways; again and again."""
+    """Repeatedly sends a conversation's only message, in both directions."""
     with ClusterProcesses(tmp_path, nodes=3, topology=topology, forwarders=forwarders) as cluster:
         desk = await V1Client(DESK).start(cluster.url_of["n1"])
         await desk.wait_for(0)
@@ -81,7 +81,7 @@ async def test_what_a_node_that_is_ready_publishes_is_heard_by_all(
 
 
 def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
-    """Meanwhile the node says that it lives and is not ready, and takes no WebSockets."""
+    """Meanwhile the node reports live but not ready, and accepts no WebSockets."""
 
     async def while_starting(url: str) -> None:
         assert (await answer(f"{url}/livez"))["data"] == "alive"
@@ -133,7 +133,7 @@ def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
 def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
-    """It is one of them while it lives: presence, messages, origins, addresses; then it is not."""
+    """While it runs it is a full member: presence, messages, origins and addresses."""
 
     async def named(asked: str, url: str) -> bool:
         found = await answer(f"{asked}/chatMsg/getWebSocketAddress/u1")
@@ -172,8 +172,8 @@ def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
             assert NO_ANSWER not in cluster.log(name)
 
 
-def test_who_left_is_not_waited_for_and_who_died_not_for_long(tmp_path: Path) -> None:
-    """A node that starts alone: at once after goodbyes, after three seconds without."""
+def test_startup_skips_stopped_peers_and_waits_briefly_for_dead_ones(tmp_path: Path) -> None:
+    """A lone node is ready at once after clean shutdowns, and after three seconds otherwise."""
     with ClusterProcesses(tmp_path, nodes=3) as cluster:
         cluster.stop(*cluster.nodes)
         cluster.start("n1")

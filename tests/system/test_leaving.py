@@ -1,4 +1,4 @@
-"""A node that is told to stop: its clients go elsewhere, and nobody is lost."""
+"""Graceful shutdown: a stopping node's clients move to other nodes."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ pytestmark = pytest.mark.cluster
 
 
 class Mover(V1Client):
-    """Does what a page does with DRAIN."""
+    """Handles DRAIN as a page does."""
 
     def __init__(self, user: str) -> None:
         super().__init__(user)
         self.moved: asyncio.Task[V1Client] | None = None
 
     def on_event(self, event: Event) -> None:
-        """Keep it; move when told to."""
+        """Record the event; reconnect on DRAIN."""
         super().on_event(event)
         if event["key"] == 10:
             self.moved = asyncio.get_running_loop().create_task(self._move(event["data"]))
@@ -32,8 +32,8 @@ class Mover(V1Client):
         return await V1Client(self.user).start(drain["url"])
 
 
-async def test_clients_move_to_a_living_node_and_no_desk_hears_of_it(tmp_path: Path) -> None:
-    """Pages follow DRAIN, the original's clients are closed and connect again by themselves."""
+async def test_clients_move_to_a_live_node_unnoticed_by_desks(tmp_path: Path) -> None:
+    """Pages follow DRAIN; original clients are disconnected and reconnect on their own."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
         first, second = cluster.urls
         desk = await V1Client(DESK).start(first)

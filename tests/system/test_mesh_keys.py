@@ -1,4 +1,4 @@
-"""Keys of the mesh on real nodes and forwarders: replaced under load, and asked of strangers."""
+"""Mesh keys on real nodes and forwarders: rotation under load, and rejection of outsiders."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from zmqchat.config import new_key
 pytestmark = pytest.mark.cluster
 
 CUSTOMERS = 20
-READER = "reader"  # who is written to
+READER = "reader"  # the recipient
 ACK, MESSAGE = 5, 3
-ACK_WITHIN_S = 1.0  # or it is sent again
+ACK_WITHIN_S = 1.0  # resend after this long
 BACK_WITHIN_S = 30.0
 LISTENS_S = 0.5
 
@@ -31,7 +31,7 @@ log = logging.getLogger(__name__)
 
 
 class Talker:
-    """A desk that never stops writing, and sends again what was not acknowledged."""
+    """A desk that writes continuously and resends unacknowledged messages."""
 
     def __init__(self, cluster: ClusterProcesses) -> None:
         self.acknowledged: list[str] = []
@@ -51,7 +51,7 @@ class Talker:
         await self._hang_up()
 
     def stop(self) -> None:
-        """Finish the message that is under way, and no more."""
+        """Finish the message in flight and stop."""
         self._talking = False
 
     async def _hang_up(self) -> None:
@@ -60,7 +60,7 @@ class Talker:
             await client.close()
 
     async def _say(self, text: str) -> bool:
-        """Send a message once; tell whether it was acknowledged in time."""
+        """Send a message once; return whether it was acknowledged in time."""
         try:
             if self._client is None:
                 urls = self._cluster.urls
@@ -82,7 +82,7 @@ class Talker:
 @pytest.mark.long
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
 async def test_a_key_is_replaced_under_load(tmp_path: Path, topology: str, forwarders: int) -> None:
-    """In each step all restart in turn: nothing acknowledged is lost, nobody is told offline."""
+    """Each step is a rolling restart; no acknowledged message is lost, no user appears offline."""
     old, new = new_key(), new_key()
     keys = tmp_path / "mesh.keys"
     keys.write_text(f"{old}\n")
@@ -119,10 +119,10 @@ async def test_a_key_is_replaced_under_load(tmp_path: Path, topology: str, forwa
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
 @pytest.mark.parametrize("has_key", [False, True], ids=["without", "wrong"])
-async def test_a_stranger_hears_nothing_and_is_not_heard(
+async def test_outsider_can_neither_receive_nor_publish(
     tmp_path: Path, topology: str, forwarders: int, has_key: bool
 ) -> None:
-    """On every port of the mesh, with no key or with another, while customers and desk talk."""
+    """Tries every mesh port, with no key and with a wrong key, while customers and desk talk."""
     keys = tmp_path / "mesh.keys"
     keys.write_text(new_key())
     with ClusterProcesses(

@@ -1,4 +1,4 @@
-"""Nodes that do not hear each other for a while, where everybody may have one session only."""
+"""A network partition between nodes, with one session allowed per user."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ ONE_EACH = {"customer": "one", "agent": "one"}
 
 
 async def _unknown(url: str, user: str, expected: bool) -> None:
-    """Wait until a node doubts, or no longer doubts, whether a user is there."""
+    """Wait until a user's presence on a node is, or is no longer, unknown."""
     async with asyncio.timeout(PATIENCE_S):
         while True:
             found = await answer(f"{url}/api/online")
@@ -32,10 +32,10 @@ async def _unknown(url: str, user: str, expected: bool) -> None:
     ("topology", "forwarders", "frozen"),
     [("forwarder", 1, "f1"), pytest.param("direct", 0, "n3", marks=pytest.mark.long)],
 )
-async def test_it_and_its_healing_kick_nobody_who_logged_in_once(
+async def test_partition_and_healing_close_no_single_login(
     tmp_path: Path, topology: str, forwarders: int, frozen: str
 ) -> None:
-    """Neither who was there before nor who came meanwhile; a second login still ends the first."""
+    """Covers logins before and during the partition; a second login still ends the first."""
     with ClusterProcesses(
         tmp_path, nodes=3, topology=topology, forwarders=forwarders, sessions=ONE_EACH
     ) as cluster:

@@ -1,4 +1,4 @@
-"""People who are disabled or erased while they and others are connected, to real nodes."""
+"""Disabling and erasing users who are connected to real nodes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SETTINGS: dict[str, Any] = {"sessions": {"agent": "many"}, "auth": {"mode": "ope
 
 
 async def operate(cluster: ClusterProcesses, *command: str) -> str:
-    """Run a command that has to succeed; return what it wrote."""
+    """Run a command that must succeed; return its output."""
     argv = [*ZMQCHAT, *command, "--config", str(cluster.config_file)]
     done = await asyncio.to_thread(
         subprocess.run, argv, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE_S
@@ -31,23 +31,23 @@ async def operate(cluster: ClusterProcesses, *command: str) -> str:
 
 
 async def banned(client: V1Client) -> None:
-    """Wait until a client was closed for good."""
+    """Wait until a client gets a terminal close."""
     await client.ended()
     assert client.close_code == BANNED
 
 
 def dropped(client: V1Client) -> list[str | None]:
-    """The conversations a client was told to drop."""
+    """The conversations that a client was instructed to drop."""
     return [event["data"]["conversation"] for event in client.of(12)]
 
 
 def texts(client: V1Client) -> list[str]:
-    """The messages a client got."""
+    """The messages a client received."""
     return [event["data"]["msg"] for event in client.of(3)]
 
 
 async def forgotten(url: str) -> None:
-    """Check that a node shows nothing of the person any more, and all of the other."""
+    """Check that a node has no data of the erased user, and all data of the other."""
     history = await fetch(f"{url}/chatMsg/getHistoryChat/u1")
     assert (history.code, json.loads(history.body)["error"]) == (410, "erased")
     listed = await answer(f"{url}/api/conversations")
@@ -56,7 +56,7 @@ async def forgotten(url: str) -> None:
 
 
 async def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path) -> None:
-    """Also from a node that was frozen meanwhile, and from one that was down; others chat on."""
+    """Including a node that was frozen and one that was down; other users keep chatting."""
     with ClusterProcesses(tmp_path, nodes=3, **SETTINGS) as cluster:
         first, second, third = cluster.urls
         person, tab = await V1Client("u1").start(first), await V1Client("u1").start(third)
@@ -100,8 +100,8 @@ async def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path)
             await client.close()
 
 
-async def test_a_disabled_account_is_shut_out_of_every_node(tmp_path: Path) -> None:
-    """All its sessions are closed for good within seconds, and the audit tells where."""
+async def test_disabled_account_is_disconnected_from_every_node(tmp_path: Path) -> None:
+    """All its sessions get a terminal close within seconds, and the audit log records where."""
     with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
         await operate(cluster, "user", "add", "u1", "--role", "customer")
         tabs = [await V1Client("u1").start(url) for url in cluster.urls]

@@ -1,4 +1,4 @@
-"""Who is online is the cluster's list, not a node's."""
+"""Presence is cluster-wide, not per node."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def _desk_at(url: str) -> OriginalClient:
 async def test_customers_of_every_node_come_and_go(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
-    """A desk that opens late gets all of them, a killed node takes its own along."""
+    """A desk that opens late sees all of them; those of a killed node disappear."""
     with ClusterProcesses(tmp_path, nodes=3, topology=topology, forwarders=forwarders) as cluster:
         first, second, third = cluster.urls
         u1 = await V1Client("u1").start(first)

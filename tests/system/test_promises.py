@@ -1,7 +1,7 @@
-"""What is lost on its way is there all the same, on real nodes and forwarders.
+"""Delivery guarantees despite lost frames, on real nodes and forwarders.
 
-One cluster serves all tests here; each begins by mending what others broke. ``scripts/promises``
-measures how soon; the limits here are many times as wide.
+All tests share one cluster, and each starts by repairing it. ``scripts/promises`` measures the
+delays; the limits here are many times larger.
 """
 
 from __future__ import annotations
@@ -55,13 +55,15 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         (without_forwarders, 4.0),
     ],
 )
-def test_what_is_lost_comes_from_the_database(site: Site, measure: Measure, most_s: float) -> None:
-    """A frame, all that a node had to publish, or every frame; in its place among the others."""
+def test_lost_messages_are_read_from_the_database(
+    site: Site, measure: Measure, most_s: float
+) -> None:
+    """They arrive in order, whether one frame, a node's whole queue or every frame is lost."""
     assert asyncio.run(measure(site)) < most_s
 
 
-def test_a_trace_tells_that_a_frame_was_lost(site: Site) -> None:
-    """On n2, which read the message from the database; n1 took it."""
+def test_trace_shows_a_lost_frame(site: Site) -> None:
+    """Node n1 accepted the message, and n2 read it from the database."""
     asyncio.run(lost_in_the_middle(site))
     with contextlib.closing(sqlite3.connect(site.database.url[len("sqlite:///") :])) as database:
         query = "SELECT id FROM message WHERE msg LIKE '% lost' ORDER BY id DESC LIMIT 1"
@@ -80,7 +82,7 @@ def test_a_trace_tells_that_a_frame_was_lost(site: Site) -> None:
 
 @pytest.mark.parametrize("victim", ["f1", "f2"])
 def test_one_forwarder_dies(site: Site, victim: str) -> None:
-    """All messages that were under way come through the other, in order."""
+    """All messages in flight arrive through the other forwarder, in order."""
     asyncio.run(one_forwarder_dies(site, victim))
 
 

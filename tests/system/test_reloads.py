@@ -1,4 +1,4 @@
-"""Pages that load anew, again and again: no desk hears of it."""
+"""Repeated page reloads are invisible to desks."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ OPEN, CLOSE = 1, 2
 
 
 class OriginalDesk(OriginalClient):
-    """The original page, and whoever it was told of as gone."""
+    """The original page, recording the users reported as offline."""
 
     def __init__(self, url: str) -> None:
         super().__init__(DESK, url)
         self.closes: list[list[str]] = []
 
     def on_event(self, event: dict[str, object]) -> None:
-        """Note who is left."""
+        """Record which users remain."""
         super().on_event(event)
         if event["key"] == CLOSE:
             self.closes.append(self.online_list)
@@ -39,8 +39,8 @@ async def _reload(page: Connection, url: str) -> Connection:
     return again
 
 
-async def test_two_hundred_in_a_row_make_no_offline_notice(tmp_path: Path) -> None:
-    """Pages of both kinds go from node to node; only who really leaves afterwards is gone."""
+async def test_two_hundred_reloads_cause_no_offline_notice(tmp_path: Path) -> None:
+    """Both kinds of page move between nodes; only a real departure is reported."""
     with ClusterProcesses(tmp_path, nodes=3, sessions={"agent": "many"}) as cluster:
         urls = cluster.urls
         desks = [await V1Client(DESK).start(url) for url in urls]

@@ -1,6 +1,6 @@
-"""One node after the other is restarted, as for a new version.
+"""Rolling restart, as for an upgrade.
 
-``scripts/restarts`` measures how soon clients are back; the limit here is several times as wide.
+``scripts/restarts`` measures reconnect times; the limit here is several times larger.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ BACK_WITHIN_S = 30.0
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-async def test_every_client_is_soon_back_and_no_desk_misses_anybody(
+async def test_clients_reconnect_soon_and_never_appear_offline(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
-    """Pages follow DRAIN, the original's come back by themselves; every node ends with 0."""
+    """Pages follow DRAIN, original clients reconnect on their own; every node exits with 0."""
     with ClusterProcesses(
         tmp_path, nodes=3, topology=topology, forwarders=forwarders, **SETTINGS
     ) as cluster:

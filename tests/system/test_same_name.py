@@ -18,7 +18,7 @@ pytestmark = pytest.mark.cluster
 
 
 def _second(cluster: ClusterProcesses) -> Process:
-    """Start n1 once more, on another port."""
+    """Start a second n1 on another port."""
     argv = (*ZMQCHAT, "node", "--name", "n1", "--config", str(cluster.config_file))
     return Process(cluster.folder / "second.log", argv)
 
@@ -52,7 +52,7 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
         assert "n1 runs twice: another instance was at 127.0.0.1:" in _run(cluster, "status")
         assert "give every node a unique name" in _run(cluster, "doctor")
 
-        # A supervisor that starts it again all the same does not end the newer one.
+        # If a supervisor restarts it anyway, the newer instance survives.
         config = yaml.safe_load(cluster.config_file.read_text())
         config["nodes"][0]["http"] = cluster.url_of["n1"].removeprefix("http://")
         file = tmp_path / "again.yaml"
@@ -68,7 +68,7 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
 
 
 def test_an_instance_that_was_frozen_stops_when_it_wakes_up(tmp_path: Path) -> None:
-    """Its replacement goes on."""
+    """Its replacement keeps running."""
     with ClusterProcesses(tmp_path) as cluster:
         cluster.send("n1", signal.SIGSTOP)
         with _second(cluster) as second:

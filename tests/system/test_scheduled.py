@@ -1,4 +1,4 @@
-"""Messages to come, on real nodes of which one is killed: each is delivered once, and in time."""
+"""Scheduled messages are delivered once and on time, even when a node is killed."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ from tests.support.processes import ClusterProcesses, wait_until
 pytestmark = pytest.mark.cluster
 
 CUSTOMERS = 10
-EACH = 100  # messages of the desk to each
-AT_ONCE = 25  # requests
-LONGEST_S = 60  # that one may be late on a busy machine
+EACH = 100  # desk messages per customer
+AT_ONCE = 25  # concurrent requests
+LONGEST_S = 60  # maximum delay on a busy machine
 
 
 def stored(cluster: ClusterProcesses) -> int:
-    """How many messages there are."""
+    """The number of stored messages."""
     with contextlib.closing(sqlite3.connect(cluster.database)) as connection:
         return int(connection.execute("SELECT COUNT(*) FROM message").fetchone()[0])
 
 
 def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
-    """None early, none twice, none lost: others deliver what was the dead node's."""
+    """None is early, duplicated or lost: other nodes take over from the dead one."""
 
     async def schedule(cluster: ClusterProcesses, due_ms: int) -> None:
         async def some(start: int) -> None:
@@ -72,7 +72,7 @@ def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
 
 
 async def test_a_transaction_whose_node_is_killed(tmp_path: Path) -> None:
-    """Before it is let go, or while that is asked for: another node delivers it, once."""
+    """Whether it dies before or during the release, another node delivers the message once."""
 
     async def hold(url: str, client_id: str) -> None:
         body = {"msg": client_id, "sender": "u1", "clientId": client_id, "holdMs": 600_000}

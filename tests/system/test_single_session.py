@@ -26,13 +26,13 @@ async def _open(user: str, url: str, *subprotocols: str) -> V1Client:
 
 
 async def _come_back(client: V1Client, url: str) -> V1Client:
-    """Connect elsewhere as the same page."""
+    """Reconnect to another node as the same page."""
     (welcome,) = await client.wait_for(0)
     return await _open(client.user, url, f"c.{welcome['data']['continue']}")
 
 
 async def _replaced(client: V1Client, node: str) -> None:
-    """Wait until a client was told once that it is replaced, and closed for good."""
+    """Wait until a client gets one replacement notice and a terminal close."""
     await client.ended()
     assert client.close_code == ELSEWHERE
     assert client.events[-1]["key"] == 4
@@ -40,7 +40,7 @@ async def _replaced(client: V1Client, node: str) -> None:
 
 
 async def _one_left(pair: list[V1Client]) -> tuple[V1Client, V1Client]:
-    """Wait until one of two is closed; return who stays and who left."""
+    """Wait until one of two sessions is closed; return the survivor and the closed one."""
     await until(
         "one is closed",
         lambda: any(client.close_code for client in pair),
@@ -59,10 +59,10 @@ async def _works(desk: V1Client) -> None:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-async def test_of_two_logins_at_the_same_moment_one_stays(
+async def test_one_of_two_simultaneous_logins_survives(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
-    """Again and again two pages connect at once to two nodes: one is told to go, the other not."""
+    """Two pages repeatedly connect to two nodes at once; exactly one is replaced."""
     with ClusterProcesses(tmp_path, nodes=2, topology=topology, forwarders=forwarders) as cluster:
         urls = cluster.urls
         last = await V1Client(DESK).start(urls[0])
@@ -73,14 +73,14 @@ async def test_of_two_logins_at_the_same_moment_one_stays(
             last, left = await _one_left(pair)
             await _replaced(left, f"n{pair.index(last) + 1}")
             await _works(last)
-        await asyncio.sleep(1.2)  # the news of the last login has been repeated by then
+        await asyncio.sleep(1.2)  # the last login has been rebroadcast by then
         await _works(last)
         assert last.of(4) == []
         await last.close()
 
 
-async def test_an_original_client_is_told_and_closed(tmp_path: Path) -> None:
-    """It does not know key 4, and is closed all the same; the other goes on."""
+async def test_replaced_original_client_is_notified_and_closed(tmp_path: Path) -> None:
+    """It does not understand key 4 but is closed anyway; the newer session continues."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
         first, second = cluster.urls
         desk = await OriginalClient(DESK, first).start()
@@ -111,8 +111,8 @@ async def test_a_page_that_reconnects_takes_nothing_over(tmp_path: Path) -> None
         await other.close()
 
 
-async def test_a_ghost_cannot_write(tmp_path: Path) -> None:
-    """With no word between the nodes the older session writes in vain, and then is told."""
+async def test_stale_session_cannot_write(tmp_path: Path) -> None:
+    """Even with the mesh down, the older session's write fails and it is then notified."""
     with ClusterProcesses(tmp_path, nodes=2, topology="forwarder", forwarders=1) as cluster:
         first, second = cluster.urls
         ghost = await V1Client(DESK).start(first)
@@ -129,8 +129,8 @@ async def test_a_ghost_cannot_write(tmp_path: Path) -> None:
         await desk.close()
 
 
-async def test_customers_and_agents_who_may_have_many_keep_all(tmp_path: Path) -> None:
-    """Two sessions of a customer by default, and of the desk where the file says so."""
+async def test_users_allowed_many_sessions_keep_all(tmp_path: Path) -> None:
+    """Customers by default, and the desk if so configured."""
     with ClusterProcesses(tmp_path, nodes=2, sessions={"agent": "many"}) as cluster:
         urls = cluster.urls
         clients = [await V1Client(user).start(url) for user in ("u1", DESK) for url in urls]

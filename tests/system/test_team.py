@@ -1,4 +1,4 @@
-"""Whether anybody is at the desk, as customers are told, whoever comes, goes or takes a break."""
+"""Agent availability as customers see it, while agents arrive, leave or take a break."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ pytestmark = pytest.mark.cluster
 
 
 async def at_node(url: str, person: Person) -> V1Client:
-    """Connect somebody to this node: addresses are those of any."""
+    """Connect a user to this particular node; an address may point to any."""
     wanted = url.replace("http", "ws", 1)
     while not (address := await address_for(url, person)).startswith(wanted):
         pass
@@ -34,7 +34,7 @@ async def at_node(url: str, person: Person) -> V1Client:
 
 
 async def is_told(customer: V1Client, *, here: bool) -> None:
-    """Wait until a customer knows whether anybody is there."""
+    """Wait until a customer has received this availability."""
 
     def known() -> bool:
         told: list[bool] = [event["data"]["here"] for event in customer.of(Key.DESK)]
@@ -43,8 +43,8 @@ async def is_told(customer: V1Client, *, here: bool) -> None:
     await until(f"here={here}", known, lambda: customer.events)
 
 
-async def test_customers_know_whether_anybody_is_there(tmp_path: Path) -> None:
-    """On each node, and from the first moment."""
+async def test_customers_receive_agent_availability(tmp_path: Path) -> None:
+    """On every node, from the moment they connect."""
     with ClusterProcesses(tmp_path, auth={"mode": "accounts"}) as cluster:
         first, second = cluster.urls
         with open_database(f"sqlite:///{cluster.database}") as transactions:

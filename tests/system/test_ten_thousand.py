@@ -1,4 +1,4 @@
-"""Nothing lost, nothing twice, all in order: 10,000 messages across four nodes."""
+"""No loss, duplication or reordering: 10,000 messages across four nodes."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ IN_FLIGHT = 20
 
 
 class Talker(V1Client):
-    """Writes its texts, a few in flight, the next when one comes back."""
+    """Sends its texts with a fixed number in flight."""
 
     def __init__(self, user: str) -> None:
         super().__init__(user)
         self.room = asyncio.Semaphore(IN_FLIGHT)
 
     def on_event(self, event: Event) -> None:
-        """Keep it; an own message that came back makes room."""
+        """Record the event; the echo of an own message frees a slot."""
         super().on_event(event)
         if event["key"] == 3 and event["data"]["sender"] == self.user:
             self.room.release()
@@ -50,7 +50,7 @@ class Desk(V1Client):
         self._tasks: set[asyncio.Task[None]] = set()
 
     def on_event(self, event: Event) -> None:
-        """Keep it, and answer."""
+        """Record the event and answer."""
         super().on_event(event)
         data = event.get("data", {})
         if (

@@ -1,6 +1,6 @@
-"""A direct mesh of two: nobody can confirm that the other is dead, but its closed port can.
+"""A direct mesh of two nodes: no peer can confirm a death, but a closed port can.
 
-The rules are tested to the second in simulated time; here nothing may come too soon, or much later.
+Exact timing is tested in simulated time; here nothing may happen early, or very late.
 """
 
 from __future__ import annotations
@@ -19,8 +19,8 @@ pytestmark = pytest.mark.cluster
 
 MIN_DOWN_S = 5.0
 REFUSED_S = 2.0
-BEAT_S = 0.6  # from one beat to the next, at most
-LATE_S = 15.0  # of a machine that is busy with other things
+BEAT_S = 0.6  # maximum heartbeat interval
+LATE_S = 15.0  # allowance for a busy machine
 
 
 async def _down_after_s(cluster: ClusterProcesses, since: float) -> float:
@@ -62,8 +62,8 @@ async def test_a_killed_node_is_down_when_its_port_refuses(tmp_path: Path) -> No
         await scene.close()
 
 
-async def test_a_link_that_is_merely_cut_is_given_until_the_deadline(tmp_path: Path) -> None:
-    """The port of a frozen node does not refuse: it is unknown soon, and down not before 5 s."""
+async def test_silent_peer_is_not_down_before_the_deadline(tmp_path: Path) -> None:
+    """A frozen node's port stays open: it is soon unknown, but not down before 5 s."""
     with ClusterProcesses(tmp_path, nodes=2, **SETTINGS) as cluster:
         scene = await Scene(cluster).start()
         await scene.enters("frozen", "n2")

@@ -1,4 +1,4 @@
-"""Customers who write all the time, and know what was acknowledged."""
+"""Customers who write continuously and track acknowledgements."""
 
 from __future__ import annotations
 
