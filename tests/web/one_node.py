@@ -18,7 +18,7 @@ GENEROUS = msgspec.convert(NO_LIMITS, Limits)
 
 
 def config_of(folder: Path, **settings: Any) -> Config:
-    """A cluster of one node on free ports, with further settings of nodes.yaml."""
+    """A cluster of one node on free ports, with additional nodes.yaml settings."""
     config = Config(
         nodes=[Node(name="n1", http="127.0.0.1:0")],
         database=f"sqlite:///{folder}/chat.db",

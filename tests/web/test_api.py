@@ -44,7 +44,7 @@ async def test_the_three_calls_of_the_original_with_and_without_prefix(tmp_path:
 
 
 async def test_history_is_read_in_pages(tmp_path: Path) -> None:
-    """The newest first page, then before and after a seq; each page oldest first."""
+    """The newest page first, then before and after a seq; each page oldest first."""
     async with one_node(tmp_path) as node:
         client = await V1Client("u1").start(node.record.url)
         for number in range(1, 8):
@@ -81,10 +81,10 @@ async def test_history_is_read_in_pages(tmp_path: Path) -> None:
         ("/chatMsg/getHistoryChat/", 404, "not_found", "nothing at"),
     ],
 )
-async def test_bad_requests_are_answered_by_name(
+async def test_bad_requests_get_an_error_code(
     tmp_path: Path, path: str, status: int, error: str, words: str
 ) -> None:
-    """The status, the stable word, and a sentence with the value at hand."""
+    """The response has the status, the code, and a message with the offending value."""
     async with one_node(tmp_path) as node:
         response = await fetch(node.record.url + path)
         decoded = json.loads(response.body)
@@ -93,7 +93,7 @@ async def test_bad_requests_are_answered_by_name(
 
 
 async def test_the_desks_lists(tmp_path: Path) -> None:
-    """Who is online in the order of names, and conversations with unread and last line."""
+    """Online users sorted by name, and conversations with unread count and last message."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         clients = [await V1Client(user).start(url) for user in ("b", "a", "c")]
@@ -115,8 +115,8 @@ async def test_the_desks_lists(tmp_path: Path) -> None:
             await client.close()
 
 
-async def test_of_long_last_lines_the_desks_list_has_fewer(tmp_path: Path) -> None:
-    """And tells that there is more."""
+async def test_long_last_messages_shorten_the_desk_list(tmp_path: Path) -> None:
+    """The response indicates that there is more."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         for user in ("a", "b", "c"):
@@ -130,7 +130,7 @@ async def test_of_long_last_lines_the_desks_list_has_fewer(tmp_path: Path) -> No
 
 
 async def test_health_and_metrics(tmp_path: Path) -> None:
-    """A running node is live and ready, and its counters tell what happened."""
+    """A running node is live and ready, and its counters reflect what happened."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         await answer(f"{url}/livez")
@@ -163,10 +163,10 @@ async def test_health_and_metrics(tmp_path: Path) -> None:
     ("operators", "headers"),
     [([], {}), (["192.0.2.1"], {}), (["127.0.0.1"], {"X-Forwarded-For": "192.0.2.1"})],
 )
-async def test_only_operators_see_how_a_node_does(
+async def test_only_operators_see_node_status(
     tmp_path: Path, operators: list[str], headers: dict[str, str]
 ) -> None:
-    """Everybody else learns whether it is ready, also who comes through a proxy unknown to it."""
+    """Other clients, including those behind an unknown proxy, see only readiness."""
     async with one_node(tmp_path, operators=operators) as node:
         url = node.record.url
         metrics = await fetch(f"{url}/metrics", **headers)
@@ -179,8 +179,8 @@ async def test_only_operators_see_how_a_node_does(
         assert (ready.code, answered["msg"], answered["data"]) == (503, "not ready", None)
 
 
-async def test_every_answer_says_what_browsers_may_do_with_it(tmp_path: Path) -> None:
-    """Pages, what they load, answers, refusals, and addresses that are none."""
+async def test_every_response_has_security_headers(tmp_path: Path) -> None:
+    """Covers pages, static files, API responses, errors and unknown paths."""
     async with one_node(tmp_path) as node:
         paths = ("/", "/pages/chat/chat.js", "/livez", "/api/none", "/pages/none", "/metrics")
         for path in (*paths, "/websocket/chat/u1"):
@@ -206,10 +206,10 @@ async def test_pages_of_other_origins_get_nothing(tmp_path: Path) -> None:
         assert "Access-Control-Allow-Origin" not in foreign.headers
 
 
-async def test_a_query_that_takes_too_long_has_a_code_of_its_own(
+async def test_query_timeout_has_a_distinct_error_code(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """By which pages know that another node would not do better."""
+    """Pages then know that retrying on another node is pointless."""
 
     async def fails(*_: object, **__: object) -> None:
         raise QueryTimeout("the database gave up a query")
@@ -220,11 +220,11 @@ async def test_a_query_that_takes_too_long_has_a_code_of_its_own(
         assert (response.code, json.loads(response.body)["error"]) == (503, "query_timeout")
 
 
-async def test_what_a_database_says_is_not_told(
+async def test_database_errors_are_not_exposed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """A driver's words name hosts and accounts: they go to the log, once a minute."""
-    # What other tests made it say a moment ago does not count.
+    """Driver messages name hosts and accounts, so they are only logged, once per minute."""
+    # Reset the throttling left by other tests.
     monkeypatch.setattr(handler, "_reports", RateLimitedLog(handler.log))
 
     async def fails(*_: object, **__: object) -> None:
@@ -244,8 +244,10 @@ async def test_what_a_database_says_is_not_told(
     assert caplog.text.count("rejected, database unavailable: Access denied") == 1
 
 
-async def test_wrong_requests_fill_no_log(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    """What is no HTTP is told once a minute for an address, what was answered not at all."""
+async def test_bad_requests_do_not_flood_the_log(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    """Malformed HTTP is logged once per minute per address; answered requests are not logged."""
     caplog.set_level(logging.INFO, "tornado")
     async with one_node(tmp_path) as node:
         parts = urlsplit(node.record.url)
@@ -277,7 +279,7 @@ async def test_pages_are_served_with_their_policy(tmp_path: Path) -> None:
 
 
 async def test_head_is_get_without_a_body(tmp_path: Path) -> None:
-    """Monitors ask that way for pages and health, and would take a refusal for an outage."""
+    """Monitors use HEAD for pages and health checks, and would treat an error as an outage."""
     async with one_node(tmp_path) as node:
         for path in ("/", "/desk", "/widget.js", "/livez", "/readyz", "/api/conversations"):
             url = f"{node.record.url}{path}"
@@ -306,7 +308,7 @@ async def test_head_is_get_without_a_body(tmp_path: Path) -> None:
 async def test_a_refused_method_is_answered_with_the_allowed_ones(
     tmp_path: Path, path: str, method: str, allowed: str
 ) -> None:
-    """As HTTP asks for with every 405."""
+    """HTTP requires this for every 405."""
     async with one_node(tmp_path) as node:
         request = HTTPRequest(
             f"{node.record.url}{path}", method=method, allow_nonstandard_methods=True

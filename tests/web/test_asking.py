@@ -1,4 +1,4 @@
-"""Asking nodes over HTTPS: which certificates are trusted, and what is said of others."""
+"""Querying nodes over HTTPS: trusted certificates, and the errors for untrusted ones."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ ANSWER = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 
 
 @contextlib.asynccontextmanager
 async def listening(folder: Path) -> AsyncIterator[int]:
-    """Answer over HTTPS for localhost, with a certificate of a private authority."""
+    """Serve HTTPS for localhost, with a certificate from a private CA."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"\r\n\r\n")
@@ -40,13 +40,13 @@ async def listening(folder: Path) -> AsyncIterator[int]:
 
 
 async def ask(url: str, tls: Tls) -> Answer:
-    """Ask one node."""
+    """Query one node."""
     (answer,) = await ask_all([NodeRecord(1, "n1", 1, "h:1", url, "")], "/", "", tls=tls)
     return answer
 
 
 async def test_a_private_certificate_is_trusted_if_configured(tmp_path: Path) -> None:
-    """By its authority, or as the certificate of this cluster; else the answer says why not."""
+    """Through its CA or as the cluster's own certificate; otherwise the result gives the reason."""
     make_certificates(tmp_path)
     async with listening(tmp_path) as port:
         url = f"https://localhost:{port}"
@@ -66,8 +66,8 @@ async def test_a_private_certificate_is_trusted_if_configured(tmp_path: Path) ->
         )
 
 
-async def test_a_node_that_speaks_no_tls_is_no_missing_permission() -> None:
-    """OpenSSL numbers its errors by itself."""
+async def test_node_without_tls_is_not_reported_as_a_permission_error() -> None:
+    """OpenSSL error numbers are not errno values."""
 
     def serve(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
@@ -80,8 +80,8 @@ async def test_a_node_that_speaks_no_tls_is_no_missing_permission() -> None:
     assert problem == "TLS connection failed: wrong version number"
 
 
-def test_an_authority_that_cannot_be_read_is_named(tmp_path: Path) -> None:
-    """In the answer: status, doctor and bundle are for clusters that have mistakes."""
+def test_unreadable_ca_file_is_named_in_the_result(tmp_path: Path) -> None:
+    """Status, doctor and bundle must work on misconfigured clusters."""
     file = tmp_path / "ca.pem"
 
     def problem() -> str:

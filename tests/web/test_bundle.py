@@ -1,4 +1,4 @@
-"""One script made of many modules does what the modules do."""
+"""A bundled script behaves like the modules it is built from."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from zmqchat.web.static import version
 
 ENTRIES = ("customer.js", "desk.js", "framed.js", "sign-in.js", "no-site.js")
 
-# In the form in which modules are minified.
+# Written in minified form.
 MODULES = {
     "main.js": (
         'import{first}from"./one.js";import{second as other}from"./two.js";import"./deep/aside.js";'
@@ -37,7 +37,7 @@ MODULES = {
 
 
 def node() -> str:
-    """Find what runs scripts."""
+    """Find the Node.js executable."""
     program = shutil.which("node")
     if program is None:
         pytest.skip("node is missing")
@@ -45,13 +45,13 @@ def node() -> str:
 
 
 def run(folder: Path, script: str) -> str:
-    """Run a module and return what it says."""
+    """Run a module and return its output."""
     done = subprocess.run([node(), folder / script], capture_output=True, text=True, check=True)
     return done.stdout
 
 
-def test_it_does_what_the_modules_do(tmp_path: Path) -> None:
-    """In the same order, each of them once, the late one only when it is wanted."""
+def test_bundle_behaves_like_its_modules(tmp_path: Path) -> None:
+    """Modules run in the same order and once each; the lazy one only on demand."""
     (tmp_path / "package.json").write_text('{"type": "module"}')
     for name, text in MODULES.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
@@ -63,15 +63,15 @@ def test_it_does_what_the_modules_do(tmp_path: Path) -> None:
 
 
 def test_modules_that_import_each_other_are_refused() -> None:
-    """They would wait for each other for ever."""
+    """They would deadlock."""
     texts = {"a.js": 'import{b}from"./b.js";', "b.js": 'import{a}from"./a.js";'}
     with pytest.raises(ValueError, match=r"circular import of a\.js through a\.js, b\.js"):
         bundle("a.js", texts.__getitem__)
 
 
 @pytest.mark.parametrize("entry", ENTRIES)
-def test_each_page_has_a_whole_script(entry: str, tmp_path: Path) -> None:
-    """With nothing left to be loaded but words."""
+def test_each_page_has_a_complete_bundle(entry: str, tmp_path: Path) -> None:
+    """Only translations are loaded separately."""
     served = tmp_path / "served.mjs"
     served.write_bytes(page_script(entry, version()))
     checked = subprocess.run([node(), "--check", served], capture_output=True, text=True)

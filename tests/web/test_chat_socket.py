@@ -1,4 +1,4 @@
-"""The WebSocket of one user: what is answered, what closes it, what it is told."""
+"""The chat WebSocket: replies, pushed events and close codes."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ BAD_INPUT = [
 ]
 
 
-async def test_bad_input_is_answered_and_the_connection_lives_on(tmp_path: Path) -> None:
+async def test_bad_input_gets_an_error_and_the_connection_stays_open(tmp_path: Path) -> None:
     """Each mistake gets its error code, in order, and a good message then still works."""
     async with one_node(tmp_path) as node:
         client = await V1Client("u1").start(node.record.url)
@@ -72,7 +72,7 @@ async def test_an_agent_may_not_write_under_another_name(tmp_path: Path) -> None
 
 
 async def _raw_connection(url: str, user: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Ask for a WebSocket by hand, to send what no library would."""
+    """Open a WebSocket manually, to send frames that no library would."""
     parts = urlsplit(url)
     reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
     key = base64.b64encode(os.urandom(16)).decode()
@@ -95,10 +95,10 @@ async def _raw_connection(url: str, user: str) -> tuple[asyncio.StreamReader, as
     ],
     ids=["invalid in JSON", "invalid UTF-8", "binary", "600 kB", "not masked"],
 )
-async def test_what_breaks_the_protocol_is_closed_as_the_rfc_says(
+async def test_protocol_violation_closes_as_the_rfc_requires(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, sent: bytes, code: int
 ) -> None:
-    """The close frame with its code arrives, and at once the end, whatever the client does."""
+    """The close frame arrives and the connection ends at once, whatever the client does."""
     monkeypatch.setattr(websocket, "DISCARD_S", 10 * PATIENCE_S)
     async with one_node(tmp_path) as node:
         reader, writer = await _raw_connection(node.record.url, "u1")
@@ -112,7 +112,7 @@ async def test_what_breaks_the_protocol_is_closed_as_the_rfc_says(
         writer.close()
 
 
-async def test_a_name_that_breaks_the_rules_is_closed_for_good(tmp_path: Path) -> None:
+async def test_invalid_name_gets_a_terminal_close(tmp_path: Path) -> None:
     """The close code forbids reconnecting, and its reason says why."""
     async with one_node(tmp_path) as node:
         client = await V1Client(" u1").start(node.record.url)
@@ -150,7 +150,7 @@ async def test_welcome_and_ping(tmp_path: Path) -> None:
 
 
 async def test_a_retry_is_the_same_message(tmp_path: Path) -> None:
-    """The same client id is acknowledged as a duplicate, and shown once to who follows."""
+    """The same client id is acknowledged as a duplicate, and delivered once."""
     async with one_node(tmp_path) as node:
         client = await V1Client("u1").start(node.record.url)
         desk = await V1Client(DESK).start(node.record.url)
@@ -172,7 +172,7 @@ async def test_a_retry_is_the_same_message(tmp_path: Path) -> None:
 
 
 async def test_read_marks_reach_both_sides(tmp_path: Path) -> None:
-    """A mark moves up to the head, once; a mark that does not move is not told."""
+    """A mark advances at most to the head; an unchanged mark is not broadcast."""
     async with one_node(tmp_path) as node:
         client = await V1Client("u1").start(node.record.url)
         desk = await V1Client(DESK).start(node.record.url)
@@ -190,8 +190,8 @@ async def test_read_marks_reach_both_sides(tmp_path: Path) -> None:
         await desk.close()
 
 
-async def test_who_types_is_told_to_the_other_side_until_the_session_ends(tmp_path: Path) -> None:
-    """Each side in its own words; who closes the page while typing has ended to type."""
+async def test_typing_reaches_the_other_side_until_the_session_ends(tmp_path: Path) -> None:
+    """Each side gets its own form of the event; closing the page ends typing."""
     async with one_node(tmp_path) as node:
         client = await V1Client("u1").start(node.record.url)
         desk = await V1Client(DESK).start(node.record.url)
@@ -211,7 +211,7 @@ async def test_who_types_is_told_to_the_other_side_until_the_session_ends(tmp_pa
 
 
 async def test_typing_reaches_other_nodes_once_they_are_known(tmp_path: Path) -> None:
-    """Both sides hear each other over the mesh, and the end of it when the session closes."""
+    """It crosses the mesh in both directions, and ends when the session closes."""
     config = config_of(tmp_path)
     both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
     config = msgspec.structs.replace(config, nodes=both)
@@ -232,8 +232,8 @@ async def test_typing_reaches_other_nodes_once_they_are_known(tmp_path: Path) ->
         await desk.close()
 
 
-async def test_presence_of_v1_is_changes_with_a_version(tmp_path: Path) -> None:
-    """An agent gets key 1 at once, then who came and who went, each with the next version."""
+async def test_v1_presence_is_sent_as_versioned_changes(tmp_path: Path) -> None:
+    """An agent gets key 1 at once, then arrivals and departures, each with the next version."""
     async with one_node(tmp_path) as node:
         desk = await V1Client(DESK).start(node.record.url)
         (first,) = await desk.wait_for(1)
@@ -255,7 +255,7 @@ async def test_presence_of_v1_is_changes_with_a_version(tmp_path: Path) -> None:
             await client.close()
 
 
-async def test_a_request_that_is_refused_logs_nobody_in(tmp_path: Path) -> None:
+async def test_rejected_request_creates_no_login(tmp_path: Path) -> None:
     """Neither a foreign page nor a plain request takes the desk's session over."""
     async with one_node(tmp_path) as node:
         url = node.record.url
@@ -280,8 +280,8 @@ async def test_a_request_that_is_refused_logs_nobody_in(tmp_path: Path) -> None:
         await other.close()
 
 
-async def test_who_was_erased_is_told_when_they_connect(tmp_path: Path) -> None:
-    """As one who is connected, and not that the account is disabled."""
+async def test_erased_user_is_notified_on_connect(tmp_path: Path) -> None:
+    """They get the same close as a connected user, not "account disabled"."""
 
     def erase() -> None:
         with open_database(f"sqlite:///{tmp_path}/chat.db") as transactions:
@@ -299,10 +299,10 @@ async def test_who_was_erased_is_told_when_they_connect(tmp_path: Path) -> None:
         assert late.events == [{"key": 12, "data": {"conversation": "u1"}}]
 
 
-async def test_a_database_that_does_not_answer_refuses_logins(
+async def test_logins_are_rejected_while_the_database_is_down(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A client is told to try again, and the session that is open stays."""
+    """The client is asked to retry, and the existing session stays open."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         desk = await V1Client(DESK).start(url)
@@ -318,7 +318,7 @@ async def test_a_database_that_does_not_answer_refuses_logins(
 async def test_a_client_that_leaves_during_its_login_leaves_nothing(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """The database takes its time, the client does not wait: no session stays, no mistake shows."""
+    """The database is slow and the client gives up: no session remains and no error is logged."""
     async with one_node(tmp_path) as node:
         queue = node.services.store.counts
         with SqlitePlace(tmp_path).held():
@@ -326,7 +326,7 @@ async def test_a_client_that_leaves_during_its_login_leaves_nothing(
             await until("it logs in", lambda: queue.queue_length == 1, lambda: queue)
             writer.close()
             await writer.wait_closed()
-            await asyncio.sleep(0.05)  # the node hears of it while the login waits
+            await asyncio.sleep(0.05)  # the node sees the close while the login waits
         await until("it has logged in", lambda: queue.queue_length == 0, lambda: queue)
         desk = await V1Client(DESK).start(node.record.url)
         await desk.wait_for(1)

@@ -1,4 +1,4 @@
-"""What the status says about nodes, from what they report."""
+"""The cluster status derived from node reports."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ WELL = NodeStatus(
 )
 
 
-def test_trouble_outside_the_program_is_reported() -> None:
-    """A receiver with its last answer, a certificate, and clocks that are wrong or jumped."""
+def test_external_problems_are_reported() -> None:
+    """A receiver with its last response, a certificate, and clocks that are wrong or jumped."""
     node = msgspec.structs.replace(
         WELL,
         failing={"mail": 120.0},

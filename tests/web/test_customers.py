@@ -1,4 +1,4 @@
-"""What nodes take of what is told of a customer, and what agents learn of it."""
+"""Customer profiles: which data nodes accept, and what agents see."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ PAGE = "https://shop.example/tents"
 
 
 def token(**claims: Any) -> str:
-    """What a site signs of its user."""
+    """A site-signed token for a user."""
     whole = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": int(time.time()) + 100, **claims}
     return jwt.encode(whole, SITE_SECRET, algorithm="HS256")
 
 
-async def test_what_is_told_is_kept_apart(tmp_path: Path) -> None:
-    """By who told it; each part replaces what was there of it, and agents hear of news only."""
+async def test_profile_data_is_stored_by_source(tmp_path: Path) -> None:
+    """Each part replaces its previous value, and agents are notified only of changes."""
     async with world(tmp_path) as here:
         signed = token(email="zoe@example.com", fields={"Plan": "pro", "Orders": 3, "VIP": True})
         granted = data_of(await ask(f"{here.url}/api/identity", body={"token": signed}))
@@ -39,7 +39,7 @@ async def test_what_is_told_is_kept_apart(tmp_path: Path) -> None:
         for _ in range(2):
             assert data_of(await ask(address, zoe, told)) == {"email": "zoe@example.com"}
         others = token(sub="43", fields={"Plan": "free"})
-        data_of(await ask(address, zoe, {"token": others}))  # proves nothing of her
+        data_of(await ask(address, zoe, {"token": others}))  # not her token
         assert data_of(await ask(address, zoe, {"email": "z@example.com"})) == {
             "email": "z@example.com"
         }
@@ -61,8 +61,8 @@ async def test_what_is_told_is_kept_apart(tmp_path: Path) -> None:
         await anna.close()
 
 
-async def test_what_is_not_taken(tmp_path: Path) -> None:
-    """Each with what was expected; nothing of it is kept."""
+async def test_invalid_profile_data_is_rejected(tmp_path: Path) -> None:
+    """Each error states what was expected, and nothing is stored."""
     bad: tuple[tuple[dict[str, Any], str], ...] = (
         ({"email": "zoe"}, "email: expected an e-mail address"),
         ({"email": "a@b.example?cc=x y@z.example"}, "email: expected an e-mail address"),
@@ -81,8 +81,8 @@ async def test_what_is_not_taken(tmp_path: Path) -> None:
         assert data_of(await ask(address, here["anna"])) == {"blocked": False}
 
 
-async def test_a_wrong_fact_is_left_out_alone(tmp_path: Path) -> None:
-    """The others are stored, and the answer names the one that is not."""
+async def test_only_the_invalid_fact_is_dropped(tmp_path: Path) -> None:
+    """The others are stored, and the response names the one that is not."""
     facts: tuple[tuple[dict[str, Any], dict[str, Any], str], ...] = (
         ({"email": None, "fields": None}, {}, ""),
         ({"email": " z@example.com\n", "fields": []}, {"email": "z@example.com"}, ""),
@@ -112,8 +112,8 @@ async def test_a_wrong_fact_is_left_out_alone(tmp_path: Path) -> None:
             assert known.get("said", {}) == stored
 
 
-async def test_a_token_may_have_wrong_facts(tmp_path: Path) -> None:
-    """It proves the others, and half an emoji is no reason to store nothing."""
+async def test_token_may_contain_invalid_facts(tmp_path: Path) -> None:
+    """Its other facts still count; a lone surrogate does not prevent storing them."""
     async with world(tmp_path) as here:
         signed = token(email="zoe", fields={"Plan": "pro \ud83d", "Cart": []})
         granted = data_of(await ask(f"{here.url}/api/identity", body={"token": signed}))
@@ -128,8 +128,7 @@ async def test_a_token_may_have_wrong_facts(tmp_path: Path) -> None:
         assert known["proven"] == {"fields": {"Plan": "pro ?"}}
 
 
-async def test_visits_may_be_off(tmp_path: Path) -> None:
-    """Then a node takes none."""
+async def test_visits_are_not_stored_when_disabled(tmp_path: Path) -> None:
     async with world(tmp_path, {"support": Support(visits=False)}) as here:
         ann = here["ann"]
         address = f"{here.url}/api/customers/{ann.user}"

@@ -1,4 +1,4 @@
-"""Pages and the files they name, as browsers may keep them."""
+"""HTML pages, the files they reference, and browser caching."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from zmqchat.web.other_versions import OtherVersions, PageFile
 from zmqchat.web.server.http import compressed
 
 
-async def test_files_are_kept_until_there_is_another_version(tmp_path: Path) -> None:
-    """A page names all its files by their version; by any other address they are asked for anew."""
+async def test_files_are_cached_until_the_version_changes(tmp_path: Path) -> None:
+    """Pages reference files by versioned URL; any other URL must be revalidated."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         text = (await fetch(f"{url}/desk")).body.decode()
@@ -39,10 +39,10 @@ async def test_files_are_kept_until_there_is_another_version(tmp_path: Path) -> 
         assert b"location.reload()" in gone.body  # for a page that has them
 
 
-async def test_nodes_that_change_their_version_do_not_ask_each_other_without_end(
+async def test_nodes_that_change_version_do_not_forward_in_a_loop(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As when their installation is upgraded while they run: each takes the other for old."""
+    """After an in-place upgrade of running nodes, each assumes that the other is old."""
     old, new = ("v" + 12 * digit for digit in "12")
     asked: list[str] = []
     find_file = OtherVersions.file
@@ -71,7 +71,7 @@ async def test_nodes_that_change_their_version_do_not_ask_each_other_without_end
 
 
 async def test_pages_and_files_are_compressed_once(tmp_path: Path) -> None:
-    """Not at each request: that would be most of what a node does for it."""
+    """Compressing per request would dominate the cost of serving them."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         desk = (await fetch(f"{url}/desk")).body.decode()
@@ -86,8 +86,8 @@ async def test_pages_and_files_are_compressed_once(tmp_path: Path) -> None:
         assert (after.misses - before.misses, after.hits - before.hits) == (0, len(shorter))
 
 
-async def test_words_are_named_in_one_language(tmp_path: Path) -> None:
-    """In that of the browser, if the pages speak it."""
+async def test_page_references_one_translation(tmp_path: Path) -> None:
+    """It is the browser's language, if supported."""
     async with one_node(tmp_path) as node:
         for accepted, language in (("zh-TW,en;q=0.5", "zh"), ("de, EN-gb", "en"), ("x", "en")):
             headers = {"Accept-Language": accepted}

@@ -1,4 +1,4 @@
-"""What the documentation of the widget promises to those who put it on their site."""
+"""Checks the widget documentation and its examples."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ def block(language: str, word: str) -> str:
 
 
 def vouched(token: str) -> tuple[str, str, str | None]:
-    """What a node reads in a token."""
+    """The identity that a node reads from a token."""
     found = SiteTokens({"shop": SECRET.encode()}).read(token.strip(), int(time.time() * 1000))
     return found.iss, found.sub, found.name
 
 
 def test_the_python_example(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A node believes the token that it makes."""
+    """A node accepts the token that it creates."""
     (tmp_path / "shop.secret").write_text(SECRET + "\n")
     monkeypatch.chdir(tmp_path)
     names: dict[str, object] = {}
@@ -46,7 +46,7 @@ def test_the_python_example(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> 
 
 
 def test_the_javascript_example(tmp_path: Path) -> None:
-    """A node believes the token that it makes."""
+    """A node accepts the token that it creates."""
     node = shutil.which("node")
     if node is None:
         pytest.skip("needs node")
@@ -58,8 +58,8 @@ def test_the_javascript_example(tmp_path: Path) -> None:
     assert vouched(run.stdout) == ("shop", "42", "Zoé")
 
 
-def test_every_call_and_event_is_told() -> None:
-    """The tables name what the script has, and the examples use every event."""
+def test_every_call_and_event_is_documented() -> None:
+    """The tables match the script, and the examples use every event."""
     methods = WIDGET[WIDGET.index("const methods = {") :]
     calls = re.findall(r"^    (\w+)(?:\(.*\) \{|: \(\) =>)", methods, re.MULTILINE)
     assert sorted(re.findall(r'^\| `zmqchat\("(\w+)"', TEXT, re.MULTILINE)) == sorted(calls)

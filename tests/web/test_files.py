@@ -58,7 +58,7 @@ async def rows(node: RunningNode, table: str) -> int:
 
 
 async def test_a_picture_goes_from_customer_to_desk(tmp_path: Path) -> None:
-    """Uploaded, sent, delivered, read in the history, and downloaded as it was."""
+    """Uploaded, sent, delivered, read in the history, and downloaded unchanged."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         customer, desk = await V1Client("u1").start(url), await V1Client(DESK).start(url)
@@ -98,8 +98,8 @@ async def test_a_picture_goes_from_customer_to_desk(tmp_path: Path) -> None:
         await desk.close()
 
 
-async def test_what_is_no_picture_is_only_saved(tmp_path: Path) -> None:
-    """And a picture says nothing of its camera."""
+async def test_other_files_are_download_only(tmp_path: Path) -> None:
+    """Pictures also lose their camera metadata."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         page = data_of(await put(url, "u1", b"<script>", name="a.html", type_="text/plain"))
@@ -114,7 +114,7 @@ async def test_what_is_no_picture_is_only_saved(tmp_path: Path) -> None:
 
 
 async def test_an_original_client_shows_the_name_of_a_file(tmp_path: Path) -> None:
-    """It knows no files, but a message has a text."""
+    """It does not support files, so it shows the message text."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         desk = await OriginalClient(DESK, url).start()
@@ -129,8 +129,8 @@ async def test_an_original_client_shows_the_name_of_a_file(tmp_path: Path) -> No
         await desk.close()
 
 
-async def test_who_may_do_what_with_files(tmp_path: Path) -> None:
-    """A customer in the own conversation, and nobody who is nobody."""
+async def test_file_permissions(tmp_path: Path) -> None:
+    """Customers have access only within their own conversation; anonymous clients have none."""
     async with one_node(tmp_path, auth=Auth()) as node:
         url = node.record.url
         ann, bob = await visitor(url, "Ann"), await visitor(url, "Bob")
@@ -154,7 +154,7 @@ async def test_who_may_do_what_with_files(tmp_path: Path) -> None:
 
 
 async def test_files_that_are_refused_leave_nothing_behind(tmp_path: Path) -> None:
-    """Too large as told or as it turns out, of another type, damaged in the end, too many."""
+    """Covers declared and actual oversize, a wrong type, a corrupt ending and too many files."""
     limits = Limits(file_bytes=MIB, files_per_min=6)
     async with one_node(tmp_path, limits=limits, files=Files(["image/png", "text/plain"])) as n:
         url = n.record.url
@@ -181,8 +181,8 @@ async def test_files_that_are_refused_leave_nothing_behind(tmp_path: Path) -> No
         assert (await rows(n, "file"), await rows(n, "file_chunk")) == (1, 1)
 
 
-async def test_a_conversation_is_full(tmp_path: Path) -> None:
-    """One file more is refused and counted, however small it is, and others have their room."""
+async def test_conversation_file_quota(tmp_path: Path) -> None:
+    """Any further file is rejected and counted; other conversations are unaffected."""
     limits = Limits(file_bytes=MIB, file_bytes_per_conversation=MIB)
     async with one_node(tmp_path, limits=limits) as node:
         url = node.record.url
@@ -196,7 +196,7 @@ async def test_a_conversation_is_full(tmp_path: Path) -> None:
 
 
 async def test_the_disk_is_nearly_full(tmp_path: Path) -> None:
-    """Files are refused in words and counted, while messages are stored."""
+    """Uploads are rejected with a reason and counted, while messages are still stored."""
     async with one_node(tmp_path, limits=Limits(free_disk_bytes=10**15)) as node:
         url = node.record.url
         assert error_of(await put(url, "u1", PNG)) == (413, "disk_full")
@@ -209,7 +209,7 @@ async def test_the_disk_is_nearly_full(tmp_path: Path) -> None:
 
 
 async def chunked(url: str, pieces: AsyncIterator[bytes]) -> tuple[int, str]:
-    """Upload without telling how much it is; return status and word of the refusal."""
+    """Upload without a Content-Length; return the status and error code."""
     stream = await upload_stream(url, "Transfer-Encoding: chunked")
     async for piece in pieces:
         await stream.write(b"%x\r\n%s\r\n" % (len(piece), piece))
@@ -222,7 +222,7 @@ async def chunked(url: str, pieces: AsyncIterator[bytes]) -> tuple[int, str]:
 
 
 async def upload_stream(url: str, *headers: str) -> IOStream:
-    """Begin an upload by hand."""
+    """Start an upload on a raw connection."""
     host, port = url.removeprefix("http://").split(":")
     stream = await TCPClient().connect(host, int(port))
     lines = ["POST /api/files/u1 HTTP/1.1", f"Host: {host}", "Content-Type: image/png", *headers]
@@ -231,7 +231,7 @@ async def upload_stream(url: str, *headers: str) -> IOStream:
 
 
 async def test_an_upload_that_is_cut_off_leaves_nothing_behind(tmp_path: Path) -> None:
-    """When the client leaves in the middle."""
+    """The client disconnects partway through."""
     async with one_node(tmp_path) as node:
         stream = await upload_stream(node.record.url, f"Content-Length: {5 * MIB}")
         await stream.write(PNG + bytes(MIB))
@@ -242,7 +242,7 @@ async def test_an_upload_that_is_cut_off_leaves_nothing_behind(tmp_path: Path) -
 
 
 async def test_an_upload_that_takes_too_long_leaves_nothing_behind(tmp_path: Path) -> None:
-    """It is told so, and counted."""
+    """The client gets an error, and the timeout is counted."""
     async with one_node(tmp_path, limits=Limits(upload_timeout_s=0.5)) as node:
         stream = await upload_stream(node.record.url, f"Content-Length: {5 * MIB}")
         await stream.write(PNG + bytes(MIB))
@@ -253,7 +253,7 @@ async def test_an_upload_that_takes_too_long_leaves_nothing_behind(tmp_path: Pat
 
 
 async def seen(node: RunningNode, condition: Callable[[int], bool]) -> None:
-    """Wait until the number of files is such."""
+    """Wait until the number of files is as expected."""
     deadline = asyncio.get_running_loop().time() + PATIENCE_S
     while not condition(count := await rows(node, "file")):
         assert asyncio.get_running_loop().time() < deadline, count
@@ -261,7 +261,7 @@ async def seen(node: RunningNode, condition: Callable[[int], bool]) -> None:
 
 
 async def test_only_uploads_may_have_large_bodies(tmp_path: Path) -> None:
-    """Everything else is refused by its length, as before."""
+    """Other requests are rejected by their length."""
     async with one_node(tmp_path) as node:
         request = HTTPRequest(f"{node.record.url}/api/identity", method="POST", body=bytes(100_000))
         response = await AsyncHTTPClient().fetch(request, raise_error=False)
@@ -270,8 +270,8 @@ async def test_only_uploads_may_have_large_bodies(tmp_path: Path) -> None:
         assert wrong.code == 405
 
 
-async def test_a_body_where_none_belongs_is_dropped(tmp_path: Path) -> None:
-    """Other methods than POST are answered as they are without one."""
+async def test_unexpected_body_is_ignored(tmp_path: Path) -> None:
+    """Methods other than POST respond as they would without a body."""
     async with one_node(tmp_path) as node:
         for method, status in (("OPTIONS", 204), ("PUT", 405), ("GET", 405)):
             request = HTTPRequest(
@@ -284,7 +284,7 @@ async def test_a_body_where_none_belongs_is_dropped(tmp_path: Path) -> None:
 
 
 async def test_pages_of_other_nodes_may_send_names(tmp_path: Path) -> None:
-    """The browser asks first whether the header is allowed."""
+    """The CORS preflight must allow the header."""
     async with one_node(tmp_path) as node:
         request = HTTPRequest(
             f"{node.record.url}/api/files/u1",
@@ -297,7 +297,7 @@ async def test_pages_of_other_nodes_may_send_names(tmp_path: Path) -> None:
 
 
 async def test_a_picture_may_be_shown_by_pages(tmp_path: Path) -> None:
-    """A page fetches it with its token, and shows what it has got."""
+    """A page fetches it with its token, and shows the downloaded data."""
     async with one_node(tmp_path) as node:
         page: Any = await fetch(f"{node.record.url}/")
         assert "img-src 'self' data: blob:;" in page.headers["Content-Security-Policy"]

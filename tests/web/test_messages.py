@@ -1,4 +1,4 @@
-"""Messages that are sent by requests."""
+"""Sending messages by REST."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ YEAR_MS = 366 * 24 * 3600 * 1000
 
 
 async def test_a_message_without_a_websocket(tmp_path: Path) -> None:
-    """Everybody gets it as if it came by one; the same client id is the same message."""
+    """It is delivered like a WebSocket message, and deduplicated by client id."""
     async with world(tmp_path) as here:
         url, ann, anna = f"{here.url}/api/messages", here["ann"], here["anna"]
         clients = [await connected(here.url, one) for one in (ann, anna)]
@@ -45,8 +45,8 @@ async def test_a_message_without_a_websocket(tmp_path: Path) -> None:
             await client.close()
 
 
-async def test_a_message_later(tmp_path: Path) -> None:
-    """At a time, after a while, or when it is let go; it is listed until then."""
+async def test_scheduled_message(tmp_path: Path) -> None:
+    """It is sent at a time, after a delay or on release, and is listed until then."""
     async with world(tmp_path) as here:
         url, ann = f"{here.url}/api/messages", here["ann"]
 
@@ -86,8 +86,8 @@ async def test_a_message_later(tmp_path: Path) -> None:
         await client.close()
 
 
-async def test_in_open_mode_a_sender_is_believed(tmp_path: Path) -> None:
-    """As on a WebSocket; without one it is the desk."""
+async def test_open_mode_trusts_the_given_sender(tmp_path: Path) -> None:
+    """As on a WebSocket; the default sender is the desk."""
     async with one_node(tmp_path) as node:
         url = f"{node.record.url}/api/messages"
         desk = await V1Client(DESK).start(node.record.url)
@@ -103,8 +103,8 @@ async def test_in_open_mode_a_sender_is_believed(tmp_path: Path) -> None:
         await desk.close()
 
 
-async def test_limits_are_those_of_a_session(tmp_path: Path) -> None:
-    """How often, how long and how many; each refusal is counted."""
+async def test_session_limits_apply(tmp_path: Path) -> None:
+    """Rate, length and count are limited; each rejection is counted."""
     few = limits(customer={"messages_per_s": 0.1, "message_burst": 5, "scheduled_messages": 1})
     longest = "文" * (MAX_MESSAGE_BYTES // 3)
     async with one_node(tmp_path, limits=few) as node:
@@ -113,7 +113,7 @@ async def test_limits_are_those_of_a_session(tmp_path: Path) -> None:
         async def refusal(msg: str, **when: int) -> tuple[int, str]:
             return error_of(await ask(url, body={"msg": msg, "sender": "u1", **when}))
 
-        assert len(json.dumps(longest)) > MAX_MESSAGE_BYTES  # by escapes, as some write them
+        assert len(json.dumps(longest)) > MAX_MESSAGE_BYTES  # inflated by JSON escapes
         data_of(await ask(url, body={"msg": longest, "receiver": "u2"}))
         data_of(await ask(url, body={"msg": "hi", "sender": "u1", "delayMs": 60_000}))
         assert await refusal("hi", delayMs=60_000) == (429, "too_many_scheduled")

@@ -1,4 +1,4 @@
-"""What stands in docs/monitoring asks for metrics that there are, and says what to do."""
+"""The files in docs/monitoring use only existing metrics, and their alerts are actionable."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SUFFIXES = {"counter": ["_total"], "histogram": ["_bucket", "_sum", "_count"], "
 
 
 def exposed(folder: Path) -> set[str]:
-    """All metrics of a node, by the names that Prometheus knows."""
+    """All metrics of a node, by their Prometheus names."""
 
     async def main() -> set[str]:
         async with one_node(folder, mail=Mail(server="127.0.0.1:1", sender="a@b.example")) as node:
@@ -34,7 +34,7 @@ def exposed(folder: Path) -> set[str]:
 
 
 def expressions() -> Iterator[str]:
-    """Everything that is asked of Prometheus."""
+    """All PromQL expressions."""
     for rule in rules():
         yield rule["expr"]
     for panel in json.loads((DOCS / "monitoring/grafana.json").read_text())["panels"]:
@@ -49,8 +49,8 @@ def rules() -> list[dict[str, Any]]:
     return found
 
 
-def test_what_is_asked_for_exists(tmp_path: Path) -> None:
-    """In the board and the alerts; and operating.md tells of every metric, and of no other."""
+def test_referenced_metrics_exist(tmp_path: Path) -> None:
+    """Checks the dashboard and the alerts; operating.md must list exactly the existing metrics."""
     known = exposed(tmp_path)
     named = {name for expression in expressions() for name in NAME.findall(expression)}
     assert named - known == set()
@@ -61,7 +61,7 @@ def test_what_is_asked_for_exists(tmp_path: Path) -> None:
 
 
 def test_every_alert_says_what_to_do() -> None:
-    """And how urgent it is."""
+    """It also states its severity."""
     for rule in rules():
         assert rule["labels"]["severity"] in ("page", "ticket"), rule
         assert len(rule["annotations"]["description"]) > 40, rule

@@ -1,4 +1,4 @@
-"""The numbers over REST, and how a node knows from which site a visitor came."""
+"""Statistics over REST, and attribution of visitors to sites."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ BAD = (400, "bad_argument")
 
 
 async def test_a_visitor_of_a_site_is_counted_there(tmp_path: Path) -> None:
-    """In JSON and in a table for a spreadsheet, in which no name is a formula."""
+    """In JSON and in the spreadsheet export, where no name can become a formula."""
     async with world(tmp_path) as here:
         body = {"displayName": "Zoe", "site": "shop"}
         granted = data_of(await ask(f"{here.url}/api/identity", body=body))
@@ -70,8 +70,8 @@ def rename_anna(transactions: Transactions, display_name: str) -> None:
         "from=2000-01-01&to=2026-01-01",
     ],
 )
-async def test_what_is_no_span_of_days(tmp_path: Path, query: str) -> None:
-    """The answer names what is wrong."""
+async def test_invalid_date_range(tmp_path: Path, query: str) -> None:
+    """The response names the problem."""
     async with world(tmp_path) as here:
         answer = await ask(f"{here.url}/api/numbers?{query}", here["root"])
         assert error_of(answer) == BAD

@@ -1,4 +1,4 @@
-"""What a node logs of lost forwarders and of a clock that jumps."""
+"""Logging of lost forwarders and clock jumps."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from zmqchat.web.outages import LOST_AFTER_S, ClockJumps, LostForwarders
 
 
 def test_a_lost_forwarder_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
-    """By its name, and again when it is back; a short restart is not."""
+    """It is logged by name, and again on recovery; a short restart is not logged."""
     caplog.set_level("INFO")
     lost = LostForwarders()
     lost.check({"f1": False}, 0)

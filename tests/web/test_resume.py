@@ -1,4 +1,4 @@
-"""What a client has missed: RESUME, as sockets see it."""
+"""RESUME at the socket level: catching up on missed messages."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from zmqchat.store.transactions import open_database
 
 LARGE = "x" * 60 * 1024
 READER_BYTES_A_S = 500_000
-TOO_MANY = 150  # large messages: more than the system's buffers take for somebody who does not read
+TOO_MANY = 150  # enough large messages to fill the socket buffers of a client that does not read
 
 
 async def store(node: RunningNode, count: int, text: str = "m", conversation: str = "u1") -> None:
@@ -48,12 +48,12 @@ async def store(node: RunningNode, count: int, text: str = "m", conversation: st
 
 
 def seqs(client: V1Client) -> list[int]:
-    """The seqs of all messages a client got, as they came."""
+    """The seqs of all messages that a client received, in arrival order."""
     return [event["data"]["seq"] for event in client.of(3)]
 
 
 def shown(came: Sequence[int], after: int = 0) -> list[int]:
-    """What a client shows that follows the rule: next is shown, lower is dropped."""
+    """The seqs that a conforming client displays: the next one is shown, lower ones dropped."""
     result = []
     for seq in came:
         if seq == after + 1:
@@ -65,7 +65,7 @@ def shown(came: Sequence[int], after: int = 0) -> list[int]:
 
 
 async def test_the_missed_messages_come_in_order_and_then_the_answer(tmp_path: Path) -> None:
-    """Everything after the seq a client names, then up to where that is."""
+    """All messages after the given seq arrive, then the reply with the last seq."""
     async with one_node(tmp_path) as node:
         await store(node, 40)
         client = await V1Client("u1").start(node.record.url)
@@ -94,10 +94,10 @@ async def test_the_missed_messages_come_in_order_and_then_the_answer(tmp_path: P
         (DESK, {}, "bad_event"),
     ],
 )
-async def test_what_may_not_be_asked_is_refused(
+async def test_invalid_resume_is_rejected(
     tmp_path: Path, user: str, data: dict[str, Any], code: str
 ) -> None:
-    """Each mistake gets its error code, and nothing is told."""
+    """Each mistake gets its error code, and no data is sent."""
     async with one_node(tmp_path) as node:
         client = await V1Client(user).start(node.record.url)
         await client.send({"key": 9, "data": data})
@@ -107,8 +107,8 @@ async def test_what_may_not_be_asked_is_refused(
         await client.close()
 
 
-async def test_more_than_is_worth_sending_is_to_be_loaded_anew(tmp_path: Path) -> None:
-    """500 missing messages are sent, of 501 none; nor where a client has seen what is not there."""
+async def test_too_large_a_gap_requires_a_reload(tmp_path: Path) -> None:
+    """A gap of 500 is resent, but not one of 501, nor if the client is ahead of the store."""
     async with one_node(tmp_path) as node:
         await store(node, 501)
         client = await V1Client("u1").start(node.record.url)
@@ -165,15 +165,15 @@ async def _resume_with_live_messages(folder: Path, monkeypatch: pytest.MonkeyPat
 def test_live_messages_in_each_moment_of_a_resume(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The client gets each seq in order, with no hole, however live messages and reads meet."""
+    """The client gets every seq in order, however live messages and reads interleave."""
     came = asyncio.run(_resume_with_live_messages(tmp_path, monkeypatch))
     assert shown(came) == list(range(1, 40))
 
 
-def test_live_messages_would_make_a_hole_if_they_were_pushed(
+def test_live_messages_would_leave_a_gap_if_not_held_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The same where live messages are not held back: so the test above can fail."""
+    """Negative control: shows that the test above can fail."""
     monkeypatch.setattr(Hub, "deliver", Hub.broadcast)
     came = asyncio.run(_resume_with_live_messages(tmp_path, monkeypatch))
     with pytest.raises(AssertionError, match="a hole"):
@@ -181,7 +181,7 @@ def test_live_messages_would_make_a_hole_if_they_were_pushed(
 
 
 class SlowReader:
-    """A v1 client with a small window that reads a fixed number of bytes a second."""
+    """A v1 client with a small window that reads a fixed number of bytes per second."""
 
     def __init__(self) -> None:
         self.events: list[dict[str, Any]] = []
@@ -239,7 +239,7 @@ class SlowReader:
 
 @contextlib.asynccontextmanager
 async def reading_slowly(node: RunningNode, last_seq: int) -> AsyncIterator[None]:
-    """Let somebody resume who leaves, in the midst of it, when the block is left."""
+    """Start a slow resume, and disconnect partway through when the block exits."""
     slow = SlowReader()
     reading = asyncio.create_task(slow.run(node.record.url, "u1", last_seq))
     await until("the first page", lambda: len(slow.events) > 2, lambda: slow.events[:1])
@@ -250,14 +250,14 @@ async def reading_slowly(node: RunningNode, last_seq: int) -> AsyncIterator[None
 
 
 async def test_a_slow_reader_resumes_without_being_closed(tmp_path: Path) -> None:
-    """100 messages of 60 KiB reach who reads 500 kB/s, and live ones meanwhile in their turn."""
+    """A client reading 500 kB/s gets 100 messages of 60 KiB, and live ones in order."""
     async with one_node(tmp_path) as node:
         await store(node, 100, LARGE)
         slow = SlowReader()
         reading = asyncio.create_task(slow.run(node.record.url, "u1", 111))
         desk = await V1Client(DESK).start(node.record.url)
         await until("the first page", lambda: len(slow.events) > 5, lambda: slow.events[:1])
-        for number in range(10):  # at once: all are stored long before the reader is through
+        for number in range(10):  # all are stored long before the reader finishes
             await desk.say(LARGE, to="u1", client_id=f"c{number}")
         await desk.wait_for(5, 10)
         await until("the answer", lambda: slow.events[-1]["key"] == 9, lambda: len(slow.events), 40)
@@ -274,10 +274,10 @@ async def test_a_slow_reader_resumes_without_being_closed(tmp_path: Path) -> Non
         await desk.close()
 
 
-async def test_without_pages_a_slow_reader_would_be_closed(
+async def test_without_paging_a_slow_reader_would_be_closed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """All at once is more than may wait for a client: so the pages are what keeps it."""
+    """Negative control: sending everything at once exceeds the client's send buffer limit."""
 
     async def no_waiting(_outbox: object) -> None:
         pass
@@ -293,7 +293,7 @@ async def test_without_pages_a_slow_reader_would_be_closed(
 
 
 async def test_a_client_that_leaves_during_a_resume_leaves_nothing(tmp_path: Path) -> None:
-    """The rest of its messages is sent to nobody, and nothing of it is kept."""
+    """The remaining messages are not sent, and no state is retained."""
     async with one_node(tmp_path) as node:
         await store(node, TOO_MANY, LARGE)
         async with reading_slowly(node, TOO_MANY):
@@ -307,7 +307,7 @@ async def test_a_client_that_leaves_during_a_resume_leaves_nothing(tmp_path: Pat
 
 
 async def test_another_node_resumes(tmp_path: Path) -> None:
-    """What came in at one node is resumed at the other, and is live there afterwards."""
+    """Messages accepted by one node are resumed on the other, and then delivered live."""
     config = config_of(tmp_path)
     both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
     config = msgspec.structs.replace(config, nodes=both)
@@ -328,7 +328,7 @@ async def test_another_node_resumes(tmp_path: Path) -> None:
 
 
 async def test_a_flood_is_answered_a_few_at_a_time(tmp_path: Path) -> None:
-    """The same again is one resume; beyond a hundred conversations an agent is told to wait."""
+    """Identical resumes are merged; beyond a hundred conversations the agent must wait."""
     async with one_node(tmp_path, limits=GENEROUS) as node:
         await store(node, 20)
         client = await V1Client("u1").start(node.record.url)
@@ -368,10 +368,10 @@ async def test_a_flood_is_answered_a_few_at_a_time(tmp_path: Path) -> None:
         await desk.close()
 
 
-async def test_a_database_that_does_not_answer_leaves_the_client_incomplete(
+async def test_database_outage_makes_the_resume_incomplete(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its client is told to load anew, and has what was sent; live messages go on."""
+    """The client keeps what was sent and is asked to reload; live messages continue."""
     async with one_node(tmp_path) as node:
         await store(node, 3)
         client = await V1Client("u1").start(node.record.url)
@@ -397,10 +397,10 @@ async def test_a_database_that_does_not_answer_leaves_the_client_incomplete(
         await desk.close()
 
 
-async def test_an_agent_is_told_what_has_changed(
+async def test_agent_receives_the_changed_conversations(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Conversations with a message since then, with head and marks; too many are not listed."""
+    """Each comes with its head and read marks; if there are too many, they are not listed."""
     async with one_node(tmp_path) as node:
         await store(node, 1, conversation="old")
         desk = await V1Client(DESK).start(node.record.url)
@@ -433,8 +433,8 @@ def erase(folder: Path, name: str) -> None:
         privacy.erase(transactions, name, desk=DESK)
 
 
-async def test_what_was_erased_meanwhile_makes_no_answer_complete(tmp_path: Path) -> None:
-    """Neither that of the conversation nor that of all of them: the page loads anew."""
+async def test_erasure_makes_resumes_incomplete(tmp_path: Path) -> None:
+    """Applies to resuming one conversation or all of them; the page then reloads."""
     async with one_node(tmp_path) as node:
         await store(node, 3)
         desk = await V1Client(DESK).start(node.record.url)

@@ -14,7 +14,7 @@ from zmqchat.store import accounts, customer_profile
 
 
 async def test_agents_find_messages(tmp_path: Path) -> None:
-    """With the conversation, its display name, and a cursor to go on with."""
+    """Results include the conversation, its display name and a cursor for the next page."""
     async with one_node(tmp_path) as node:
         url = node.record.url
         await node.services.store.write(accounts.save_customer, "u1", "Zoe")
@@ -38,7 +38,7 @@ async def test_agents_find_messages(tmp_path: Path) -> None:
 
 
 async def test_agents_find_customers(tmp_path: Path) -> None:
-    """By the address they left, a moment after."""
+    """The address that they left is searchable shortly afterwards."""
     async with one_node(tmp_path) as node:
         store = node.services.store
         await store.write(accounts.save_customer, "u1", "Zoe")
@@ -56,8 +56,8 @@ async def test_agents_find_customers(tmp_path: Path) -> None:
         assert found["displayNames"] == {"u1": "Zoe"}
 
 
-async def test_what_cannot_be_searched_for_is_said(tmp_path: Path) -> None:
-    """No text, a single letter, a cursor that is none, too many at once."""
+async def test_invalid_searches_are_rejected(tmp_path: Path) -> None:
+    """No text, a single letter, an invalid cursor, too many at once."""
     async with one_node(tmp_path) as node:
         for query in ("", "q=", "q=%22", "q=a", "q=ab&before=7", "q=ab&limit=101"):
             response = await fetch(f"{node.record.url}/api/search?{query}")
@@ -65,7 +65,7 @@ async def test_what_cannot_be_searched_for_is_said(tmp_path: Path) -> None:
 
 
 async def test_customers_find_nothing(tmp_path: Path) -> None:
-    """Neither do those who are nobody."""
+    """Neither do anonymous clients."""
     async with one_node(tmp_path, auth=Auth()) as node:
         url = node.record.url
         customer = await visitor(url)
@@ -73,8 +73,7 @@ async def test_customers_find_nothing(tmp_path: Path) -> None:
         assert error_of(await ask(f"{url}/api/search?q=ab")) == (401, "unauthenticated")
 
 
-async def test_a_node_indexes_what_is_said(tmp_path: Path) -> None:
-    """A moment later, by itself."""
+async def test_node_indexes_new_messages_automatically(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
         client = await V1Client("u1").start(node.record.url)
         await client.say("hello")

@@ -31,7 +31,7 @@ def with_node(
     auth: Auth,
     test: Callable[[Callable[..., Awaitable[HTTPResponse]]], Awaitable[None]],
 ) -> None:
-    """Run a test with a way to ask a node."""
+    """Run a test with a function that sends requests to a node."""
 
     async def main() -> None:
         async with one_node(folder, auth=auth) as node:
@@ -45,7 +45,7 @@ def with_node(
 
 
 def framed_by(response: HTTPResponse) -> list[str]:
-    """Who may show a page in a frame, by its policy; and see that the page knows the same."""
+    """Return the origins that a page's policy lets frame it; check that the page agrees."""
     found = re.search(r"frame-ancestors ([^;]*)$", response.headers["Content-Security-Policy"])
     assert found is not None
     sources = found[1].split(" ")
@@ -61,12 +61,13 @@ def framed_by(response: HTTPResponse) -> list[str]:
         (ACCOUNTS, "?site=shop", ["https://shop.example", "https://www.shop.example"]),
         (ACCOUNTS, "?site=blog", ["https://blog.example"]),
         (ACCOUNTS, "", []),
-        (Auth(mode="open"), "?site=anything", ["https://shop.example"]),  # what may use it at all
+        (Auth(mode="open"), "?site=anything", ["https://shop.example"]),  # allowed origins
         (Auth(mode="open"), "", ["https://shop.example"]),
     ],
 )
-def test_who_may_show_the_chat(tmp_path: Path, auth: Auth, query: str, hosts: list[str]) -> None:
-    """The pages of the site that it is the chat of, and no other's."""
+def test_only_the_sites_own_origins_may_frame_its_chat(
+    tmp_path: Path, auth: Auth, query: str, hosts: list[str]
+) -> None:
 
     async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
         page = await get(f"/chat{query}")
@@ -82,8 +83,8 @@ def test_who_may_show_the_chat(tmp_path: Path, auth: Auth, query: str, hosts: li
     with_node(tmp_path, auth, test)
 
 
-def test_a_site_that_is_none(tmp_path: Path) -> None:
-    """It is told so, by a page that nobody frames and that repeats nothing of the address."""
+def test_unknown_site(tmp_path: Path) -> None:
+    """The error page cannot be framed and echoes nothing from the URL."""
 
     async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
         page = await get("/chat?site=" + quote("<b>none</b>"))
@@ -100,8 +101,8 @@ def test_a_site_that_is_none(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("host", "code"), [("https://shop.example", 200), ("https://blog.example", 404), ("*", 404)]
 )
-def test_a_page_that_the_widget_names(tmp_path: Path, host: str, code: int) -> None:
-    """Any page may show that it is not listed, and none but those listed the chat."""
+def test_origin_named_by_the_widget(tmp_path: Path, host: str, code: int) -> None:
+    """Any origin may frame the "not listed" notice, but only listed ones the chat."""
 
     async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
         page = await get(f"/chat?site=shop&host={quote(host)}")
@@ -113,7 +114,7 @@ def test_a_page_that_the_widget_names(tmp_path: Path, host: str, code: int) -> N
 
 
 def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
-    """It alone; browsers keep it for a while, and then ask whether it has changed."""
+    """No other file may; browsers cache it for a while and then revalidate."""
 
     async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
         script = await get("/widget.js")
@@ -134,8 +135,8 @@ def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
     with_node(tmp_path, ACCOUNTS, test)
 
 
-async def test_where_a_conversation_stands(tmp_path: Path) -> None:
-    """How far it goes and how far each side has read, zeros for one that has not begun."""
+async def test_conversation_head_and_read_marks(tmp_path: Path) -> None:
+    """All are zero for a conversation that has not started."""
     async with one_node(tmp_path) as node:
         url = f"{node.record.url}/api/conversations/ann"
         nothing = {"conversation": "ann", "lastSeq": 0, "customerReadSeq": 0, "deskReadSeq": 0}
@@ -153,7 +154,7 @@ async def test_where_a_conversation_stands(tmp_path: Path) -> None:
             "conversation": "ann",
             "lastSeq": 2,
             "customerReadSeq": 1,
-            "deskReadSeq": 2,  # who writes has read
+            "deskReadSeq": 2,  # writing marks as read
         }
         refused = await fetch(f"{url}%00")
         assert (refused.code, json.loads(refused.body)["error"]) == (400, "bad_name")

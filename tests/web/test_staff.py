@@ -1,4 +1,4 @@
-"""What admins do with the accounts of the desk, by REST."""
+"""Account management by admins over REST."""
 
 from __future__ import annotations
 
@@ -30,8 +30,8 @@ async def enter(here: World, link: str) -> Person:
     return await sign_in(here.url, person.user, "long enough")
 
 
-async def test_an_account_from_its_invitation_on(tmp_path: Path) -> None:
-    """Invited, renamed, promoted, given another password, disabled, and let in again."""
+async def test_account_lifecycle(tmp_path: Path) -> None:
+    """Invited, renamed, promoted, given another password, disabled, and re-enabled."""
     async with world(tmp_path) as here:
         root = here["root"]
         rosa = {"user": " rosa ", "displayName": "Rosa", "role": "agent"}
@@ -74,8 +74,8 @@ async def test_an_account_from_its_invitation_on(tmp_path: Path) -> None:
         }
 
 
-async def test_what_no_admin_may_do(tmp_path: Path) -> None:
-    """Lock themselves out, make a customer of a colleague, or touch accounts of customers."""
+async def test_forbidden_admin_actions(tmp_path: Path) -> None:
+    """Admins cannot lock themselves out, turn a colleague into a customer, or edit customers."""
     async with world(tmp_path) as here:
         refusals: list[tuple[str, dict[str, Any], tuple[int, str]]] = [
             ("/root", {"disabled": True}, (409, "last_admin")),

@@ -1,4 +1,4 @@
-"""Files of the pages as they are served."""
+"""Static page files as they are served."""
 
 from __future__ import annotations
 
@@ -16,15 +16,14 @@ from zmqchat.web.static import version
 SCRIPTS = sorted(FOLDER.rglob("*.js"))
 
 
-def test_comments_cost_nobody_a_byte() -> None:
-    """What is only for readers is not sent."""
+def test_comments_are_stripped() -> None:
     sent = sum(len(minified(path)) for path in SCRIPTS)
     assert 0 < sent < 0.8 * sum(path.stat().st_size for path in SCRIPTS)
     assert b"@typedef" not in b"".join(map(minified, SCRIPTS))
 
 
-def test_a_changed_file_is_served_as_it_is_now(tmp_path: Path) -> None:
-    """Also before the node is started again, as who works on the pages expects."""
+def test_changed_file_is_served_without_a_restart(tmp_path: Path) -> None:
+    """Page developers rely on this."""
     path = tmp_path / "one.js"
     path.write_text("// first\nlet one = 1;\n")
     assert minified(path) == b"let one=1;"
@@ -32,16 +31,14 @@ def test_a_changed_file_is_served_as_it_is_now(tmp_path: Path) -> None:
     assert minified(path) == b"let two=2;"
 
 
-def test_all_that_is_served_counts_for_the_version() -> None:
-    """Also pictures, and what joins scripts: browsers keep what they have until it changes."""
+def test_version_covers_everything_served() -> None:
+    """That includes pictures and the bundler, since browsers cache until the version changes."""
     names = {path.name for path in zmqchat.web.static._files()}
     assert names >= {"icon.svg", "desk.js", "base.css", "bundle.py"}
 
 
-def test_the_version_is_that_of_what_is_in_the_files(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """It changes with any of them, and comes back with what was in them."""
+def test_version_depends_on_file_contents(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """It changes with any file, and reverts when the contents do."""
     path = tmp_path / "one.js"
     monkeypatch.setattr(zmqchat.web.static, "_files", lambda: (path,))
     monkeypatch.setattr(zmqchat.web.static, "monotonic", itertools.count().__next__)
@@ -53,8 +50,8 @@ def test_the_version_is_that_of_what_is_in_the_files(
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_a_script_is_still_one_when_it_is_served(path: Path, tmp_path: Path) -> None:
-    """Nothing but comments and space went."""
+def test_minified_script_is_still_valid(path: Path, tmp_path: Path) -> None:
+    """Only comments and whitespace are removed."""
     node = shutil.which("node")
     if node is None:
         pytest.skip("node is missing")

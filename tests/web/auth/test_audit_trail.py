@@ -1,4 +1,4 @@
-"""What strangers and people do, as the audit log tells it, which nobody fills."""
+"""The audit log records anonymous and signed-in activity, and cannot be flooded."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ from zmqchat.store.transactions import open_database
 from zmqchat.web.auth.audit_trail import NOTES_AT_ONCE
 
 
-async def test_strangers_who_vary_what_they_send_fill_nothing(
+async def test_varied_anonymous_requests_do_not_flood_the_log(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Other names, sites, tokens and lengths each time are one entry and one line a kind."""
+    """Different names, sites, tokens and lengths yield one entry and one line per kind."""
     async with world(tmp_path, {"limits": GENEROUS}) as here:
         for number in range(30):
             tokens = bearer("x", "a." * number), bearer("x", "x" * (3000 + number))
@@ -40,23 +40,23 @@ async def test_strangers_who_vary_what_they_send_fill_nothing(
     assert len([one for one in lines if one.name == "zmqchat.web.auth.audit_trail"]) == 4
 
 
-async def test_people_who_go_on_and_on_fill_nothing(tmp_path: Path) -> None:
-    """Visitors have not signed in and cannot sign out; who has is noted a number of times."""
+async def test_repeated_user_actions_do_not_flood_the_log(tmp_path: Path) -> None:
+    """Visitors cannot sign out; a signed-in user is recorded a limited number of times."""
     async with world(tmp_path) as here:
         here.node.services.access.audit_trail._now = lambda: 0.0  # however long this takes
         sign_out = f"{here.url}/api/sign-out"
         for _ in range(5):
             assert data_of(await ask(sign_out, here["ann"], {})) is None
         carl = {"sub": "carl", "role": "customer", "pv": 1}
-        for number in range(NOTES_AT_ONCE + 5):  # each time by another sign-in
+        for number in range(NOTES_AT_ONCE + 5):  # a new sign-in each time
             token = signed(here.tokens, Purpose.RENEWAL, **carl, jti=f"{number}")
             assert data_of(await ask(sign_out, bearer("carl", token), {})) is None
         out = await noted(here)
         assert [one.actor for one in out["sign_out"]] == ["carl"] * NOTES_AT_ONCE
 
 
-async def test_names_stand_where_an_erasure_finds_them(tmp_path: Path) -> None:
-    """Who was refused is the entry's actor; the words beside it name nobody."""
+async def test_names_are_stored_where_erasure_finds_them(tmp_path: Path) -> None:
+    """The rejected user is the entry's actor; the detail text contains no name."""
     async with world(tmp_path) as here:
         ann = here["ann"]
 

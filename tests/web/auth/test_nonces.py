@@ -1,4 +1,4 @@
-"""Tickets that were used."""
+"""Nonces of used tickets."""
 
 from __future__ import annotations
 
@@ -6,15 +6,14 @@ from zmqchat.web.auth.authentication import Nonces
 
 
 def test_a_nonce_is_used_once() -> None:
-    """The second use is refused, of another one not."""
+    """A second use is rejected; other nonces are unaffected."""
     nonces = Nonces()
     assert nonces.use("a", ends_ms=100, now_ms=0)
     assert not nonces.use("a", ends_ms=100, now_ms=99)
     assert nonces.use("b", ends_ms=100, now_ms=99)
 
 
-def test_nonces_are_forgotten_when_their_tickets_have_ended() -> None:
-    """Only those are remembered that could still be shown."""
+def test_nonces_are_forgotten_when_their_tickets_expire() -> None:
     nonces = Nonces()
     for number in range(100):
         assert nonces.use(f"n{number}", ends_ms=100 + number, now_ms=number)

@@ -1,4 +1,4 @@
-"""Names as people type them."""
+"""Case and Unicode normalisation of sign-in names."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from zmqchat.store.models import User
 from zmqchat.store.transactions import open_database
 
 
-async def test_a_name_in_any_case_signs_in(tmp_path: Path) -> None:
-    """Of accounts that differ only in that, the one that is typed; all count as one for limits."""
+async def test_sign_in_name_is_case_insensitive(tmp_path: Path) -> None:
+    """If accounts differ only in case, the exact match wins; they share their limits."""
     async with world(tmp_path) as here:
         with open_database(here.database) as transactions:
             for name in ("sales", "other"):
@@ -40,7 +40,7 @@ async def test_a_name_in_any_case_signs_in(tmp_path: Path) -> None:
 
 
 async def test_names_are_stored_in_one_form(tmp_path: Path) -> None:
-    """A Mac pastes an accent behind its letter."""
+    """A Mac pastes accents in decomposed form."""
     async with world(tmp_path) as here:
         pasted = unicodedata.normalize("NFD", " Zoë Müller ")
         known = data_of(await ask(f"{here.url}/api/identity", body={"displayName": pasted}))

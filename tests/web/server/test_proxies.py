@@ -1,4 +1,4 @@
-"""Whom a request comes from, and what is believed of what proxies tell."""
+"""Client addresses, and which proxy headers are trusted."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ TOKENS = Tokens(b"s" * 32, "test")
 
 
 class _Context:
-    """What a connection tells of itself."""
+    """The connection context of a request."""
 
     def __init__(self, address: str, protocol: str) -> None:
         self.remote_ip = address
@@ -28,7 +28,7 @@ class _Connection:
 
 
 def request(peer: str, protocol: str = "http", **headers: str) -> HTTPServerRequest:
-    """A request as Tornado makes it; underscores in the names of headers are dashes."""
+    """Build a Tornado request; underscores in header names become dashes."""
     named = HTTPHeaders({name.replace("_", "-"): value for name, value in headers.items()})
     named.setdefault("Host", "localhost")
     line = RequestStartLine("GET", "/", "HTTP/1.1")
@@ -58,13 +58,13 @@ def request(peer: str, protocol: str = "http", **headers: str) -> HTTPServerRequ
         ("FE80::1%eth0", None, "fe80::1"),
     ],
 )
-def test_the_address_of_who_asks(peer: str, told: str | None, address: str) -> None:
-    """Read from the right, past trusted proxies; what nobody trusted wrote, and garbage, is not."""
+def test_client_address(peer: str, told: str | None, address: str) -> None:
+    """The header is read from the right, past trusted proxies; untrusted or bad entries are not."""
     headers = {} if told is None else {"X_Forwarded_For": told}
     assert PROXIES.address_of(request(peer, **headers)) == address
 
 
-def test_without_trusted_proxies_nobody_is_believed() -> None:
+def test_proxy_headers_are_ignored_without_trusted_proxies() -> None:
     """That is the default."""
     asked = request(PROXY, X_Forwarded_For="198.51.100.1", X_Forwarded_Proto="https")
     assert Proxies([]).address_of(asked) == PROXY
@@ -88,7 +88,7 @@ def test_without_trusted_proxies_nobody_is_believed() -> None:
 def test_whether_the_client_uses_tls(
     peer: str, protocol: str, told: str | None, secure: bool
 ) -> None:
-    """With the node itself, or with a trusted proxy that says so last."""
+    """Either directly with the node, or according to the last value from a trusted proxy."""
     headers = {} if told is None else {"X_Forwarded_Proto": told}
     assert PROXIES.is_secure(request(peer, protocol, **headers)) is secure
 
@@ -104,7 +104,7 @@ def test_whether_the_client_uses_tls(
     ],
 )
 def test_what_counts_as_one_address(address: str, key: str) -> None:
-    """Who has one IPv6 address has a whole network of them."""
+    """A client with one IPv6 address controls the whole network."""
     assert limit_key(address) == key
 
 
@@ -133,10 +133,10 @@ def test_what_counts_as_one_address(address: str, key: str) -> None:
         (PROXY, {"Host": ""}, False),
     ],
 )
-def test_who_is_an_operator(peer: str, headers: dict[str, str], included: bool) -> None:
-    """An address of theirs for certain, that asks for a node and not for a page of elsewhere.
+def test_operator_detection(peer: str, headers: dict[str, str], included: bool) -> None:
+    """The request must come from an operator address and name a node, not a foreign host.
 
-    What was passed on counts only if it can be believed.
+    A forwarded address counts only if the proxy is trusted.
     """
     listed = [PROXY, "::1", "198.51.100.7"]
     operators = Operators(listed, PROXIES, lambda: ["https://chat.example.com"], TOKENS, lambda: 0)

@@ -1,4 +1,4 @@
-"""Streams that hand over what comes, over real sockets, plain and with TLS."""
+"""Streams that push incoming data to a callback, over real sockets with and without TLS."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from tests.support.client import until
 from tests.support.processes import believing
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream, CallbackTlsStream
 
-MUCH = bytes(range(256)) * 8000  # 2 MB, more than sockets hold
+MUCH = bytes(range(256)) * 8000  # 2 MB, more than socket buffers hold
 
 
 @pytest.fixture(params=["plain", "tls"])
 def certificate(request: pytest.FixtureRequest, tmp_path: Path) -> Path | None:
-    """What the server shows, if it speaks TLS."""
+    """The server's certificate, if it uses TLS."""
     if request.param == "plain":
         return None
     make_authority(tmp_path, "server")
@@ -53,8 +53,8 @@ async def connected(certificate: Path | None) -> AsyncIterator[tuple[CallbackStr
         there.close()
 
 
-async def test_all_of_it_comes_in_pieces_and_in_order(certificate: Path | None) -> None:
-    """Beginning with what was read already; who reads afterwards gets the rest."""
+async def test_all_data_arrives_in_order(certificate: Path | None) -> None:
+    """Buffered data comes first; a later reader gets the rest."""
     async with connected(certificate) as (here, there):
         pieces: list[bytes] = []
         sent = there.write(b"head\n" + MUCH)
@@ -69,8 +69,7 @@ async def test_all_of_it_comes_in_pieces_and_in_order(certificate: Path | None) 
         assert await here.read_bytes(4) == b"more"
 
 
-async def test_the_end_is_told(certificate: Path | None) -> None:
-    """By the close callback, after what came before it."""
+async def test_close_callback_runs_after_the_last_data(certificate: Path | None) -> None:
     async with connected(certificate) as (here, there):
         told: list[object] = []
         here.set_close_callback(lambda: told.append("closed"))
@@ -83,8 +82,8 @@ async def test_the_end_is_told(certificate: Path | None) -> None:
             here.send(b"too late")
 
 
-async def test_one_direction_ends_alone(certificate: Path | None) -> None:
-    """The client gets all that was written, and then the end; what it still sends arrives."""
+async def test_half_close(certificate: Path | None) -> None:
+    """The client receives all data and then EOF, and can still send."""
     async with connected(certificate) as (here, there):
         sent = there.write(MUCH)
         here.send(b"bye")
@@ -95,8 +94,8 @@ async def test_one_direction_ends_alone(certificate: Path | None) -> None:
         assert not here.closed()
 
 
-async def test_what_cannot_go_at_once_goes_later(certificate: Path | None) -> None:
-    """The one who writes is told when it has gone, and nothing overtakes it."""
+async def test_blocked_writes_complete_later(certificate: Path | None) -> None:
+    """The writer is notified on completion, and order is preserved."""
     async with connected(certificate) as (here, there):
         assert here.send(b"short") is None
         rest = here.send(MUCH)

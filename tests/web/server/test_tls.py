@@ -1,4 +1,4 @@
-"""HTTPS of a node by itself, and its certificate."""
+"""A node that serves HTTPS directly, and its certificate."""
 
 from __future__ import annotations
 
@@ -39,12 +39,12 @@ def tls(tmp_path: Path) -> Tls:
 
 
 def trusting(cert: Path | str) -> ssl.SSLContext:
-    """What a client uses that trusts one certificate."""
+    """A client TLS context that trusts one certificate."""
     return ssl.create_default_context(cafile=str(cert))
 
 
 async def served(node: RunningNode) -> str:
-    """The name in the certificate that a node shows."""
+    """The name in the certificate that a node presents."""
     parts = urlsplit(node.record.url)
     _, writer = await asyncio.open_connection(parts.hostname, parts.port, ssl=believing())
     shown = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
@@ -55,7 +55,7 @@ async def served(node: RunningNode) -> str:
 
 
 async def test_pages_and_websockets_over_tls(tmp_path: Path, tls: Tls) -> None:
-    """Its url, the address of WebSockets and the policy of pages say so."""
+    """The node URL, the WebSocket URL and the page policy all use secure schemes."""
     async with one_node(tmp_path, tls=tls) as node:
         url = node.record.url
         assert url.startswith("https://127.0.0.1:")
@@ -79,10 +79,8 @@ async def test_pages_and_websockets_over_tls(tmp_path: Path, tls: Tls) -> None:
 
 
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
-async def test_the_versions_that_are_spoken(
-    tmp_path: Path, tls: Tls, version: ssl.TLSVersion
-) -> None:
-    """TLS 1.2 and 1.3, both with ciphers whose keys are forgotten."""
+async def test_supported_tls_versions(tmp_path: Path, tls: Tls, version: ssl.TLSVersion) -> None:
+    """TLS 1.2 and 1.3, both with forward secrecy."""
     async with one_node(tmp_path, tls=tls) as node:
         context = trusting(str(tls.cert))
         context.minimum_version = context.maximum_version = version
@@ -94,8 +92,8 @@ async def test_the_versions_that_are_spoken(
         await writer.wait_closed()
 
 
-async def test_an_address_begins_so_many_connections(tmp_path: Path, tls: Tls) -> None:
-    """Each costs a handshake; what is too much is closed before it begins."""
+async def test_new_connections_are_limited_per_address(tmp_path: Path, tls: Tls) -> None:
+    """Handshakes are expensive, so excess connections are closed before theirs starts."""
     few = Limits(tls_connections_per_address_per_s=0.1)
     async with one_node(tmp_path, tls=tls, limits=few) as node:
         assert await served(node) == "server"
@@ -104,10 +102,10 @@ async def test_an_address_begins_so_many_connections(tmp_path: Path, tls: Tls) -
         assert node.services.limiter.counts["tls_connections_per_address_per_s"] == 1
 
 
-async def test_a_stranger_to_tls_is_told_of_once(
+async def test_plain_http_on_the_tls_port_is_logged_once(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Plain HTTP gets nothing, however often, and fills no log; others are served meanwhile."""
+    """It gets no response, and other clients are still served."""
     async with one_node(tmp_path, tls=tls) as node:
         parts = urlsplit(node.record.url)
         for _ in range(5):
@@ -126,10 +124,8 @@ async def test_a_stranger_to_tls_is_told_of_once(
 
 
 @pytest.mark.parametrize("sent", [b"", b"\x16\x03\x01\x02\x00\x01"], ids=["nothing", "a part"])
-async def test_a_handshake_that_does_not_end_is_cut_off(
-    tmp_path: Path, tls: Tls, sent: bytes
-) -> None:
-    """It has as long as the headers of the first request, and gives its place back."""
+async def test_stalled_handshake_times_out(tmp_path: Path, tls: Tls, sent: bytes) -> None:
+    """It has the same timeout as the first request's headers, and releases its slot."""
     short = Limits(header_timeout_s=0.3)
     async with one_node(tmp_path, tls=tls, limits=short) as node:
         parts = urlsplit(node.record.url)
@@ -145,7 +141,7 @@ async def test_a_handshake_that_does_not_end_is_cut_off(
 async def test_a_new_certificate_is_for_new_connections(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """An open one goes on; files that do not fit together change nothing but the log."""
+    """Open connections continue; a mismatched certificate and key are only logged."""
     certificate = certificate_of(tls)
     assert certificate is not None
     renewed = tmp_path / "new"
@@ -189,10 +185,10 @@ def _protect_key(folder: Path) -> None:
     ],
     ids=["no certificate", "no key", "no PEM key", "empty", "password", "another's"],
 )
-def test_files_that_cannot_be_used(
+def test_unusable_certificate_files(
     tmp_path: Path, tls: Tls, spoil: Callable[[Path], object], words: str
 ) -> None:
-    """What is wrong is told in a line with the path, and nothing is asked on a terminal."""
+    """The error is one line with the path, and there is no terminal prompt."""
     (tmp_path / "other").mkdir()
     spoil(tmp_path)
     if (other := tmp_path / "other" / "server.key").exists():
@@ -206,7 +202,7 @@ def test_files_that_cannot_be_used(
 def test_an_expired_certificate_replaces_no_valid_one(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """It stays in the file; one in use that has expired is logged, and shown in the status."""
+    """It is not loaded; if the current one expires, that is logged and shown in the status."""
     certificate = certificate_of(tls)
     assert certificate is not None
     assert certificate.problem() == ""

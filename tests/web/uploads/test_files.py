@@ -1,4 +1,4 @@
-"""Files that come in: what they are, what they may be called, and what is taken out of them."""
+"""Uploaded files: type detection, file names and metadata removal."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from zmqchat.web.uploads.exif import orientation_of
 from zmqchat.web.uploads.incoming_file import IncomingFile
 from zmqchat.web.uploads.jpeg import JpegFilter
 
-# A picture that goes on for as long as something comes.
+# The start of a picture that any further bytes extend.
 PNG = b"\x89PNG\r\n\x1a\n" + b"\0\0\0\x0dIHDR" + bytes(17) + b"\x7f\0\0\0IDAT"
 DOCX = "application/vnd.openxmlformats-officedocument.wordprocessingml.document"
 
@@ -46,7 +46,7 @@ def segment(marker: int, content: bytes) -> bytes:
 
 
 def exif(orientation: int, order: str = "<") -> bytes:
-    """Exif with a camera, an orientation and a place."""
+    """Exif with a camera, an orientation and a location."""
     entries = [(0x010F, 2, 4, 0x41414141), (0x0112, 3, 1, orientation), (0x8825, 4, 1, 99)]
     tiff = (b"II*\0" if order == "<" else b"MM\0*") + struct.pack(f"{order}IH", 8, len(entries))
     for tag, kind, count, value in entries:
@@ -87,8 +87,8 @@ def filtered(picture: bytes, size: int = 10**6) -> bytes:
 
 
 @pytest.mark.parametrize("size", [1, 2, 3, 7, 100, 10**6])
-def test_a_picture_keeps_what_it_is_and_nothing_else(size: int) -> None:
-    """However it is cut into pieces: neither place nor camera nor comment nor what follows."""
+def test_picture_keeps_only_its_image_data(size: int) -> None:
+    """Location, camera, comment and trailing data are removed, however the input is chunked."""
     kept = filtered(JPEG, size)
     for word in (b"GPS", b"gps", b"AAAA", b"Shanghai", b"comment", b"further", b"film"):
         assert word not in kept
@@ -100,8 +100,8 @@ def test_a_picture_keeps_what_it_is_and_nothing_else(size: int) -> None:
 
 
 @pytest.mark.parametrize("order", ["<", ">"])
-def test_which_way_up_is_kept(order: str) -> None:
-    """In both orders of bytes; upright is not worth a word."""
+def test_orientation_is_preserved(order: str) -> None:
+    """In both byte orders; the default orientation is omitted."""
     for orientation in (1, 3, 8, 9):
         kept = filtered(b"\xff\xd8" + exif(orientation, order) + TABLES + SCAN + b"\xff\xd9")
         assert (b"Exif" in kept) == (orientation in (3, 8))
@@ -110,15 +110,15 @@ def test_which_way_up_is_kept(order: str) -> None:
 
 
 @given(st.binary())
-def test_no_bytes_break_the_reading_of_orientations(tiff: bytes) -> None:
-    """It is a number from 1 to 8, whatever they are."""
+def test_orientation_parser_accepts_any_bytes(tiff: bytes) -> None:
+    """The result is always a number from 1 to 8."""
     assert 1 <= orientation_of(tiff) <= 8
     assert 1 <= orientation_of(b"MM\0*" + tiff) <= 8
 
 
 @given(st.binary(max_size=300), st.integers(1, 50), st.integers(0, len(JPEG)))
-def test_no_bytes_break_the_filter(noise: bytes, size: int, cut: int) -> None:
-    """They are filtered the same however they are cut, or refused."""
+def test_filter_handles_any_bytes(noise: bytes, size: int, cut: int) -> None:
+    """The input is rejected, or filtered identically however it is chunked."""
 
     def outcome(picture: bytes, size: int) -> bytes | None:
         with contextlib.suppress(Refused):
@@ -130,8 +130,8 @@ def test_no_bytes_break_the_filter(noise: bytes, size: int, cut: int) -> None:
 
 
 @pytest.mark.parametrize("start", [b"\xff\xd8", b"\xff\xd8" + SCAN])
-def test_a_picture_made_to_take_long(start: bytes) -> None:
-    """Fillings by the ten thousand are no work, and segments without content are refused."""
+def test_picture_crafted_to_be_slow(start: bytes) -> None:
+    """Tens of thousands of fill bytes are cheap, and empty segments are rejected."""
     stripper = JpegFilter()
     stripper.feed(start)
     for _ in range(4096):
@@ -167,8 +167,8 @@ def test_a_picture_made_to_take_long(start: bytes) -> None:
         (b"", FileFormat.OTHER),
     ],
 )
-def test_files_are_known_by_their_beginning(head: bytes, file_format: FileFormat) -> None:
-    """By as little of it as is looked at."""
+def test_files_are_recognised_by_their_first_bytes(head: bytes, file_format: FileFormat) -> None:
+    """The inspected prefix is sufficient."""
     assert detect_format(head[:HEAD_BYTES]) is file_format
 
 
@@ -204,7 +204,7 @@ def test_files_are_known_by_their_beginning(head: bytes, file_format: FileFormat
     ],
 )
 def test_the_type_of_a_file(told: str, name: str, head: bytes, mime: str | None) -> None:
-    """The bytes decide; where they fit several types, the sender or the name has to say one."""
+    """The content decides; if it is ambiguous, the declared type or the name must pick one."""
     if mime is not None:
         assert check_file_type(told, name, head[:HEAD_BYTES], FILE_TYPES).mime == mime
         with pytest.raises(Refused):
@@ -217,7 +217,7 @@ def test_the_type_of_a_file(told: str, name: str, head: bytes, mime: str | None)
 
 
 def test_a_type_that_is_not_allowed() -> None:
-    """A name cannot say it: the file is then what it is in general."""
+    """A file name cannot select it; the file gets its generic type instead."""
     assert check_file_type("", "a.docx", zipped(), ["application/zip"]).mime == "application/zip"
     with pytest.raises(Refused, match="does not list"):
         check_file_type(DOCX, "a.docx", zipped(), ["application/zip"])
@@ -240,13 +240,13 @@ def test_a_type_that_is_not_allowed() -> None:
     ],
 )
 def test_names_are_safe_to_save_under(told: str, mime: str, name: str) -> None:
-    """No folders, nothing invisible, and an ending of the type."""
+    """No folders, no invisible characters, and an extension that matches the type."""
     assert safe_file_name(told, FILE_TYPES[mime]) == name
 
 
 @given(st.text(), st.sampled_from(sorted(FILE_TYPES)))
-def test_every_name_becomes_a_name(told: str, mime: str) -> None:
-    """Not empty, not too long, with an ending of the type, and the same when it comes again."""
+def test_any_name_is_sanitised(told: str, mime: str) -> None:
+    """The result is non-empty, bounded, has the right extension, and is stable when repeated."""
     known = FILE_TYPES[mime]
     name = safe_file_name(told, known)
     assert 0 < len(name) <= MAX_FILE_NAME_CHARS
@@ -256,7 +256,7 @@ def test_every_name_becomes_a_name(told: str, mime: str) -> None:
 
 
 def taken(content: bytes, told: str, size: int, most: int = 10**6) -> list[bytes]:
-    """Take a file in pieces, and return its chunks."""
+    """Feed in a file in pieces, and return its chunks."""
     incoming = IncomingFile(told, "", FILE_TYPES, most)
     pieces = [content[start : start + size] for start in range(0, len(content), size)]
     chunks = list(itertools.chain.from_iterable(map(incoming.feed, pieces)))
@@ -266,8 +266,8 @@ def taken(content: bytes, told: str, size: int, most: int = 10**6) -> list[bytes
 
 
 @given(st.text(min_size=1), st.integers(1, 40))
-def test_a_file_is_given_out_in_chunks(text: str, size: int) -> None:
-    """What comes is what goes, if it is a text at all."""
+def test_file_is_emitted_in_chunks(text: str, size: int) -> None:
+    """Valid text passes through unchanged."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(incoming_file, "CHUNK_BYTES", 7)
         try:
@@ -288,8 +288,9 @@ def test_a_file_is_given_out_in_chunks(text: str, size: int) -> None:
         (b"a" * 101, "text/plain", ErrorCode.FILE_TOO_LARGE),
     ],
 )
-def test_what_is_not_taken(content: bytes, told: str, code: ErrorCode) -> None:
-    """It is said why."""
+def test_invalid_files_are_rejected_with_a_reason(
+    content: bytes, told: str, code: ErrorCode
+) -> None:
     with pytest.raises(Refused) as refused:
         taken(content, told, 10, most=100)
     assert refused.value.code is code

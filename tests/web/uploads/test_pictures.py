@@ -1,4 +1,4 @@
-"""PNG, WebP and AVIF pictures: what is seen of them stays, and what they tell of people goes."""
+"""PNG, WebP and AVIF filters preserve the image and remove personal metadata."""
 
 from __future__ import annotations
 
@@ -26,19 +26,19 @@ COLOURS = ImageCms.ImageCmsProfile(ImageCms.createProfile("sRGB")).tobytes()
 
 
 def exif(orientation: int = 6) -> Image.Exif:
-    """What a camera notes."""
+    """Exif data as a camera writes it."""
     noted = Image.Exif()
     noted[ORIENTATION], noted[MAKER] = orientation, SECRET
     return noted
 
 
 def frames() -> list[Image.Image]:
-    """Three pictures of a film."""
+    """Three frames of an animation."""
     return [Image.linear_gradient("L").resize((17, 9)).rotate(turn) for turn in (0, 90, 180)]
 
 
 def drawn(kind: str, **options: Any) -> bytes:
-    """Make a picture, with all that it may tell."""
+    """Create a picture with every kind of metadata."""
     target = io.BytesIO()
     first, *others = frames()
     told = {"exif": exif(), "icc_profile": COLOURS, "append_images": others}
@@ -47,7 +47,7 @@ def drawn(kind: str, **options: Any) -> bytes:
 
 
 def texts() -> PngImagePlugin.PngInfo:
-    """Notes of a program, in all ways that a PNG has for them."""
+    """Software notes in every kind of PNG text chunk."""
     notes = PngImagePlugin.PngInfo()
     notes.add_text("Author", SECRET)
     notes.add_text("Comment", SECRET * 20, zip=True)
@@ -67,7 +67,7 @@ AVIF = drawn("AVIF", xmp=XMP, append_images=[]) + b"what was cut away"
 
 
 def with_origin(avif: bytes) -> bytes:
-    """Put a box before ``meta``, as C2PA does, and move the places of the items behind it."""
+    """Put a box before ``meta``, as C2PA does, and shift the offsets of later items."""
     box = struct.pack(">I4s", 24 + len(SECRET), b"uuid") + bytes(16) + SECRET.encode()
     moved = bytearray(avif)
     places = avif.index(b"iloc") + 12
@@ -88,7 +88,7 @@ def filtered(make: Callable[[], PictureFilter], pieces: Iterable[bytes]) -> byte
 
 
 def seen(picture: bytes) -> list[bytes | None]:
-    """All that is seen of a picture: what its colours mean, and each frame."""
+    """The visible content of a picture: its colour profile and each frame."""
     with Image.open(io.BytesIO(picture)) as image:
         pixels = [image.info.get("icc_profile")]
         for number in range(getattr(image, "n_frames", 1)):
@@ -110,10 +110,10 @@ def seen(picture: bytes) -> list[bytes | None]:
     ],
     ids=["png", "moving png", "webp", "moving webp", "plain webp", "avif", "avif with origin"],
 )
-def test_a_picture_looks_the_same_and_tells_nothing(
+def test_filtered_picture_looks_the_same_and_has_no_metadata(
     make: Callable[[], PictureFilter], picture: bytes
 ) -> None:
-    """Colours included; neither place nor maker nor program, nor anything behind the end."""
+    """Colours are preserved; location, maker, software and trailing data are removed."""
     kept = filtered(make, [picture])
     assert seen(kept) == seen(picture)
     is_plain = picture is PLAIN_WEBP
@@ -127,16 +127,16 @@ def test_a_picture_looks_the_same_and_tells_nothing(
 
 
 @pytest.mark.parametrize("orientation", [1, 3, 8])
-def test_which_way_up_a_png_is(orientation: int) -> None:
-    """It is kept where it changes what is seen."""
+def test_png_orientation_is_preserved(orientation: int) -> None:
+    """Only where it affects the display."""
     kept = filtered(PngFilter, [drawn("PNG", exif=exif(orientation))])
     with Image.open(io.BytesIO(kept)) as image:
         image.load()
         assert dict(image.getexif()) == ({} if orientation == 1 else {ORIENTATION: orientation})
 
 
-def test_a_webp_does_not_say_that_there_is_more() -> None:
-    """Who reads it looks for nothing that is not there, and its size is what it says."""
+def test_webp_header_matches_the_filtered_content() -> None:
+    """It announces no removed chunks, and its size is correct."""
     kept = filtered(WebpFilter, [WEBP])
     exif_and_xmp = 0x08 | 0x04
     assert WEBP[20] & exif_and_xmp == exif_and_xmp
@@ -145,7 +145,7 @@ def test_a_webp_does_not_say_that_there_is_more() -> None:
 
 
 def outcome(make: Callable[[], PictureFilter], pieces: Iterable[bytes]) -> bytes | None:
-    """What is kept of a picture; None if it is refused."""
+    """The filtered picture, or None if it is rejected."""
     try:
         return filtered(make, pieces)
     except Refused:
@@ -153,8 +153,8 @@ def outcome(make: Callable[[], PictureFilter], pieces: Iterable[bytes]) -> bytes
 
 
 @given(st.data())
-def test_it_does_not_matter_how_a_picture_is_cut(data: st.DataObject) -> None:
-    """Whole, broken off or full of noise: the same is kept, or it is refused."""
+def test_result_is_independent_of_chunking(data: st.DataObject) -> None:
+    """Holds for complete, truncated and corrupted pictures."""
     make, picture = data.draw(
         st.sampled_from(
             [(PngFilter, PNG), (WebpFilter, WEBP), (WebpFilter, MOVING_WEBP), (AvifFilter, AVIF)]
@@ -169,8 +169,7 @@ def test_it_does_not_matter_how_a_picture_is_cut(data: st.DataObject) -> None:
 
 
 @given(st.binary(max_size=200))
-def test_no_bytes_break_a_filter(noise: bytes) -> None:
-    """They are filtered, or refused."""
+def test_any_bytes_are_filtered_or_rejected(noise: bytes) -> None:
     for make, start in (
         (PngFilter, PNG[:33]),
         (WebpFilter, WEBP[:12]),
@@ -192,7 +191,7 @@ PNG_START, WEBP_START = PNG[:8], b"RIFF\x64\0\0\0WEBP"
         (PngFilter, b""),
         (PngFilter, PNG[:20]),
         (PngFilter, PNG_START + b"\0\0\0\x04tEXtabcd"),
-        (PngFilter, PNG[:33] + PNG[8:]),  # it begins twice
+        (PngFilter, PNG[:33] + PNG[8:]),  # duplicate header
         (PngFilter, PNG[:33] + b"\xff\0\0\0IDAT"),
         (PngFilter, PNG[:33] + b"\0\0\0\0ID\0T"),
         (PngFilter, PNG[:33]),
@@ -200,26 +199,24 @@ PNG_START, WEBP_START = PNG[:8], b"RIFF\x64\0\0\0WEBP"
         (WebpFilter, b"RIFF\x64\0\0\0WAVE"),
         (WebpFilter, WEBP[:20]),
         (WebpFilter, WEBP_START + b"EXIF\x04\0\0\0abcd"),
-        (WebpFilter, WEBP_START + b"VP8L\xff\0\0\0"),  # more than the whole
+        (WebpFilter, WEBP_START + b"VP8L\xff\0\0\0"),  # chunk exceeds the file
         (WebpFilter, WEBP_START + b"VP8X\x02\0\0\0ab"),
         (AvifFilter, AVIF[:100]),
-        (AvifFilter, AVIF[:32] + b"\0\0\0\x10mdat12345678"),  # before what says where the items are
+        (AvifFilter, AVIF[:32] + b"\0\0\0\x10mdat12345678"),  # data before the item locations
         (AvifFilter, AVIF[:32] + b"\0\0\0\x0cmeta\0\0\0\0"),
         (AvifFilter, AVIF[:32] + b"\x7f\0\0\0meta"),
     ],
 )
-def test_what_is_damaged_is_refused(make: Callable[[], PictureFilter], picture: bytes) -> None:
-    """It could hide anything."""
+def test_corrupt_pictures_are_rejected(make: Callable[[], PictureFilter], picture: bytes) -> None:
+    """They could hide anything."""
     with pytest.raises(Refused, match="damaged") as refused:
         filtered(make, [picture])
     assert refused.value.code is ErrorCode.FILE_TYPE
 
 
 @pytest.mark.parametrize(("make", "picture"), [(PngFilter, PNG), (WebpFilter, PLAIN_WEBP)])
-def test_a_picture_that_stops_in_the_middle(
-    make: Callable[[], PictureFilter], picture: bytes
-) -> None:
-    """It can be seen as far as it goes."""
+def test_truncated_picture(make: Callable[[], PictureFilter], picture: bytes) -> None:
+    """The part that arrived is still viewable."""
     at = max(picture.find(b"IDAT"), picture.find(b"VP8 ")) + 30
     kept = filtered(make, [picture[:at]])
     assert kept.endswith(picture[at - 30 : at])
@@ -229,10 +226,9 @@ def test_a_picture_that_stops_in_the_middle(
     ("make", "start", "chunk"),
     [(PngFilter, PNG[:33], b"\0\x10\0\0tEXt"), (WebpFilter, WEBP[:30], b"XMP \0\0\x10\0")],
 )
-def test_large_chunks_take_no_room(
+def test_large_dropped_chunks_are_not_buffered(
     make: Callable[[], PictureFilter], start: bytes, chunk: bytes
 ) -> None:
-    """What is dropped is not gathered before."""
     stripper, piece = make(), b"x" * 2**14
     stripper.feed(start.replace(WEBP[4:8], b"\xfe\xff\xff\x7f") + chunk)
     tracemalloc.start()
