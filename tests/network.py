@@ -1,6 +1,6 @@
-"""Keeps apart browsers and tests that change this machine's network.
+"""Keeps browser tests from overlapping with tests that change this machine's network.
 
-Chromium breaks off whatever it loads when any network device comes, goes, or gets an address.
+Chromium aborts its requests when a network device is added, removed or given an address.
 """
 
 from __future__ import annotations
@@ -14,16 +14,16 @@ from pathlib import Path
 
 @contextlib.contextmanager
 def steady_network() -> Iterator[None]:
-    """Have no test change the network during the block; many may have that at a time."""
+    """Prevent network changes during the block; this lock is shared."""
     with contextlib.ExitStack() as steady:
-        with _locked("gate", fcntl.LOCK_EX):  # whoever waits to change it goes first
+        with _locked("gate", fcntl.LOCK_EX):  # a pending change has priority
             steady.enter_context(_locked("network", fcntl.LOCK_SH))
         yield
 
 
 @contextlib.contextmanager
 def changing_network() -> Iterator[None]:
-    """Have no browser test run during the block."""
+    """Prevent browser tests from running during the block."""
     with _locked("gate", fcntl.LOCK_EX), _locked("network", fcntl.LOCK_EX):
         yield
 

@@ -1,4 +1,4 @@
-"""The rules of ARCHITECTURE.md: who may import what."""
+"""The import rules of ARCHITECTURE.md."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from packaging.requirements import Requirement
 
 ROOT = Path(__file__).parents[1]
 
-# A package may import itself and what stands in an earlier line, never its neighbours in a line.
+# A package may import itself and packages on earlier lines, but none on the same line.
 LAYERS = (
     ("", "errors"),  # "" is zmqchat/__init__.py
     ("file_access", "log", "process", "tasks"),
@@ -39,8 +39,8 @@ LAYERS = (
 )
 RANKS = {package: rank for rank, packages in enumerate(LAYERS) for package in packages}
 
-# The rules of presence and delivery: they take the time as an argument and return what is to be
-# done, so that a test or a simulation can run them at any speed.
+# The rules of presence and delivery: they take the time as an argument and return the actions to
+# take, so that a test or a simulation can run them at any speed.
 ENGINES = {
     "zmqchat.client.ordering",
     "zmqchat.chat.hub",
@@ -57,7 +57,7 @@ ENGINES = {
     "zmqchat.web.limits.half_open",
     "zmqchat.web.limits.rates",
 }
-# What others may import of these: the entry module, and the records that it takes and returns.
+# Others may import only the entry module of these packages, and its record types.
 ENTRIES = {
     "chat": {"chat", "hub", "permissions", "trace"},
     "cluster": {"cluster", "members", "online"},
@@ -102,13 +102,13 @@ def imported_by(package: str) -> set[str]:
 
 
 def test_every_package_has_a_layer() -> None:
-    """A new one is put somewhere on purpose."""
+    """A new package must be assigned one explicitly."""
     assert {package_of(module) for module in MODULES} == RANKS.keys()
 
 
 @pytest.mark.parametrize("module", sorted(MODULES))
 def test_imports_point_one_way(module: str) -> None:
-    """Nothing imports what is above it, nor a neighbour, and the others by their entry module."""
+    """Packages import only lower layers, and only through their entry modules."""
     package = package_of(module)
     for other in (name for name in imported(MODULES[module]) if name.startswith("zmqchat")):
         if package_of(other) != package:
@@ -120,7 +120,7 @@ def test_imports_point_one_way(module: str) -> None:
 
 
 def test_the_client_needs_no_server() -> None:
-    """Programs load it without what only nodes use, and without what nodes are made of."""
+    """Importing it loads neither server modules nor their dependencies."""
     used = {package_of(name) for name in imported_by("client") if name.startswith("zmqchat")}
     assert used == {"client", "errors", "protocol"}
     blocked = ("peewee", "tornado", "zmq", "jwt", "prometheus_client", "uvloop")
@@ -128,8 +128,8 @@ def test_the_client_needs_no_server() -> None:
     subprocess.run([sys.executable, "-W", "error", "-c", code], check=True, cwd=ROOT)
 
 
-def test_there_are_no_circles() -> None:
-    """Within a package, too, imports can be put in an order."""
+def test_there_are_no_import_cycles() -> None:
+    """This also applies within a package."""
     waiting = {
         module: {name for name in imported(file) if name in MODULES and name != module}
         for module, file in MODULES.items()
@@ -140,8 +140,8 @@ def test_there_are_no_circles() -> None:
 
 
 @pytest.mark.parametrize("module", sorted(ENGINES))
-def test_engines_know_no_clock_and_no_io(module: str) -> None:
-    """An engine takes time, chance and frames as arguments."""
+def test_engines_use_no_clock_and_no_io(module: str) -> None:
+    """An engine takes time, randomness and frames as arguments."""
     assert not CLOCKS_AND_IO & {name.partition(".")[0] for name in imported(MODULES[module])}
 
 
@@ -153,12 +153,12 @@ def test_the_test_library_imports_no_tests() -> None:
             assert not used, f"{module} imports {used}"
 
 
-TORNADOS_INSIDE = "zmqchat.web.server"  # the one place that may know it
+TORNADOS_INSIDE = "zmqchat.web.server"  # the only package that may use Tornado internals
 
 
 @functools.cache
 def private_names(class_: type) -> set[str]:
-    """What the text of a class uses or defines under a name with one underscore."""
+    """The single-underscore names that a class uses or defines."""
     names = set()
     for node in ast.walk(ast.parse(textwrap.dedent(inspect.getsource(class_)))):
         if isinstance(node, ast.Attribute):
@@ -177,7 +177,7 @@ def private_names(class_: type) -> set[str]:
     ),
 )
 def test_private_names_of_tornado_are_used_in_one_place(module: str) -> None:
-    """Neither imported nor used or hidden by a subclass; ruff (SLF001) sees to other objects."""
+    """Checks imports and subclass use or overrides; ruff (SLF001) covers other objects."""
     for node in ast.walk(ast.parse(MODULES[module].read_text())):
         if isinstance(node, ast.ImportFrom) and str(node.module).startswith("tornado"):
             assert not [alias.name for alias in node.names if alias.name.startswith("_")]
@@ -198,7 +198,7 @@ def test_log_lines_of_tornado_are_matched_in_one_place() -> None:
             assert not re.search(r"""["']tornado\b""", file.read_text()), f"{module}: a logger"
 
 
-def test_no_tornado_is_installed_that_was_not_tried() -> None:
+def test_tornado_is_pinned_to_tested_versions() -> None:
     """The next minor version may change the private names that `zmqchat.web.server` uses."""
     setup = configparser.ConfigParser(interpolation=None)
     setup.read(ROOT / "setup.cfg")

@@ -1,7 +1,7 @@
-"""What keeps messages whole can be seen to do it: with any part off, the judge finds it missing.
+"""Negative controls: disabling any delivery safeguard makes the judge report a violation.
 
-Two nodes over a bus that delays and loses, a customer on both and the desk on one; the judge is
-that of the fault runs.
+Two nodes share a slow, lossy bus, with a customer on both and the desk on one. The judge is the
+one used by the fault runs.
 """
 
 from __future__ import annotations
@@ -24,19 +24,19 @@ from zmqchat.chat.reorder import ReorderBuffers
 from zmqchat.store.records import Draft, Outcome
 
 USER = "u1"
-SLOW_S = 0.1  # what another client writes meanwhile is stored and there before
-REORDER_WINDOW_S = 1.0  # what is slower may be read from the database first
-QUIET_S = 2.0  # when nothing new has come for as long, nothing will
+SLOW_S = 0.1  # long enough for another client's message to overtake
+REORDER_WINDOW_S = 1.0  # slower messages may be read from the database first
+QUIET_S = 2.0  # after this long without a message, none is expected
 
 Break = Callable[[Node, Node], None]
 
 
 def nothing(_here: Node, _there: Node) -> None:
-    """Leave all as it is."""
+    """Disable nothing."""
 
 
 def without_rechecks(_here: Node, there: Node) -> None:
-    """Let the second node never ask the database what it has missed."""
+    """Stop the second node from checking the database for missed messages."""
 
     async def find_nothing() -> None:
         pass
@@ -45,10 +45,10 @@ def without_rechecks(_here: Node, there: Node) -> None:
 
 
 def without_hold_back(_here: Node, there: Node) -> None:
-    """Let the second node deliver whatever is higher than what it has delivered."""
+    """Make the second node deliver any seq above the last delivered one."""
 
     class Eager(ReorderBuffers[bytes]):
-        """Takes every higher seq for the next one."""
+        """Treats every higher seq as the next one."""
 
         def offer(self, conversation: str, seq: int, item: bytes, now: float) -> Sequence[bytes]:
             track = self._tracks[conversation]
@@ -59,10 +59,10 @@ def without_hold_back(_here: Node, there: Node) -> None:
 
 
 def without_order(_here: Node, there: Node) -> None:
-    """Let the second node deliver everything as it comes."""
+    """Make the second node deliver messages in arrival order."""
 
     class Careless(ReorderBuffers[bytes]):
-        """Has no idea of seqs."""
+        """Ignores seqs."""
 
         def offer(self, conversation: str, seq: int, item: bytes, now: float) -> Sequence[bytes]:
             super().offer(conversation, seq, item, now)
@@ -72,7 +72,7 @@ def without_order(_here: Node, there: Node) -> None:
 
 
 def without_duplicate_check(here: Node, there: Node) -> None:
-    """Let both nodes store every copy as a message of its own."""
+    """Make both nodes store every copy as a separate message."""
     for node in (here, there):
         append = node.store.append
 
@@ -87,7 +87,7 @@ def without_duplicate_check(here: Node, there: Node) -> None:
 
 
 class Story:
-    """What happens, and who saw it."""
+    """The scenario, and what each client saw."""
 
     def __init__(self, here: Node, there: Node, network: MemoryNetwork) -> None:
         self._here, self._there, self._network = here, there, network
@@ -109,7 +109,7 @@ class Story:
         await self._write(self._here, phone, "last-1")
 
     async def judged(self, file: Path) -> Verdict:
-        """Wait until everybody has everything, or nothing new comes, and judge."""
+        """Wait until all messages have arrived or traffic stops, then judge."""
         rows = rows_of(file)
         loop = asyncio.get_running_loop()
         seen: list[int] = []
@@ -148,12 +148,12 @@ def _entry(data: Event, text: str) -> Entry:
 
 @pytest.fixture(autouse=True)
 def _often(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Recheck so often that nobody waits long for what only the database knows."""
+    """Recheck often, so that lost messages are soon read from the database."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.1)
 
 
 def judged(folder: Path, break_: Break) -> Verdict:
-    """Let the story happen with something broken, and judge it."""
+    """Run the scenario with one safeguard disabled, and judge it."""
 
     async def main() -> Verdict:
         async with two_nodes(folder) as (here, there, network):
@@ -168,19 +168,18 @@ def judged(folder: Path, break_: Break) -> Verdict:
     return asyncio.run(main())
 
 
-def test_with_everything_on_all_is_well(tmp_path: Path) -> None:
-    """The story is one that the nodes can cope with."""
+def test_no_violations_with_all_safeguards_enabled(tmp_path: Path) -> None:
     assert judged(tmp_path, nothing).clean
 
 
 def test_without_rechecks_the_end_is_lost(tmp_path: Path) -> None:
-    """Nothing follows the last message, so nobody misses it."""
+    """No later message reveals the gap."""
     verdict = judged(tmp_path, without_rechecks)
     assert {(lost.entry.text, lost.where) for lost in verdict.lost} == {("last-1", Where.END)}
 
 
 def test_without_hold_back_the_middle_is_lost(tmp_path: Path) -> None:
-    """What came over the slow link is passed over, and dropped when it comes."""
+    """Messages on the slow link are skipped, and dropped when they arrive."""
     verdict = judged(tmp_path, without_hold_back)
     assert {lost.where for lost in verdict.lost} & {Where.MIDDLE, Where.PREFIX}
     assert {lost.entry.text.split("-")[0] for lost in verdict.lost} <= {"slow", "last", "retried"}
@@ -194,6 +193,6 @@ def test_without_order_messages_come_late_and_twice(tmp_path: Path) -> None:
 
 
 def test_without_the_duplicate_check_a_retry_is_a_second_message(tmp_path: Path) -> None:
-    """In the database, and for everybody."""
+    """It is duplicated in the database and for every client."""
     verdict = judged(tmp_path, without_duplicate_check)
     assert {finding.entry.text for finding in verdict.doubled} == {"retried-1"}

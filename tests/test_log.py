@@ -1,4 +1,4 @@
-"""The log: one line for each message, whatever strangers had a part in it."""
+"""Logging: one line per message, even if it contains untrusted input."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ FORGED = "2026-12-01T00:00:00.000Z ERROR   zmqchat.node: n1 is lost"
 
 @pytest.fixture
 def stream() -> Iterator[io.StringIO]:
-    """What this process logs."""
+    """The log output of this process."""
     level = logging.root.level
     stream = io.StringIO()
     configure_logging(stream)
@@ -25,8 +25,8 @@ def stream() -> Iterator[io.StringIO]:
     logging.root.setLevel(level)
 
 
-def test_a_message_is_one_line_that_steers_no_terminal(stream: io.StringIO) -> None:
-    """Control characters are escaped, those of C1 and of writing directions too; words are not."""
+def test_message_is_one_line_without_control_characters(stream: io.StringIO) -> None:
+    """C1 and bidirectional controls are escaped too; ordinary text is not."""
     log.warning("from %s: \x1b]0;owned\x07\r\n%s \x9b2J\u202e 你好 é", "a", FORGED)
     (line,) = stream.getvalue().splitlines()
     assert line.endswith(
@@ -35,7 +35,7 @@ def test_a_message_is_one_line_that_steers_no_terminal(stream: io.StringIO) -> N
 
 
 def test_a_traceback_keeps_its_lines(stream: io.StringIO) -> None:
-    """They are indented, so that none of an error's text looks like a line of the log."""
+    """They are indented, so that error text cannot pass for a log line."""
     try:
         _fail()
     except ValueError:
@@ -47,8 +47,8 @@ def test_a_traceback_keeps_its_lines(stream: io.StringIO) -> None:
     assert last == f"  {FORGED}"
 
 
-def test_json_is_an_object_a_line(stream: io.StringIO) -> None:
-    """A program reads what was meant, and a terminal that shows the line is not steered."""
+def test_json_format_is_one_object_per_line(stream: io.StringIO) -> None:
+    """It parses back to the original text, and is safe to show on a terminal."""
     configure_logging(stream, "WARNING", json_node="n1")
     log.info("not worth a line")
     log.warning("from %s: \x1b[2J\x9b\r\n%s 你好", "a", FORGED)

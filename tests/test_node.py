@@ -1,4 +1,4 @@
-"""A node as a whole: what ends it."""
+"""A node as a whole: startup and fatal errors."""
 
 from __future__ import annotations
 
@@ -21,16 +21,16 @@ from zmqchat.tasks import Repeating
 
 
 def config_of(folder: Path) -> Config:
-    """One node on ports that the system gives."""
+    """One node on ephemeral ports."""
     return Config(
         nodes=[Node(name="n1", http="127.0.0.1:0")], database=f"sqlite:///{folder}/chat.db"
     )
 
 
-def test_a_loop_that_ends_takes_its_node_with_it(
+def test_node_stops_when_a_background_loop_ends(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A node that would find nothing any more stops, so that it is started again."""
+    """It exits so that it is restarted, instead of running without that loop."""
 
     async def fail(_: Repeating) -> None:
         raise LookupError("a mistake")
@@ -41,10 +41,10 @@ def test_a_loop_that_ends_takes_its_node_with_it(
         asyncio.run(asyncio.wait_for(node._run(config, config.nodes[0]), PATIENCE_S))
 
 
-async def test_chat_goes_on_without_the_search_index(
+async def test_chat_continues_without_the_search_index(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """What cannot be indexed would end every node that meets it, again and again."""
+    """Otherwise a message that cannot be indexed would crash every node repeatedly."""
 
     async def fail(_: Store) -> float:
         raise LookupError("a mistake")
@@ -56,10 +56,10 @@ async def test_chat_goes_on_without_the_search_index(
         assert not started.failed.is_set()
 
 
-def test_a_bad_secret_is_told_before_anything_is_touched(
+def test_bad_secret_is_reported_before_any_side_effect(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """No database is made, and no life of the node is written down."""
+    """No database is created and no incarnation is recorded."""
     monkeypatch.setenv("ZMQCHAT_SECRET", "short")
     config = config_of(tmp_path)
     with pytest.raises(ConfigError, match="ZMQCHAT_SECRET: expected at least 32 bytes, got 5"):
@@ -69,7 +69,7 @@ def test_a_bad_secret_is_told_before_anything_is_touched(
 
 @pytest.mark.parametrize("http", ["*:0", "[::]:0"])
 def test_a_node_on_all_addresses_is_reached_by_ipv4_and_ipv6(http: str) -> None:
-    """On one port."""
+    """Both use the same port."""
     with contextlib.ExitStack() as stack:
         sockets = [stack.enter_context(one) for one in node._listen(Node(name="n1", http=http))]
         (port,) = {one.getsockname()[1] for one in sockets}

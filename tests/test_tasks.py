@@ -1,4 +1,4 @@
-"""Background work: begun, watched, and ended together."""
+"""Background tasks: started, monitored and cancelled together."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.tasks import Repeating, Tasks
 
 
-async def test_work_that_fails_is_logged_and_told(caplog: pytest.LogCaptureFixture) -> None:
-    """Nobody awaits it, so that it would end unseen."""
+async def test_failed_task_is_logged_and_reported(caplog: pytest.LogCaptureFixture) -> None:
+    """Nothing awaits it, so the failure would otherwise go unnoticed."""
 
     async def fail() -> None:
         raise LookupError("nothing there")
@@ -27,10 +27,10 @@ async def test_work_that_fails_is_logged_and_told(caplog: pytest.LogCaptureFixtu
     assert isinstance(record.exc_info[1], LookupError)
 
 
-async def test_cancelled_work_is_no_failure_and_what_begins_later_ends_at_once(
+async def test_cancellation_is_not_a_failure_and_later_tasks_end_at_once(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    """Who stops cannot be kept busy by what comes in meanwhile."""
+    """New work cannot delay a shutdown."""
     failures: list[None] = []
     tasks = Tasks(lambda: failures.append(None))
     first = tasks.spawn(asyncio.sleep(60))
@@ -43,8 +43,8 @@ async def test_cancelled_work_is_no_failure_and_what_begins_later_ends_at_once(
     assert caplog.records == []
 
 
-async def test_work_that_is_done_is_not_cancelled() -> None:
-    """Who stops lets what was begun end, for as long as was said, and no longer."""
+async def test_work_that_finishes_in_time_is_not_cancelled() -> None:
+    """Shutdown waits for running tasks, but only until the timeout."""
     ended = asyncio.Event()
 
     async def write() -> None:
@@ -61,8 +61,8 @@ async def test_work_that_is_done_is_not_cancelled() -> None:
     assert endless.cancelled()
 
 
-async def test_repeated_work_is_done_again_when_somebody_asks() -> None:
-    """Also if they ask while it is being done: what it has read may be too old."""
+async def test_periodic_work_runs_again_on_request() -> None:
+    """Even if requested during a run, which may have read stale data."""
     done = asyncio.Semaphore(0)
     gate = asyncio.Event()
 
@@ -81,8 +81,8 @@ async def test_repeated_work_is_done_again_when_somebody_asks() -> None:
     await tasks.cancel()
 
 
-async def test_a_database_that_is_away_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
-    """Work goes on being tried, and the log tells again when it fails after it has worked."""
+async def test_database_outage_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
+    """The work is retried, and a new failure after a recovery is logged again."""
     answers = iter([False, False, True, False])
     over = asyncio.Event()
 

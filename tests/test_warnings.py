@@ -1,4 +1,4 @@
-"""Warnings that strangers can cause fill no log."""
+"""Warnings that clients can trigger do not flood the log."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ LOGGER = logging.getLogger(__name__)
 
 @pytest.fixture
 def clock() -> list[float]:
-    """The time, which tests change."""
+    """A clock that tests control."""
     return [100.0]
 
 
 def told(caplog: pytest.LogCaptureFixture) -> list[str]:
-    """What was said since the last call."""
+    """The messages logged since the last call."""
     lines = [record.getMessage() for record in caplog.records]
     caplog.clear()
     return lines
 
 
-def test_the_same_of_one_address_is_said_once_a_minute(
+def test_repeated_warning_is_logged_once_per_minute_and_address(
     caplog: pytest.LogCaptureFixture, clock: list[float]
 ) -> None:
-    """A thousand refusals are two lines, the second of which tells how many there were."""
+    """A thousand rejections produce two lines; the second has the count."""
     one = RateLimitedLog(LOGGER, lambda: clock[0])
     for _ in range(1000):
         one.warn("its key is wrong", "10.0.0.9")
@@ -50,10 +50,10 @@ def test_the_same_of_one_address_is_said_once_a_minute(
     assert told(caplog) == ["10.0.0.9: its key is wrong"]
 
 
-def test_a_detail_makes_nothing_new(
+def test_different_detail_is_the_same_warning(
     caplog: pytest.LogCaptureFixture, clock: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever varies it fills neither log nor memory, from one address or from many."""
+    """Varying it fills neither the log nor memory, from one address or from many."""
     monkeypatch.setattr(log, "MAX_SUBJECTS", 3)
     one = RateLimitedLog(LOGGER, lambda: clock[0])
     said = [one.warn("a wrong token", "10.0.0.9", f"it is {number}") for number in range(100)]
@@ -65,10 +65,10 @@ def test_a_detail_makes_nothing_new(
     assert len(one._said) == 4
 
 
-def test_many_addresses_are_told_as_one(
+def test_many_addresses_share_one_line(
     caplog: pytest.LogCaptureFixture, clock: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Past a number of addresses in a minute the others share a line; a minute later it is over."""
+    """Applies beyond a number of addresses per minute, and resets after a minute."""
     monkeypatch.setattr(log, "MAX_SUBJECTS", 3)
     one = RateLimitedLog(LOGGER, lambda: clock[0])
     for number in range(9):

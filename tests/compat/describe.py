@@ -1,4 +1,4 @@
-"""Prints in JSON what programs and operators use by name, of the version in PYTHONPATH."""
+"""Prints, as JSON, the public names of the version in PYTHONPATH."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 
 
 def used_by(command: click.Command, path: str) -> Iterator[str]:
-    """Name a command with each of its options, and all commands below it."""
+    """List a command with its options and all its subcommands."""
     yield path
     for parameter in command.params:
         if isinstance(parameter, click.Option):

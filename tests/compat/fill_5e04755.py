@@ -1,6 +1,6 @@
-"""Fills a database by the code of release 5e04755; `write_stores` runs it with that source.
+"""Fills a database using the code of release 5e04755; `write_stores` runs it with that source.
 
-Everything that this release can store is in it once. The people are invented.
+It has one of every record that this release can store. The people are fictional.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ RECEIVERS = (
 
 
 async def fill(url: str) -> None:
-    """Write with a store and, as commands do, beside it."""
+    """Write through the store and, as commands do, directly."""
     clock = itertools.count(1_766_000_000_000, 1000)
     store = Store.open(
         url, asyncio.get_running_loop(), clock=lambda: next(clock), receivers=RECEIVERS
@@ -93,7 +93,7 @@ async def fill(url: str) -> None:
     await say("v-rude", "Bah!")
     await say("v-gone", "Forget me.")
     assert (await store.index_some()) >= 0
-    # What has been delivered is forgotten, and its ids are not given again.
+    # Delivered entries are deleted, and their ids are not reused.
     (first, *_) = await store.read(event_queue.due, "hook", 2**60, [], 9)
     told = await store.read(event_queue.first_of, "hook", first)
     await write(event_queue.settle, "hook", [one.row for one in told], [])

@@ -1,6 +1,6 @@
-"""Fills a database by the code of release 819469a; `write_stores` runs it with that source.
+"""Fills a database using the code of release 819469a; `write_stores` runs it with that source.
 
-Everything that this release can store is in it once. The people are invented.
+It has one of every record that this release can store. The people are fictional.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ PICTURE = (b"\x89PNG first half", b"second half\x00\xff")
 
 
 async def fill(url: str) -> None:
-    """Write with a store and, as commands do, beside it."""
+    """Write through the store and, as commands do, directly."""
     clock = itertools.count(1_766_000_000_000, 1000)
     store = Store.open(url, asyncio.get_running_loop(), clock=lambda: next(clock))
     await store.register("n1", http="127.0.0.1:8001", url="http://127.0.0.1:8001", mesh="")

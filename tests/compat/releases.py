@@ -1,4 +1,4 @@
-"""The source of released versions, as git has it."""
+"""The source of released versions, read from git."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def released(release: str, path: str) -> str:
 
 
 def _git(command: str, *args: str) -> bytes:
-    """Ask git; skip the test in a shallow clone and in an unpacked sdist."""
+    """Run git; skip the test in a shallow clone and in an unpacked sdist."""
     found = subprocess.run(("git", command, *args), cwd=ROOT, capture_output=True)
     if found.returncode:
         cause = found.stderr.decode().strip().rpartition("\n")[2]

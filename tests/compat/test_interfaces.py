@@ -1,4 +1,4 @@
-"""Whatever programs and operators use by its name is there under that name still."""
+"""Every public name of the last release still exists."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def run(source: Path, *argv: str) -> str:
     ).stdout
 
 
-def test_names_stay(last_release: Path) -> None:
-    """Commands with their options, codes of errors, keys of events, kinds of webhooks."""
+def test_public_names_are_preserved(last_release: Path) -> None:
+    """Commands and their options, error codes, event keys and webhook kinds."""
     script = str(Path(__file__).with_name("describe.py"))
     old, new = (json.loads(run(source, script)) for source in (last_release, ROOT))
     gone = {kind: sorted(set(names) - set(new[kind])) for kind, names in old.items()}
@@ -36,7 +36,9 @@ def test_names_stay(last_release: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["nodes.yaml", "docs/deploy/nodes.yaml", "default"])
-def test_a_configuration_is_valid_still(name: str, last_release: Path, tmp_path: Path) -> None:
+def test_released_configurations_are_still_valid(
+    name: str, last_release: Path, tmp_path: Path
+) -> None:
     """Those that came with the release, and one with every key."""
     if name == "default":
         text = run(last_release, "-m", "zmqchat", "config", "default")
@@ -48,7 +50,7 @@ def test_a_configuration_is_valid_still(name: str, last_release: Path, tmp_path:
 
 
 def test_the_rest_api_keeps_its_routes_and_fields() -> None:
-    """Requests may have what they had, and need no more; answers have what they had."""
+    """Requests accept the same fields and require no new ones; responses keep their fields."""
     old = json.loads(released(LAST, "docs/openapi.json"))
     new = json.loads((ROOT / "docs/openapi.json").read_text())
     assert sorted(set(_used(old)) - set(_used(new))) == []
@@ -86,7 +88,7 @@ def _needed(api: Schema) -> Iterator[tuple[str, str]]:
 
 
 def _fields(api: Schema, schema: Any, refs: tuple[str, ...]) -> Iterator[str]:
-    """Name every field below a schema, by where it is."""
+    """List the path of every field in a schema."""
     if isinstance(schema, list):
         for one in schema:
             yield from _fields(api, one, refs)

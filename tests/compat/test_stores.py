@@ -1,4 +1,4 @@
-"""Databases that released versions have written open with all that is in them."""
+"""Databases written by released versions open with all their data."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ Rows = dict[str, list[dict[str, Any]]]
 
 
 class Old(NamedTuple):
-    """A database of a release, and its rows before and after it was brought up to date."""
+    """A release's database, and its rows before and after migration."""
 
     place: Place
     release: str
@@ -66,7 +66,7 @@ def old(
     request: pytest.FixtureRequest,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Old:
-    """A database of each release, brought up to date."""
+    """A migrated database of each release."""
     place = make_place(tmp_path_factory.mktemp("old"))
     restore(place, request.param)
     before = rows_of(place)
@@ -96,15 +96,15 @@ async def store_of(old: Old) -> AsyncIterator[Store]:
 
 
 def test_no_row_is_lost_or_changed(old: Old) -> None:
-    """What a release stored is there as it was, whatever tables and columns came since."""
+    """Stored values are unchanged, whatever tables and columns were added since."""
     for table, before in old.before.items():
         assert before, f"{table}: nothing was stored"
         kept = [{name: row[name] for name in before[0]} for row in old.after[table]]
         assert not Counter(map(repr, before)) - Counter(map(repr, kept)), table
 
 
-async def test_people_are_known(old: Old) -> None:
-    """With their roles, names, passwords and logins; who was shut out or erased stays so."""
+async def test_accounts_are_preserved(old: Old) -> None:
+    """With their roles, names, passwords and logins; disabled and erased ones stay that way."""
     async with store_of(old) as store:
         known = {one.name: one for one in await store.read(accounts.read)}
         assert {name: (one.role, one.display_name) for name, one in known.items()} == {
@@ -128,8 +128,8 @@ async def test_people_are_known(old: Old) -> None:
         assert {("sign_in", None), ("user_disabled", "carl"), ("link_made", "ben")} <= noted
 
 
-async def test_conversations_are_whole(old: Old) -> None:
-    """Messages in their order with read marks and files, found by any word of theirs."""
+async def test_conversations_are_complete(old: Old) -> None:
+    """Messages keep their order, read marks and files, and are searchable."""
     async with store_of(old) as store:
         found = (await store.read(conversations.page, "mia")).messages
         assert [message.msg for message in found] == TEXTS
@@ -150,8 +150,8 @@ async def test_conversations_are_whole(old: Old) -> None:
 
 
 @pytest.mark.parametrize("old", [LAST], indirect=True)
-async def test_what_only_the_last_release_stored_is_read(old: Old) -> None:
-    """Cases, notes, ratings, what is known of customers, and what is still to be sent."""
+async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> None:
+    """Cases, notes, ratings, customer profiles and pending deliveries."""
     async with store_of(old) as store:
         ours, rude = await store.read(conversations.states, ["mia", "v-rude"])
         assert (ours.case.status, ours.case.assignee, ours.case.urgent) == ("open", "ben", True)
@@ -199,7 +199,7 @@ async def test_what_only_the_last_release_stored_is_read(old: Old) -> None:
 def test_the_last_release_works_with_newer_tables(
     make_place: Callable[[Path], Place], last_release: Path, tmp_path: Path
 ) -> None:
-    """During an upgrade its nodes are ready and store everything, whatever scripts came since."""
+    """During an upgrade its nodes stay ready and store everything, despite newer migrations."""
     place, scripts = make_place(tmp_path), tmp_path / "scripts"
     shutil.copytree(SCRIPTS, scripts, ignore=shutil.ignore_patterns("__pycache__"))
     (scripts / "9999_later.py").write_text(
@@ -213,7 +213,7 @@ def test_the_last_release_works_with_newer_tables(
 def test_a_backup_of_the_last_release_is_restored(
     make_place: Callable[[Path], Place], last_release: Path, tmp_path: Path
 ) -> None:
-    """To any kind of database, whole."""
+    """It restores completely into any kind of database."""
     saved, file = SqlitePlace(tmp_path), tmp_path / "old.backup"
     restore(saved, LAST)
     script = "import pathlib, sys; from zmqchat.store import backup"

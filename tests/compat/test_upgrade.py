@@ -1,4 +1,4 @@
-"""Nodes of the last release and of this version serve people together while one is upgraded."""
+"""Nodes of the last release and of this version work together during a rolling upgrade."""
 
 from __future__ import annotations
 
@@ -71,8 +71,8 @@ def on_ports(ports: Sequence[int]) -> Callable[[str, Config], Config]:
     return own_config
 
 
-async def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> None:
-    """Messages arrive once and in order, and desks miss nobody, whichever node people move to."""
+async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path) -> None:
+    """Messages arrive once and in order, and no user appears offline while changing nodes."""
     upgraded: set[str] = set()
 
     async def restart(crowd: Crowd, name: str) -> None:
@@ -90,7 +90,7 @@ async def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> 
         assert [(await fetch(f"{url}/readyz")).code for url in (new, old)] == [200, 200]
         metrics = [(await fetch(f"{url}/metrics")).body.decode() for url in (new, old)]
         names = [set(re.findall(r"^# TYPE (\w+)", text, re.MULTILINE)) for text in metrics]
-        assert names[1] <= names[0]  # what dashboards show
+        assert names[1] <= names[0]  # the metrics that dashboards use
         await asyncio.gather(talk("talker1", new, old), talk("talker2", old, new))
         async with contextlib.AsyncExitStack() as stack, asyncio.TaskGroup() as group:
 
@@ -102,7 +102,7 @@ async def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> 
             writing = {
                 user: group.create_task(write(await client_of(user), over)) for user in WRITERS
             }
-            await restart(crowd, "n1")  # its people move to the old one
+            await restart(crowd, "n1")  # its clients move to the old node
             await restart(crowd, "n2")
             over.set()
             written = {user: await task for user, task in writing.items()}
@@ -113,7 +113,7 @@ async def test_nobody_notices_an_upgrade(tmp_path: Path, last_release: Path) -> 
 
 
 async def test_people_stay_signed_in(tmp_path: Path, last_release: Path) -> None:
-    """What a node of either version has given to a browser or a bot is good at the other."""
+    """Credentials issued to a browser or a bot by either version are valid on the other."""
     own_argv = by_release(last_release, {"n2"})
     auth = {"mode": "accounts"}
     with ClusterProcesses(tmp_path, nodes=2, own_argv=own_argv, auth=auth) as cluster:

@@ -46,7 +46,7 @@ def _dump_sqlite(place: SqlitePlace) -> Iterator[str]:
     for table in [*tables, "sqlite_sequence"]:
         if not place.run(f"SELECT * FROM sqlite_master WHERE name = '{table}'"):
             continue
-        yield f'DELETE FROM "{table}";'  # sqlite_sequence counts what is inserted before it
+        yield f'DELETE FROM "{table}";'  # earlier inserts fill sqlite_sequence
         columns = [row[1] for row in place.run(f"PRAGMA table_info({table})")]
         quoted = ", ".join(f'quote("{column}")' for column in columns)
         for row in place.run(f'SELECT {quoted} FROM "{table}"'):
@@ -75,7 +75,7 @@ def _one_line(sql: str) -> str:
 
 
 def fill(place: Place, release: str, source: Path) -> None:
-    """Let a release, whose package is in the folder ``source``, write all that it can store."""
+    """Have the release in the folder ``source`` write every kind of record."""
     script = Path(__file__).with_name(f"fill_{release}.py")
     env = {**os.environ, "PYTHONPATH": str(source)}
     subprocess.run([sys.executable, script, place.url], env=env, check=True)
