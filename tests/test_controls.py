@@ -76,14 +76,14 @@ def without_duplicate_check(here: Node, there: Node) -> None:
     for node in (here, there):
         append = node.store.append
 
-        def anew(
+        def append_without_id(
             draft: Draft,
             done: Callable[[Outcome], None],
             append: Callable[[Draft, Callable[[Outcome], None]], bool] = append,
         ) -> bool:
             return append(msgspec.structs.replace(draft, client_id=None), done)
 
-        node.store.append = anew  # type: ignore[method-assign]
+        node.store.append = append_without_id  # type: ignore[method-assign]
 
 
 class Story:

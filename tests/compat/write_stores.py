@@ -1,8 +1,8 @@
-"""Writes the databases in ``stores`` by the code of the released versions, which git has.
+"""Writes the databases in ``stores`` using the code of released versions from git.
 
     python -m tests.compat.write_stores
 
-They are committed, so that tests need no history: one SQL statement in each line.
+They are committed, so that tests need no history: one SQL statement per line.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.pages.test_look import watch_toasts
+from tests.pages.test_appearance import watch_toasts
 from tests.pages.traffic import CASE, MESSAGE, Asked, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows, steer
 from tests.support.browser.staff import Staff, fill_in

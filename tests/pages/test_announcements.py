@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.test_look import is_accessible
+from tests.pages.test_appearance import is_accessible
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import To

@@ -14,7 +14,7 @@ from PIL import ExifTags, Image
 from playwright.sync_api import FilePayload, Locator, Page, Request, Route, expect
 
 from tests.pages.pictures import png
-from tests.pages.test_look import is_accessible
+from tests.pages.test_appearance import is_accessible
 from tests.pages.test_thread import message, with_history
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import ChatPage, CustomerPage, Windows

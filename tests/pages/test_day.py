@@ -86,7 +86,7 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
     search.field.press("Escape")  # back to the lists
     expect(bob.bubble("我在上海,订单还没有到")).to_be_in_viewport()
 
-    # A node dies while somebody types and while somebody sends.
+    # A node dies while one user is typing and another is sending.
     while node_of(wang.page, staff) == "n3":  # n3 must serve Li Lei's page again
         wang.page.reload()
         expect(wang.status).to_have_text("Connected")

@@ -8,8 +8,8 @@ import pytest
 from playwright.sync_api import FilePayload, FrameLocator, Page, Route, expect
 
 from tests.pages.pictures import png
+from tests.pages.test_appearance import PHONE, PHONE_WITH_KEYBOARD, fits
 from tests.pages.test_cases import press
-from tests.pages.test_look import PHONE, PHONE_WITH_KEYBOARD, fits
 from tests.pages.traffic import wait_for
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
 from tests.support.browser.staff import Staff

@@ -7,7 +7,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.test_look import is_accessible
+from tests.pages.test_appearance import is_accessible
 from tests.support.browser.pages import DeskPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.pages.test_look import PHONE, is_accessible
-from tests.pages.test_words import OWN_NAMES, UNMARKED, is_time, mark_words
+from tests.pages.test_appearance import PHONE, is_accessible
+from tests.pages.test_i18n import OWN_NAMES, UNMARKED, is_time, mark_words
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff, fill_in
 from zmqchat.protocol.client_events import Role

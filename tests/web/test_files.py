@@ -17,7 +17,7 @@ from tests.support.accounts import NOBODY, Person, ask, connected, data_of, erro
 from tests.support.client import DESK, OriginalClient, V1Client, answer, fetch
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
-from tests.web.uploads.test_files import JPEG, PNG
+from tests.web.uploads.test_incoming_file import JPEG, PNG
 from zmqchat.config import Auth, Files, Limits
 from zmqchat.node import RunningNode
 

@@ -8,9 +8,9 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.pages.test_appearance import is_accessible
 from tests.pages.test_budget import MOST_BYTES, Wire
 from tests.pages.test_cases import a_customer, press
-from tests.pages.test_look import is_accessible
 from tests.pages.traffic import Traffic
 from tests.support.browser.pages import ADDRESSES, PHONE_WIDTH_PX, DeskPage, Windows, unpin
 from tests.support.browser.staff import Staff
