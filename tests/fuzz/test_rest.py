@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import http.client
 import json
-import re
 from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote, quote_from_bytes
@@ -28,7 +27,7 @@ from tests.fuzz.hostile import (
 from tests.support.accounts import address_for
 from tests.web.auth.test_rights import World, vouched, world
 from tests.web.one_node import GENEROUS
-from zmqchat.web.app import AUTH, PREFIX, REST
+from zmqchat.web.routes import PARAMETER, ROUTES
 
 METHODS = (
     "GET",
@@ -46,9 +45,8 @@ METHODS = (
 )
 FIELDS = ("name", "password", "link", "displayName", "token", "x")
 ARGUMENTS = ("limit", "before", "after", "ticket", "x")
-GROUP = re.compile(r"\([^)]*\)")  # in a route: what differs from request to request
-ROUTES = [GROUP.sub("{}", path.replace(PREFIX, "")) for path, _, _ in (*REST, *AUTH)]
-ANSWERED_IN_JSON = (*ROUTES, "/x{}", "/api/{}")
+PATHS = [PARAMETER.sub("{}", route.path) for route in ROUTES]
+ANSWERED_IN_JSON = (*PATHS, "/x{}", "/api/{}")
 PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/mq/websocket/{}")
 
 

@@ -1,90 +1,124 @@
-"""docs/openapi.json: whole, valid, and what nodes really take and answer."""
+"""REST declarations: the generated files are current, and match what the handlers do."""
 
 from __future__ import annotations
 
-import asyncio
 import inspect
 import json
 import re
 import sys
 from pathlib import Path
-from typing import Any
 
 import msgspec
+import pytest
 from openapi_spec_validator import validate
 
-from scripts.reference.openapi import FILE, OPERATIONS, methods_of, path_of, text
+import zmqchat.web
+from scripts.reference import openapi, rest
 from tests.support.accounts import ask, connected
-from tests.web.auth.test_rights import ROUTES, world
-from zmqchat.web.app import AUTH, REST
+from tests.web.auth.test_rights import EXAMPLES, sample_path, world
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+from zmqchat.web.routes import OPERATIONS, ROUTES, make_route
 
 
-def test_the_file_is_current_and_valid() -> None:
-    """Whoever changes what a route takes or gives runs scripts/openapi."""
-    assert FILE.read_text() == text(), "run scripts/openapi"
-    validate(json.loads(FILE.read_text()))
+def find_operation(method, url):
+    route = next(one for one in ROUTES if re.fullmatch(one.pattern, url.partition("?")[0]))
+    return next(one for one in route.operations if one.method == method)
 
 
-def test_every_route_is_described() -> None:
-    """With its right, what it takes, and what it answers."""
-    paths = json.loads(FILE.read_text())["paths"]
-    assert paths.keys() == {path_of(route) for route, _, _ in (*REST, *AUTH)}
-    described = set()
-    for route, handler, right in (*REST, *AUTH):
-        for method in methods_of(handler):
-            described.add((handler, method))
-            operation = paths[path_of(route)][method]
-            assert operation["x-right"] == right.name.lower()
-            assert operation["responses"]["200"]["content"]
-            decoded = re.search(r"self\.body\((\w+)\)", inspect.getsource(getattr(handler, method)))
-            if decoded is not None:
-                taken = getattr(sys.modules[handler.__module__], decoded[1])
-                assert OPERATIONS[handler, method].body is taken, (route, method)
-                assert operation["requestBody"]["required"]
-    assert described == OPERATIONS.keys()
+def test_openapi_document_is_current_and_valid():
+    assert openapi.FILE.read_text() == openapi.text(), "run scripts/openapi"
+    validate(json.loads(openapi.FILE.read_text()))
 
 
-# What is asked for beside what `ROUTES` has.
-MORE: list[tuple[str, str, object]] = [
-    (r"/api/team", "/api/team", {"away": False}),
-    (r"/api/conversations/([^/]+)/case", "/api/conversations/{}/case", {"act": "take"}),
-    (r"/api/conversations/([^/]+)/entries", "/api/conversations/{}/entries", {"msg": "VIP"}),
-    (r"/api/team/accounts", "/api/team/accounts", {"user": "rosa", "displayName": "Rosa"}),
-    (r"/api/team/accounts/([^/]+)", "/api/team/accounts/rosa", {"displayName": "Rose"}),
-    (r"/api/team/accounts/([^/]+)/link", "/api/team/accounts/rosa/link", {}),
-    (r"/api/replies", "/api/replies", None),
+def test_reference_page_is_current():
+    assert rest.FILE.read_text() == rest.text(), "run scripts/openapi"
+
+
+def test_every_declared_operation_is_routed():
+    sources = Path(zmqchat.web.__file__).parent.rglob("*.py")
+    count = sum(path.read_text().count("    @operation(") for path in sources)
+    assert count == len(OPERATIONS), "add the new module to SECTIONS in zmqchat/web/routes.py"
+    for declared in OPERATIONS:
+        assert find_operation(declared.method, sample_path(declared, "ann")) is declared
+
+
+def test_handlers_decode_the_declared_request_type():
+    for route in ROUTES:
+        for declared in route.operations:
+            source = inspect.getsource(getattr(route.handler, declared.method.lower()))
+            if decoded := re.search(r"self\.body\((\w+)\)", source):
+                module = sys.modules[route.handler.__module__]
+                assert declared.request is getattr(module, decoded[1]), declared.id
+
+
+class ReadOnlyHandler(ApiHandler):
+    """A correctly declared handler."""
+
+    @operation("/x", Right.AGENT, "Read", response=None)
+    async def get(self): ...
+
+
+def test_each_method_has_its_own_right():
+    class Handler(ReadOnlyHandler):
+        @operation("/x", Right.ADMIN, "Write", response=None)
+        async def post(self): ...
+
+    rights = make_route(Handler).rights
+    assert rights["GET"] is rights["HEAD"] is Right.AGENT
+    assert rights["POST"] is Right.ADMIN
+
+
+def test_undeclared_method_is_rejected():
+    class Handler(ReadOnlyHandler):
+        async def delete(self): ...
+
+    with pytest.raises(TypeError, match="needs an @operation"):
+        make_route(Handler)
+
+
+def test_handler_with_two_paths_is_rejected():
+    class Handler(ReadOnlyHandler):
+        @operation("/y", Right.AGENT, "Write", response=None)
+        async def post(self): ...
+
+    with pytest.raises(TypeError, match="must agree"):
+        make_route(Handler)
+
+
+MORE_EXAMPLES = [
+    ("/api/team", {"away": False}),
+    ("/api/conversations/{}/case", {"act": "take"}),
+    ("/api/conversations/{}/entries", {"msg": "VIP"}),
+    ("/api/team/accounts", {"user": "rosa", "displayName": "Rosa"}),
+    ("/api/team/accounts/rosa", {"displayName": "Rose"}),
+    ("/api/team/accounts/rosa/link", {}),
+    *((sample_path(one, "{}"), None) for one in OPERATIONS if one.method == "GET"),
 ]
 
 
-def test_answers_are_what_is_described(tmp_path: Path) -> None:
-    """Of a node that has a message, each is of the type that stands in the file."""
-    handlers = {route: handler for route, handler, _ in (*REST, *AUTH)}
-    asked = [*MORE, *(row[:3] for row in ROUTES)]
-
-    async def main() -> set[str]:
-        checked = set()
-        async with world(tmp_path) as here:
-            ann, root = here["ann"], here["root"]
-            client = await connected(here.url, ann)
-            await client.say("hello")
-            await client.wait_for(3)
-            await client.close()
-            for route, path, body in asked:
-                method = "get" if body is None else "post"
-                operation = OPERATIONS[handlers[route], method]
-                address = path if path.startswith("/") else f"/chatMsg/{path}"
-                person = ann if "Address" in path or path == "/api/identity" else root
-                headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
-                answer = await ask(here.url + address.format(ann.user), person, body, **headers)
-                if answer.code != 200 or operation.data is bytes:
-                    continue
-                whole: dict[str, Any] = json.loads(answer.body)
-                beside = {"code": int, "msg": str, "data": operation.data, **operation.beside}
-                assert whole.keys() == beside.keys(), path
-                for name, kind in beside.items():
-                    shown = msgspec.convert(whole[name], kind)
-                    assert msgspec.to_builtins(shown) == whole[name], (path, name)
-                checked.add(f"{method} {path}")
-        return checked
-
-    assert len(asyncio.run(main())) > 20
+async def test_responses_have_the_declared_types(tmp_path):
+    checked = set()
+    async with world(tmp_path) as here:
+        ann, root = here["ann"], here["root"]
+        client = await connected(here.url, ann)
+        await client.say("hello")
+        await client.wait_for(3)
+        await client.close()
+        for path, body, *_ in (*MORE_EXAMPLES, *EXAMPLES):
+            url = (path if path.startswith("/") else f"/chatMsg/{path}").format(ann.user)
+            declared = find_operation("GET" if body is None else "POST", url)
+            person = ann if "Address" in path or path == "/api/identity" else root
+            headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
+            response = await ask(here.url + url, person, body, **headers)
+            if response.code != 200 or declared.response is bytes:
+                continue
+            fields = json.loads(response.body)
+            types = {"code": int, "msg": str, "data": declared.response, **declared.extra}
+            assert fields.keys() == types.keys(), path
+            for name, kind in types.items():
+                converted = msgspec.convert(fields[name], kind)
+                assert msgspec.to_builtins(converted) == fields[name], (path, name)
+            checked.add(declared.id)
+    assert len(checked) > 20

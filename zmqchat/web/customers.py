@@ -17,7 +17,9 @@ from zmqchat.protocol.customer_profile import (
     check_visit,
 )
 from zmqchat.store import accounts, customer_profile
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import Only, operation
 
 
 class Told(msgspec.Struct):
@@ -42,17 +44,43 @@ class Reach(msgspec.Struct, omit_defaults=True):
     ignored: list[str] = []  # the reason for each one, of `said` and `token`
 
 
-class Customer(ApiHandler):
-    """``/api/customers/{username}``: agents read the details, and a customer's page sends them."""
+class CustomerHandler(ApiHandler):
+    """Customer details: the customer's page sends them, and agents read them."""
 
+    @operation(
+        "/api/customers/{user}",
+        Right.SIGNED_IN,
+        "Get a customer's details",
+        only=Only.AGENT,
+        response=Known,
+    )
     async def get(self, user: str) -> None:
+        """Unknown details are omitted."""
         check_is_agent(self.known)
         name, store = checked_user(user), self.services.store
         account = await store.read(accounts.find, name)
         told = msgspec.structs.asdict(await store.read(customer_profile.find, name))
         self.answer(Known(blocked=account is not None and account.disabled, **told))
 
+    @operation(
+        "/api/customers/{user}",
+        Right.SIGNED_IN,
+        "Update a customer's details",
+        only=Only.OWNER_OR_AGENT,
+        request=Told,
+        response=Reach,
+    )
     async def post(self, user: str) -> None:
+        """Send any of the fields; the response has the customer's current e-mail address.
+
+        `email` is the address that the customer leaves; `""` removes it. `visit` has the `title`
+        and `address` (without the query) of the page, `site`, `language`, `browser`, `system` and
+        `timeZone`; it is refused if `support.visits` is false. `said` is `{email, fields}` from a
+        page, and a site's `token` [proves the same](embed.md).
+
+        Only invalid values are dropped. `ignored` lists the reason for each, such as `"fields:
+        Plan: expected at most 200 characters, got '201'"`.
+        """
         name = checked_user(user)
         check_may_read(name, self.known)
         parts, ignored = self._parts(name, self.body(Told))

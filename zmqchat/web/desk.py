@@ -9,7 +9,9 @@ from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.names import check_name, is_blank, read_name
 from zmqchat.store import accounts, cases, conversations, replies
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import operation
 
 
 class CaseAct(msgspec.Struct):
@@ -52,10 +54,23 @@ def _check_length(text: str) -> None:
         raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes exceed {MAX_BYTES}")
 
 
-class CaseActs(ApiHandler):
-    """``POST /api/conversations/{username}/case``: take, assign, close or reopen a case."""
+class CaseActsHandler(ApiHandler):
+    """Case actions."""
 
+    @operation(
+        "/api/conversations/{user}/case",
+        Right.AGENT,
+        "Take, assign, close or reopen a case",
+        request=CaseAct,
+        response=CaseChange,
+    )
     async def post(self, user: str) -> None:
+        """`act` is an action of [CASE](protocol.md#14-case), and `to` the new assignee.
+
+        `seen` is the assignee that the caller knows; if a colleague has taken the case since, the
+        error is `taken`. With `done`, `seq` is the newest message that the caller knows; if the
+        customer is waiting with a later one, the error is `unread`.
+        """
         wanted = self.body(CaseAct)
         changed = await self.services.chat.cases.act(
             self.known, checked_user(user), wanted.act, wanted.to, wanted.seen, wanted.seq
@@ -65,9 +80,17 @@ class CaseActs(ApiHandler):
         self.answer(CaseChange(*changed))
 
 
-class CaseEntries(ApiHandler):
-    """``/api/conversations/{username}/entries``: the case history; a POST adds a note."""
+class CaseEntriesHandler(ApiHandler):
+    """Case history."""
 
+    @operation(
+        "/api/conversations/{user}/entries",
+        Right.AGENT,
+        "List the actions and notes of a case",
+        query={"after": Number},
+        response=list[Entry],
+        extra={"case": Case | None},
+    )
     async def get(self, user: str) -> None:
         after = self.number("after", 0, MAX_NUMBER) or 0
         conversation, store = checked_user(user), self.services.store
@@ -75,6 +98,13 @@ class CaseEntries(ApiHandler):
         found = await store.read(cases.entries, conversation, after)
         await self.answer_rows(found, case=states[0].case if states else None)
 
+    @operation(
+        "/api/conversations/{user}/entries",
+        Right.AGENT,
+        "Add an internal note",
+        request=Note,
+        response=CaseChange,
+    )
     async def post(self, user: str) -> None:
         note = self.body(Note)
         if is_blank(note.msg):
@@ -95,26 +125,42 @@ class Mention(msgspec.Struct):
     entry: Entry
 
 
-class Mentions(ApiHandler):
-    """``GET /api/team/mentions``: cases assigned to the caller, and notes that mention the caller.
+class MentionsHandler(ApiHandler):
+    """Case entries addressed to an agent."""
 
-    Only of the last week, without conversations in which the caller has acted since.
-    """
-
+    @operation(
+        "/api/team/mentions",
+        Right.AGENT,
+        "List the caller's mentions of the last week",
+        response=list[Mention],
+    )
     async def get(self) -> None:
+        """Return assignments by colleagues, and notes that mention the caller with `@`.
+
+        Conversations in which the caller has acted since are omitted.
+        """
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
         found = await store.read(cases.addressed_to, self.known.user, since_ms)
         await self.answer_rows([Mention(*one) for one in found])
 
 
-class Replies(ApiHandler):
-    """``/api/replies``: saved replies; a POST saves one, or deletes it if it has no text."""
+class RepliesHandler(ApiHandler):
+    """Saved replies."""
 
+    @operation("/api/replies", Right.AGENT, "List the saved replies", response=list[replies.Reply])
     async def get(self) -> None:
         await self.answer_rows(await self.services.store.read(replies.read))
 
+    @operation(
+        "/api/replies",
+        Right.AGENT,
+        "Save, rename or delete a reply",
+        request=ReplyChange,
+        response=replies.Reply,
+    )
     async def post(self) -> None:
+        """To rename a reply, send its old name as `insteadOf`. To delete it, send no text."""
         wanted = self.body(ReplyChange)
         name, texts = read_name(wanted.name), (wanted.en.strip(), wanted.zh.strip())
         for text in texts:
@@ -139,9 +185,10 @@ class Colleague(msgspec.Struct, rename="camel"):
     here: bool
 
 
-class Team(ApiHandler):
-    """``/api/team``: the team and who is available; a POST sets the caller's own status."""
+class TeamHandler(ApiHandler):
+    """Team availability."""
 
+    @operation("/api/team", Right.AGENT, "List all agents and bots", response=list[Colleague])
     async def get(self) -> None:
         agents = await self.services.store.read(accounts.agents)
         presence_of = self.services.chat.team.presence_of
@@ -152,7 +199,9 @@ class Team(ApiHandler):
             ]
         )
 
+    @operation("/api/team", Right.AGENT, "Start or end a break", request=Away, response=Away)
     async def post(self) -> None:
+        """Bots cannot be away."""
         wanted = self.body(Away)
         if self.known.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot be away")

@@ -1,4 +1,4 @@
-"""``/api/files``: uploads and downloads, in chunks, so that no complete file is in memory.
+"""REST API for uploads and downloads, in chunks, so that no complete file is in memory.
 
 After refusing an upload the server reads and discards the rest, so that the client sees the answer.
 """
@@ -19,8 +19,10 @@ from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import FILE_TYPES, safe_file_name
 from zmqchat.store import files
 from zmqchat.store.records import Upload
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
-from zmqchat.web.server.http import content_length
+from zmqchat.web.operations import Only, operation
+from zmqchat.web.server.http import UPLOADS, content_length
 from zmqchat.web.uploads.incoming_file import IncomingFile, too_large
 
 NAME_HEADER = "X-File-Name"
@@ -34,8 +36,8 @@ POLICY = "default-src 'none'; frame-ancestors 'none'; sandbox"
 
 
 @stream_request_body
-class FileUpload(ApiHandler):
-    """``POST /api/files/{conversation}``: the body is the file, ``?name=`` its name."""
+class FileUploadHandler(ApiHandler):
+    """Streams an upload into the store."""
 
     _incoming: IncomingFile
     _upload: Upload | None = None
@@ -95,8 +97,17 @@ class FileUpload(ApiHandler):
             await store.add_chunk(upload, self._chunks, part)
             self._chunks += 1
 
+    @operation(
+        UPLOADS + "{user}",
+        Right.SIGNED_IN,
+        "Upload a file",
+        only=Only.OWNER_OR_AGENT,
+        query={"name": str},
+        request=bytes,
+        response=File,
+    )
     async def post(self, conversation: str) -> None:  # noqa: ARG002 - known since `prepare`
-        """Answer with the file's id, for use in a message."""
+        """The body is the file. Send the returned `id` [in a message](protocol.md#files)."""
         try:
             if self._refusal is not None:
                 raise self._refusal
@@ -135,10 +146,18 @@ class FileUpload(ApiHandler):
             await self.services.store.write(files.drop, upload)
 
 
-class FileDownload(ApiHandler):
-    """``GET /api/files/{conversation}/{id}``: a file; pictures are shown inline."""
+class FileDownloadHandler(ApiHandler):
+    """Streams a file from the store."""
 
+    @operation(
+        UPLOADS + "{user}/{id}",
+        Right.SIGNED_IN,
+        "Download a file",
+        only=Only.OWNER_OR_AGENT,
+        response=bytes,
+    )
     async def get(self, conversation: str, file_id: str) -> None:
+        """Pictures are served inline, other files as attachments."""
         check_may_read(checked_user(conversation), self.known)
         found = await self.services.store.read(files.find, conversation, file_id)
         if found is None:

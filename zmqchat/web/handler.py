@@ -13,7 +13,7 @@ import logging
 import math
 import re
 from asyncio import Future
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from types import TracebackType
 from typing import Any, TypeVar
@@ -28,7 +28,8 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name
 from zmqchat.protocol.tokens import BadToken
 from zmqchat.web.auth.audit_trail import UNKNOWN
-from zmqchat.web.auth.authentication import AccountRefused, Right, check_right
+from zmqchat.web.auth.authentication import AccountRefused
+from zmqchat.web.auth.rights import Right, check_right
 from zmqchat.web.server.http import close_connection, compressed_aside
 from zmqchat.web.services import Services
 
@@ -113,10 +114,15 @@ class ApiHandler(ReadHandler):
     is_watched = False  # for monitoring: without rate limits for operators
     is_entrance = False  # to a WebSocket, which checks the customer's account when it opens
 
-    def initialize(self, services: Services, right: Right = Right.ANYBODY) -> None:
+    def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
+        """``rights`` has the required right for each HTTP method."""
         self.services = services
         self.identity: Identity | None = None  # of the caller, if known
-        self._right = right
+        self._rights = rights
+
+    @property
+    def _right(self) -> Right:
+        return Right.ANYBODY if self._rights is None else self._rights[str(self.request.method)]
 
     def set_default_headers(self) -> None:
         self.set_header("Content-Type", "application/json; charset=utf-8")

@@ -8,12 +8,14 @@ import msgspec
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.client_events import Number, Send, To, checked_send
-from zmqchat.protocol.client_frames import Receipt
+from zmqchat.protocol.client_events import Announcement, Number, Send, To, checked_send
+from zmqchat.protocol.client_frames import Receipt, ToCome
 from zmqchat.protocol.names import check_name
 from zmqchat.store import scheduled
 from zmqchat.store.paging import first_page
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import operation
 
 MAX_DELAY_MS = 366 * 24 * 3600 * 1000
 PAGE_ROWS = 50  # of which each may have 64 KiB
@@ -51,7 +53,7 @@ class ScheduledMessageAct(msgspec.Struct):
     sender: str | None = None
 
 
-class MessageHandler(ApiHandler):
+class SenderHandler(ApiHandler):
     """Acts for a user like a session, with the same limits."""
 
     def speaker(self, sender: str | None) -> Identity:
@@ -64,10 +66,18 @@ class MessageHandler(ApiHandler):
         return identity
 
 
-class Messages(MessageHandler):
-    """``POST /api/messages``: sends a message, now or later."""
+class MessagesHandler(SenderHandler):
+    """Sends messages without a WebSocket."""
 
+    @operation(
+        "/api/messages",
+        Right.SIGNED_IN,
+        "Send a message, now or later",
+        request=NewMessage,
+        response=Receipt,
+    )
     async def post(self) -> None:
+        """[The protocol](protocol.md) describes scheduling, retries and limits."""
         wanted = self.body(NewMessage)
         identity = self.speaker(wanted.sender)
         try:
@@ -106,10 +116,19 @@ class Messages(MessageHandler):
         return due_at if due_at > now_ms or wanted.hold_ms is not None else None
 
 
-class ScheduledMessages(MessageHandler):
-    """``/api/messages/scheduled``: the caller's scheduled messages, by client id."""
+class ScheduledMessagesHandler(SenderHandler):
+    """Scheduled messages."""
 
+    @operation(
+        "/api/messages/scheduled",
+        Right.SIGNED_IN,
+        "List the caller's scheduled messages",
+        query={"after": str},
+        response=list[ToCome],
+        extra={"hasMore": bool},
+    )
     async def get(self) -> None:
+        """The list is sorted by `clientId`, and starts `after` the given one."""
         identity = self.speaker(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
         found = await self.services.store.read(
@@ -119,10 +138,18 @@ class ScheduledMessages(MessageHandler):
         await self.answer_rows(rows, hasMore=has_more)
 
 
-class ScheduledMessageActs(MessageHandler):
-    """``POST /api/messages/scheduled/{clientId}``: delivers a message now, or cancels it."""
+class ScheduledMessageActsHandler(SenderHandler):
+    """Actions on a scheduled message."""
 
+    @operation(
+        "/api/messages/scheduled/{clientId}",
+        Right.SIGNED_IN,
+        "Deliver a scheduled message now, or cancel it",
+        request=ScheduledMessageAct,
+        response=Receipt,
+    )
     async def post(self, client_id: str) -> None:
+        """`act` is `deliver` or `cancel`."""
         wanted = self.body(ScheduledMessageAct)
         identity, messages = self.speaker(wanted.sender), self.services.chat.scheduled
         act = messages.release if wanted.act is SenderAct.DELIVER else messages.cancel
@@ -136,9 +163,20 @@ class NewAnnouncement(msgspec.Struct):
     to: To
 
 
-class Announcements(ApiHandler):
-    """``POST /api/announcements``: sends an announcement to all connected users."""
+class AnnouncementsHandler(ApiHandler):
+    """Announcements."""
 
+    @operation(
+        "/api/announcements",
+        Right.ADMIN,
+        "Send an announcement to connected users",
+        request=NewAnnouncement,
+        response=Announcement,
+    )
     async def post(self) -> None:
+        """`to` is `customers`, `agents` or `all`.
+
+        They receive an [ANNOUNCEMENT](protocol.md#18-announcement) event.
+        """
         wanted, announcements = self.body(NewAnnouncement), self.services.chat.announcements
         self.answer(await announcements.make(wanted.text, wanted.to, by=self.known.user))

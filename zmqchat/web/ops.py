@@ -11,8 +11,11 @@ from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import OPERATOR
 from zmqchat.web import cluster_status
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.node_client import Answer, ask_all
+from zmqchat.web.node_status import NodeStatus
+from zmqchat.web.operations import operation
 
 PAGE_ANSWER_S = 1.5  # a page must show a dead node within 3 s
 MAX_SESSIONS = 1000
@@ -88,20 +91,27 @@ class OpsHandler(ApiHandler):
         return self.services.cluster.peers.live_records()
 
 
-class NodeStatus(OpsHandler):
-    """``/api/node``: the status of this node."""
+class NodeStatusHandler(OpsHandler):
+    """Node status."""
 
     is_watched = True
 
+    @operation("/api/node", Right.OPERATOR, "Get the status of this node", response=NodeStatus)
     async def get(self) -> None:
         self.answer(await self.services.vitals.status())
 
 
-class ClusterStatus(OpsHandler):
-    """``/api/cluster``: the status of all nodes, and their problems."""
+class ClusterStatusHandler(OpsHandler):
+    """Collects the status from every node."""
 
     is_watched = True
 
+    @operation(
+        "/api/cluster",
+        Right.OPERATOR,
+        "Get the status and the problems of all nodes",
+        response=cluster_status.ClusterStatus,
+    )
     async def get(self) -> None:
         config = self.services.config
         self.answer(
@@ -109,9 +119,16 @@ class ClusterStatus(OpsHandler):
         )
 
 
-class NodeSessions(OpsHandler):
-    """``/api/node/sessions``: the sessions on this node; a POST closes those of a user."""
+class NodeSessionsHandler(OpsHandler):
+    """Local sessions."""
 
+    @operation(
+        SESSIONS,
+        Right.COMMAND,
+        "List the sessions on this node",
+        query={"user": str},
+        response=list[OpenSession],
+    )
     async def get(self) -> None:
         user, hub = self.get_query_argument("user", ""), self.services.chat.hub
         found = hub.of_user(user) if user else hub.sessions
@@ -127,32 +144,58 @@ class NodeSessions(OpsHandler):
         ]
         await self.answer_rows(rows)
 
+    @operation(
+        SESSIONS,
+        Right.COMMAND,
+        "Close a user's sessions on this node",
+        request=Kick,
+        response=Kicked,
+    )
     async def post(self) -> None:
         wanted = self.body(Kick)
         count = self.services.chat.revocation.kick(checked_user(wanted.user), self.by(wanted.by))
         self.answer(Kicked(count))
 
 
-class ClusterSessions(OpsHandler):
-    """``/api/cluster/sessions``: the sessions on all nodes; a POST closes those of a user.
+class ClusterSessionsHandler(OpsHandler):
+    """Forwards session requests to every node."""
 
-    At most a thousand are listed, those with the most unsent data first.
-    """
-
+    @operation(
+        "/api/cluster/sessions",
+        Right.COMMAND,
+        "List the sessions on all nodes",
+        response=list[OpenSession],
+        extra={"sessions": int},
+    )
     async def get(self) -> None:
+        """Return at most 1,000 sessions, those with the most unsent data first."""
         answers = await self.ask(SESSIONS)
         found = [row for answer in answers for row in _rows(answer)]
         found.sort(key=lambda one: (-one.waiting_bytes, one.role is Role.CUSTOMER, one.since))
         await self.answer_rows(found[:MAX_SESSIONS], sessions=len(found))
 
+    @operation(
+        "/api/cluster/sessions",
+        Right.COMMAND,
+        "Close a user's sessions on all nodes",
+        request=Kick,
+        response=Kicked,
+    )
     async def post(self) -> None:
         user = checked_user(self.body(Kick).user)
         self.answer(kicked(await self.ask(SESSIONS, Kick(user, self.by()))))
 
 
-class NodeDrain(OpsHandler):
-    """``POST /api/node/drain``: this node sends its clients elsewhere and stops."""
+class NodeDrainHandler(OpsHandler):
+    """Graceful shutdown."""
 
+    @operation(
+        DRAIN,
+        Right.COMMAND,
+        "Move this node's clients to other nodes, then stop it",
+        request=Stop,
+        response=str,
+    )
     async def post(self) -> None:
         by = self.by(self.body(Stop).by)
         self.services.access.audit_trail.note("node_stopped", by, self.request)
@@ -160,9 +203,16 @@ class NodeDrain(OpsHandler):
         self.services.stopping.set()
 
 
-class ClusterDrain(OpsHandler):
-    """``POST /api/cluster/drain``: one node sends its clients elsewhere and stops."""
+class ClusterDrainHandler(OpsHandler):
+    """Forwards a drain request to the named node."""
 
+    @operation(
+        "/api/cluster/drain",
+        Right.COMMAND,
+        "Move a node's clients to other nodes, then stop it",
+        request=Drain,
+        response=str,
+    )
     async def post(self) -> None:
         (answer,) = await self.ask(DRAIN, Stop(self.by()), node=self.body(Drain).node)
         if answer.problem:

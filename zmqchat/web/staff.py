@@ -12,7 +12,9 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import read_name
 from zmqchat.store import accounts
 from zmqchat.store.records import Account
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import operation
 
 MINUTE_MS = 60_000
 
@@ -79,14 +81,26 @@ class StaffHandler(ApiHandler):
         )
 
 
-class Accounts(StaffHandler):
-    """``/api/team/accounts``: all accounts of the team; a POST invites a new member."""
+class AccountsHandler(StaffHandler):
+    """Team accounts."""
 
+    @operation(
+        "/api/team/accounts", Right.ADMIN, "List all team accounts", response=list[StaffAccount]
+    )
     async def get(self) -> None:
+        """`presence` is `here`, `away` or `gone`."""
         found = await self.services.store.read(accounts.agents, disabled=True)
         await self.answer_rows([self.as_row(account) for account in found])
 
+    @operation(
+        "/api/team/accounts",
+        Right.ADMIN,
+        "Invite a colleague",
+        request=Invitation,
+        response=SignInLink,
+    )
     async def post(self) -> None:
+        """Give the colleague the address `/sign-in#link=` followed by the returned `link`."""
         wanted = self.body(Invitation)
         name = read_name(wanted.user, "user name")
         display_name = read_name(wanted.display_name.strip() or name, "displayName")
@@ -101,10 +115,18 @@ class Accounts(StaffHandler):
         await self.answer_link(name)
 
 
-class AccountChanges(StaffHandler):
-    """``POST /api/team/accounts/{user}``: changes display name or role, disables or enables."""
+class AccountChangesHandler(StaffHandler):
+    """A single team account."""
 
+    @operation(
+        "/api/team/accounts/{user}",
+        Right.ADMIN,
+        "Change, disable or enable an account",
+        request=AccountChange,
+        response=StaffAccount,
+    )
     async def post(self, user: str) -> None:
+        """Send only the fields to change."""
         wanted, by, store = self.body(AccountChange), self.known.user, self.services.store
         account = await self.colleague(user)
         name = account.name
@@ -122,10 +144,17 @@ class AccountChanges(StaffHandler):
         self.answer(self.as_row(account))
 
 
-class AccountLink(StaffHandler):
-    """``POST /api/team/accounts/{user}/link``: a new link after a lost link or password."""
+class AccountLinkHandler(StaffHandler):
+    """Account recovery after a lost link or password."""
 
+    @operation(
+        "/api/team/accounts/{user}/link",
+        Right.ADMIN,
+        "Create a new sign-in link, as for an invitation",
+        response=SignInLink,
+    )
     async def post(self, user: str) -> None:
+        """The old password stops working, and the account's sessions are closed."""
         await self.answer_link((await self.colleague(user)).name)
 
 

@@ -1,4 +1,4 @@
-"""``/api/numbers``: team statistics for admins, as JSON or CSV."""
+"""REST API for team statistics, as JSON or CSV."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ import io
 import re
 import zoneinfo
 from collections.abc import Iterator
+from typing import Literal
 
 from zmqchat.config.opening_hours import is_date, is_zone
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import statistics
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
 
 MAX_DAYS = 3660
 SPAN_DAYS = 7  # by default, today among them
@@ -22,10 +25,33 @@ _FORMULA = ("=", "+", "-", "@")
 _NUMBER = re.compile(r"[\d\s.,:/%-]+(?:[eE][+-]?\d+)?")  # or a date, or a time
 
 
-class Numbers(ApiHandler):
-    """``/api/numbers?from=&to=&zone=``: statistics by day in a time zone; also ``format=csv``."""
+class NumbersHandler(ApiHandler):
+    """Team statistics."""
 
+    @operation(
+        "/api/numbers",
+        Right.ADMIN,
+        "Get team statistics",
+        query={
+            "from": datetime.date,
+            "to": datetime.date,
+            "zone": str,
+            "separator": Literal[",", ";"],
+            "format": Literal["json", "csv"],
+        },
+        response=statistics.Numbers,
+    )
     async def get(self) -> None:
+        """The default period is the last seven days in UTC.
+
+        `from` and `to` are days such as `2026-12-01` in the time zone `zone`, such as
+        `Europe/Berlin`. `total` and each row of `agents`, `sites` and `days` is `{name,
+        conversations, answers, good, bad}`. See [how they are counted](operating.md#statistics).
+
+        `format=csv` returns a file. With `separator=;` it has semicolons and decimal commas, as
+        spreadsheets in many countries expect. Names that a spreadsheet would read as a formula or a
+        number begin with an apostrophe.
+        """
         zone = self.get_query_argument("zone", "") or "UTC"
         if not is_zone(zone):
             raise Refused(

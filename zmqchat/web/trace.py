@@ -1,4 +1,4 @@
-"""``/api/trace``: the delivery steps of a message on this node, for operators."""
+"""REST API for the delivery steps of a message on this node, for operators."""
 
 from __future__ import annotations
 
@@ -11,7 +11,9 @@ from zmqchat.chat.hub import Session
 from zmqchat.chat.trace import Step, StepRecord
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import MAX_DIGITS, ApiHandler, checked_user
+from zmqchat.web.operations import operation
 
 
 class GivenTo(msgspec.Struct, rename="camel"):
@@ -40,9 +42,15 @@ class Traced(msgspec.Struct, rename="camel"):
     follows: bool  # whether a session on this node follows the conversation
 
 
-class Trace(ApiHandler):
-    """``/api/trace/{username}/{seq}``: the steps of a message on this node, for `zmqchat trace`."""
+class TraceHandler(ApiHandler):
+    """Serves `zmqchat trace`."""
 
+    @operation(
+        "/api/trace/{user}/{seq}",
+        Right.COMMAND,
+        "List the delivery steps of a message on this node, with their times",
+        response=Traced,
+    )
     async def get(self, user: str, digits: str) -> None:
         conversation = checked_user(user)
         if len(digits) > MAX_DIGITS or not 1 <= int(digits) <= MAX_NUMBER:

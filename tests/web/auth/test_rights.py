@@ -35,7 +35,7 @@ from tests.support.accounts import (
     visitor,
 )
 from tests.support.client import DESK, V1, V1Client, until
-from tests.web.one_node import one_node
+from tests.web.one_node import GENEROUS, one_node
 from tests.web.server.test_proxies import request
 from zmqchat.config import Auth, Limits, SessionRules, Site
 from zmqchat.errors import CloseCode
@@ -45,8 +45,10 @@ from zmqchat.protocol.tokens import Identified, Purpose, Ticket, Tokens
 from zmqchat.store import accounts, audit_log, bots, models, nodes, privacy
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import open_database
-from zmqchat.web.app import AUTH, PREFIX, REST
 from zmqchat.web.auth import sign_in as signing_in
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.operations import Only
+from zmqchat.web.routes import OPERATIONS, PARAMETER
 from zmqchat.web.server.proxies import FORWARDED_FOR
 
 SITE_SECRET = "s" * 32
@@ -125,92 +127,137 @@ ADMINS = (401, 403, 403, 403, 403, 403, 200, 401, 401)
 NO_COLLEAGUE = (401, 403, 403, 403, 403, 403, 404, 401, 401)
 KNOWN_OR_NEW = (200, 200, 200, 200, 200, 200, 200, 401, 401)
 
-# Route, method and path with ann's name for {}, body, statuses.
-ROUTES: list[tuple[str, str, object, tuple[int, ...]]] = [
-    (rf"{PREFIX}/chatMsg/getWebSocketAddress/([^/]+)", "getWebSocketAddress/{}", None, OWN),
-    (rf"{PREFIX}/chatMsg/getHistoryChat/([^/]+)", "getHistoryChat/{}", None, AGENTS_TOO),
-    (rf"{PREFIX}/chatMsg/getUserList", "getUserList", None, AGENTS),
-    (r"/api/online", "/api/online", None, AGENTS),
-    (r"/api/conversations", "/api/conversations", None, AGENTS),
-    (r"/api/search", "/api/search?q=hello", None, AGENTS),
-    (r"/api/team", "/api/team", None, AGENTS),
-    (r"/api/team/mentions", "/api/team/mentions", None, AGENTS),
-    (r"/api/numbers", "/api/numbers?zone=Asia/Shanghai", None, ADMINS),
-    (r"/api/team/accounts", "/api/team/accounts", None, ADMINS),
+# Sample requests with their exact statuses: path ({} is ann's name), POST body, statuses.
+# A new operation needs no row here: `test_declared_access_is_enforced` covers it.
+EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
+    ("getWebSocketAddress/{}", None, OWN),
+    ("getHistoryChat/{}", None, AGENTS_TOO),
+    ("getUserList", None, AGENTS),
+    ("/api/online", None, AGENTS),
+    ("/api/conversations", None, AGENTS),
+    ("/api/search?q=hello", None, AGENTS),
+    ("/api/team", None, AGENTS),
+    ("/api/team/mentions", None, AGENTS),
+    ("/api/numbers?zone=Asia/Shanghai", None, ADMINS),
+    ("/api/team/accounts", None, ADMINS),
     # She is a customer, and no colleague.
-    *(
-        (rf"/api/team/accounts/([^/]+){rest}", f"/api/team/accounts/{{}}{rest}", {}, NO_COLLEAGUE)
-        for rest in ("", "/link")
-    ),
-    (r"/api/replies", "/api/replies", {"name": "x", "en": "Hi.", "insteadOf": "x"}, AGENTS),
+    *((f"/api/team/accounts/{{}}{rest}", {}, NO_COLLEAGUE) for rest in ("", "/link")),
+    ("/api/replies", {"name": "x", "en": "Hi.", "insteadOf": "x"}, AGENTS),
     # Agents learn that she has not written yet.
     (
-        r"/api/conversations/([^/]+)/case",
         "/api/conversations/{}/case",
         {"act": "take"},
         tuple(404 if s == 200 else s for s in AGENTS),
     ),
-    (r"/api/conversations/([^/]+)/entries", "/api/conversations/{}/entries", None, AGENTS),
-    (r"/api/conversations/([^/]+)", "/api/conversations/{}", None, AGENTS_TOO),
-    (r"/api/customers/([^/]+)", "/api/customers/{}", None, AGENTS),
-    (r"/api/customers/([^/]+)", "/api/customers/{}", {"email": "ann@example.com"}, AGENTS_TOO),
+    ("/api/conversations/{}/entries", None, AGENTS),
+    ("/api/conversations/{}", None, AGENTS_TOO),
+    ("/api/customers/{}", None, AGENTS),
+    ("/api/customers/{}", {"email": "ann@example.com"}, AGENTS_TOO),
     # Whoever is let in learns that this is no file, or that there is none.
-    (r"/api/files/([^/]+)", "/api/files/{}", {}, tuple(415 if s == 200 else s for s in AGENTS_TOO)),
+    ("/api/files/{}", {}, tuple(415 if s == 200 else s for s in AGENTS_TOO)),
     (
-        r"/api/files/([^/]+)/([0-9a-f]{32})",
         "/api/files/{}/" + "0" * 32,
         None,
         tuple(404 if s == 200 else s for s in AGENTS_TOO),
     ),
-    (r"/api/announcements", "/api/announcements", {"text": "hi", "to": "agents"}, ADMINS),
+    ("/api/announcements", {"text": "hi", "to": "agents"}, ADMINS),
     # An agent has to say to whom.
     (
-        r"/api/messages",
         "/api/messages",
         {"msg": "hi"},
         (401, 200, 200, 200, 400, 400, 400, 401, 401),
     ),
-    (r"/api/messages/scheduled", "/api/messages/scheduled", None, ANY_KNOWN),
+    ("/api/messages/scheduled", None, ANY_KNOWN),
     (
-        r"/api/messages/scheduled/([^/]+)",
         "/api/messages/scheduled/c1",
         {"act": "cancel"},
         ANY_KNOWN,
     ),
-    (r"/api/trace/([^/]+)/([0-9]+)", "/api/trace/{}/1", None, ADMINS),
-    (r"/livez", "/livez", None, OPEN),
-    (r"/api/node", "/api/node", None, ADMINS),
-    (r"/api/node/sessions", "/api/node/sessions", None, ADMINS),
-    (r"/api/node/drain", "/api/node/drain", {}, ADMINS),
-    (r"/api/cluster", "/api/cluster", None, ADMINS),
-    (r"/api/cluster/sessions", "/api/cluster/sessions", {"user": "nobody"}, ADMINS),
-    (r"/api/cluster/drain", "/api/cluster/drain", {"node": "n1"}, ADMINS),
-    (r"/readyz", "/readyz", None, KNOWN_OR_NEW),
-    (r"/metrics", "/metrics", None, ADMINS),
-    (r"/api/me", "/api/me", None, ANY_KNOWN),
-    (r"/api/sign-in", "/api/sign-in", {"name": "x", "password": "y"}, (401,) * 9),
+    ("/api/trace/{}/1", None, ADMINS),
+    ("/livez", None, OPEN),
+    ("/api/node", None, ADMINS),
+    ("/api/node/sessions", None, ADMINS),
+    ("/api/node/drain", {}, ADMINS),
+    ("/api/cluster", None, ADMINS),
+    ("/api/cluster/sessions", {"user": "nobody"}, ADMINS),
+    ("/api/cluster/drain", {"node": "n1"}, ADMINS),
+    ("/readyz", None, KNOWN_OR_NEW),
+    ("/metrics", None, ADMINS),
+    ("/api/me", None, ANY_KNOWN),
+    ("/api/sign-in", {"name": "x", "password": "y"}, (401,) * 9),
     (
-        r"/api/identity",
         "/api/identity",
         {"displayName": "Zoé"},
         (200, 200, 200, 403, 403, 403, 403, 401, 401),
     ),
-    (r"/api/visitor-cookie", "/api/visitor-cookie", {"act": "use"}, OPEN),
-    (r"/api/mail/stop", "/api/mail/stop?token=x", {}, (401,) * 9),
-    (r"/api/sign-out", "/api/sign-out", {}, KNOWN_OR_NEW),  # the last that they can do
+    ("/api/visitor-cookie", {"act": "use"}, OPEN),
+    ("/api/mail/stop?token=x", {}, (401,) * 9),
+    ("/api/sign-out", {}, KNOWN_OR_NEW),  # the last that they can do
 ]
 
 
-def test_every_route_is_in_the_table() -> None:
-    """Whoever adds a route says here who may use it."""
-    assert {row[0] for row in ROUTES} == {path for path, _, _ in (*REST, *AUTH)}
+# The statuses that each declaration implies; 200 stands for any response except a denial.
+DECLARED = {
+    Right.ANYBODY: OPEN,
+    Right.KNOWN_OR_NEW: KNOWN_OR_NEW,
+    Right.SIGNED_IN: ANY_KNOWN,
+    Right.AGENT: AGENTS,
+    Right.ADMIN: ADMINS,
+    Right.OPERATOR: ADMINS,
+    Right.COMMAND: ADMINS,
+    Only.OWNER: OWN,
+    Only.OWNER_OR_AGENT: AGENTS_TOO,
+    Only.AGENT: AGENTS,
+    Only.SIGNED_IN: ANY_KNOWN,
+    Only.INVITED: (403,) * 7 + (401, 401),
+    Only.MAIL_RECIPIENT: (401,) * 9,
+}
+# Other operations get an invalid body, so that they change nothing.
+BODIES = {"postMe": {"password": PASSWORD, "displayName": "x"}}
+
+
+def sample_path(operation, user):
+    values = {"user": user, "id": "0" * 32}
+    return PARAMETER.sub(lambda match: values.get(match[1], "1"), operation.path)
+
+
+async def test_declared_access_is_enforced(tmp_path: Path) -> None:
+    async with world(tmp_path, {"limits": GENEROUS}) as here:
+        wrong = []
+        for operation in sorted(OPERATIONS, key=lambda one: one.id == "postSignOut"):
+            url = here.url + sample_path(operation, here["ann"].user)
+            body = BODIES.get(operation.id, [0]) if operation.method == "POST" else None
+            for who, expected in zip(WHO, DECLARED[operation.only or operation.right], strict=True):
+                person = here[who]
+                headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
+                status = (await ask(url, person, body, **headers)).code
+                if (200 if status in (302, 400, 404, 415) else status) != expected:
+                    wrong.append((operation.id, who, expected, status))
+        assert wrong == []
+
+
+def test_public_operations_are_intended() -> None:
+    """A wrong declaration must not silently open an operation to anonymous callers."""
+    public = {one.path for one in OPERATIONS if one.right in (Right.ANYBODY, Right.KNOWN_OR_NEW)}
+    assert public == {
+        *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
+        *("/api/visitor-cookie", "/api/mail/stop"),
+    }
+
+
+async def test_accounts_only_operations_are_absent_in_open_mode(tmp_path: Path) -> None:
+    async with one_node(tmp_path, auth=Auth(mode="open")) as node:
+        for operation in OPERATIONS:
+            if operation.accounts_only:
+                response = await ask(node.record.url + sample_path(operation, "ann"), NOBODY)
+                assert response.code == 404, operation.id
 
 
 async def test_every_route_with_every_role(tmp_path: Path) -> None:
     """Who may not, is told so by a status, with and without the original's prefix."""
     async with world(tmp_path) as here:
         wrong = []
-        for _, path, body, statuses in ROUTES:
+        for path, body, statuses in EXAMPLES:
             ways = [path] if path.startswith("/") else [f"/chatMsg/{path}"]
             ways += [] if path.startswith("/") else [f"/test/mq/chatMsg/{path}"]
             for way in ways:
@@ -830,7 +877,7 @@ async def test_strangers_change_nothing(tmp_path: Path) -> None:
         await anna.wait_for(Key.MESSAGE)
         before = await asyncio.to_thread(rows_of, here)
         for number, stranger in enumerate(strangers(here["anna"].user)):
-            for _, path, body, _ in ROUTES:
+            for path, body, _ in EXAMPLES:
                 way = path if path.startswith("/") else f"/chatMsg/{path}"
                 address = here.url + way.format(here["ann"].user)
                 for sent in (None, body or {}):

@@ -12,7 +12,7 @@ from tests.web.one_node import one_node
 from tests.web.server.test_proxies import PROXY, request
 from zmqchat.config import Limits
 from zmqchat.errors import ErrorCode, Limited
-from zmqchat.web.api import Live
+from zmqchat.web.health import LiveHandler
 from zmqchat.web.limits.failed_sign_ins import ACCOUNT_FREE
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.proxies import Proxies
@@ -106,10 +106,10 @@ async def test_a_limited_answer_says_when_to_come_again(
 ) -> None:
     """By REST in the header that is for it, in whole seconds."""
 
-    async def get(_: Live) -> None:
+    async def get(_: LiveHandler) -> None:
         raise Limited(ErrorCode.RATE_LIMITED, "too often", 1.2)
 
-    monkeypatch.setattr(Live, "get", get)
+    monkeypatch.setattr(LiveHandler, "get", get)
     async with one_node(tmp_path) as node:
         answer = await fetch(f"{node.record.url}/livez")
         assert (answer.code, answer.headers["Retry-After"]) == (429, "2")

@@ -15,8 +15,10 @@ from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import LINK_MINUTES
 from zmqchat.web.auth.authentication import COOKIE_S, DEVICE_S, cookie_name
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import Only, operation
 
 
 class Credentials(msgspec.Struct):
@@ -96,10 +98,19 @@ class AuthHandler(ApiHandler):
         self.answer(SignedIn(*shown, xsrf))
 
 
-class SignIn(AuthHandler):
-    """``POST /api/sign-in``: exchanges a password or a one-time link for a cookie."""
+class SignInHandler(AuthHandler):
+    """Exchanges a password or a one-time link for a cookie."""
 
+    @operation(
+        "/api/sign-in",
+        Right.ANYBODY,
+        "Sign in",
+        request=Credentials,
+        response=SignedIn,
+        accounts_only=True,
+    )
     async def post(self) -> None:
+        """Send `{name, password}` or `{link}`. The response sets a cookie."""
         credentials = self.body(Credentials)
         if credentials.link is not None:
             identity = await self.sign_ins.by_link(credentials.link, self.request)
@@ -111,23 +122,31 @@ class SignIn(AuthHandler):
         self.enter(identity)
 
 
-class SignOut(AuthHandler):
-    """``POST /api/sign-out``: revokes the sign-in, and only then clears the cookie."""
+class SignOutHandler(AuthHandler):
+    """Revokes the sign-in, and only then clears the cookie."""
 
+    @operation("/api/sign-out", Right.KNOWN_OR_NEW, "Sign out", response=None, accounts_only=True)
     async def post(self) -> None:
+        """The cookie, its renewal tokens and its sessions are revoked on all nodes."""
         if self.identity is not None:
             await self.sign_ins.sign_out(self.identity, self.request)
         self.take_cookie()
         self.answer(None)
 
 
-class Me(AuthHandler):
-    """``GET /api/me``: the caller's account and XSRF token; renews a cookie past half its lifetime.
+class MeHandler(AuthHandler):
+    """The caller's own account."""
 
-    ``POST`` sets the first password of an account, and ends all sign-ins made before.
-    """
-
+    @operation(
+        "/api/me",
+        Right.KNOWN_OR_NEW,
+        "Get the caller's account and XSRF token",
+        only=Only.SIGNED_IN,
+        response=SignedIn,
+        accounts_only=True,
+    )
     async def get(self) -> None:
+        """A cookie past half its lifetime is renewed."""
         gate, identity = self.sign_ins.gate, self.known
         cookie = gate.cookie_of(self.request)
         if cookie is not None and gate.is_aged(cookie):
@@ -135,7 +154,17 @@ class Me(AuthHandler):
             self.put_cookie(Purpose.COOKIE, renewed, COOKIE_S)
         self.answer_who(identity, None if cookie is None else gate.xsrf(cookie))
 
+    @operation(
+        "/api/me",
+        Right.KNOWN_OR_NEW,
+        "Set the first password",
+        only=Only.INVITED,
+        request=FirstPassword,
+        response=SignedIn,
+        accounts_only=True,
+    )
     async def post(self) -> None:
+        """All earlier sign-ins of the account are revoked."""
         wanted = self.body(FirstPassword)
         cookie = self.sign_ins.gate.cookie_of(self.request)
         if cookie is None or not self.sign_ins.gate.is_fresh(cookie, LINK_MINUTES * 60):
@@ -146,13 +175,27 @@ class Me(AuthHandler):
         self.enter(identity)
 
 
-class Identities(AuthHandler):
-    """``POST /api/identity``: a token for a new or returning visitor, or a site's user.
+class IdentitiesHandler(AuthHandler):
+    """Issues identity tokens."""
 
-    Also for a customer who opens the link in an e-mail.
-    """
-
+    @operation(
+        "/api/identity",
+        Right.KNOWN_OR_NEW,
+        "Create or renew a customer identity",
+        request=IdentityRequest,
+        response=NewIdentity,
+        accounts_only=True,
+    )
     async def post(self) -> None:
+        """`{displayName}` creates a visitor.
+
+        Add `site` for a visitor of that site, such as `v-9777f0d9625213dd@shop`. With the visitor's
+        own bearer token, the request renews the identity for another year, or changes the display
+        name.
+
+        `{token}` signs in [a user of your site](embed.md), and `{mail}` a customer who followed the
+        link in [an e-mail](mail.md).
+        """
         wanted = self.body(IdentityRequest)
         if wanted.token is not None:
             granted = await self.sign_ins.vouched(wanted.token, self.request)
@@ -183,19 +226,34 @@ class Identities(AuthHandler):
 
 
 @stream_request_body
-class MailStop(AuthHandler):
-    """``/api/mail/stop?token=``: one-click unsubscribe for mail clients (RFC 8058).
-
-    The body of a POST may have any type, and is ignored. A GET redirects to a confirmation page.
-    """
+class MailStopHandler(AuthHandler):
+    """One-click unsubscribe for mail clients (RFC 8058)."""
 
     def data_received(self, chunk: bytes) -> None:
         """Ignore the body."""
 
+    @operation(
+        "/api/mail/stop",
+        Right.ANYBODY,
+        "Redirect to the page that asks before unsubscribing",
+        query={"token": str},
+        response=bytes,
+        accounts_only=True,
+    )
     async def get(self) -> None:
         token = quote(self.get_query_argument("token", ""), safe="")
         self.redirect(f"/mail#stop={token}")
 
+    @operation(
+        "/api/mail/stop",
+        Right.ANYBODY,
+        "Unsubscribe an e-mail address",
+        only=Only.MAIL_RECIPIENT,
+        query={"token": str},
+        response=None,
+        accounts_only=True,
+    )
     async def post(self) -> None:
+        """The body may have any type, and is ignored."""
         await self.sign_ins.stop_mail(self.get_query_argument("token", ""), self.request)
         self.answer(None)

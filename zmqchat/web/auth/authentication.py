@@ -21,7 +21,6 @@ from __future__ import annotations
 
 import collections
 import contextlib
-import enum
 import hmac
 import secrets
 from collections.abc import Callable, Iterable
@@ -75,20 +74,6 @@ class Nonces:
         self._used.add(nonce)
         self._ends.append((ends_ms, nonce))
         return True
-
-
-class Right(enum.Enum):
-    """What a route requires."""
-
-    ANYBODY = "nothing"
-    KNOWN_OR_NEW = "an identity, if one is sent"
-    SIGNED_IN = "an identity"
-    AGENT = "an agent's identity"
-    ADMIN = "an admin's identity"
-    OPERATOR = (
-        "an admin's identity, or a request from an operator address to a node's own host name"
-    )
-    COMMAND = "an admin's identity, or a command token"
 
 
 class AccountRefused(Refused):
@@ -415,17 +400,3 @@ def _is_customers(token: Identified) -> bool:
 
 def cookie_name(purpose: Purpose, *, secure: bool) -> str:
     return (SECURE_PREFIX if secure else "") + COOKIE_NAMES[purpose]
-
-
-def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -> None:
-    """Raise `Refused` unless an identity has the right that a route requires."""
-    if right in (Right.ANYBODY, Right.KNOWN_OR_NEW) or (right is Right.OPERATOR and is_operator):
-        return
-    if identity is None:
-        raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {right.value}")
-    enough = {
-        Right.SIGNED_IN: True,
-        Right.AGENT: identity.agent,
-    }
-    if not enough.get(right, identity.role is Role.ADMIN):
-        raise Refused(ErrorCode.FORBIDDEN, f"requires {right.value}, not a {identity.role}'s")

@@ -1,4 +1,4 @@
-"""``POST /api/visitor-cookie``: stores a visitor's identity in a cookie of the page's own node.
+"""Stores a visitor's identity in a cookie of the page's own node.
 
 Safari deletes data stored by scripts after seven days without a visit, but not such a cookie.
 """
@@ -13,7 +13,9 @@ from zmqchat.errors import ErrorCode, Limited, Refused
 from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.web.auth.api import AuthHandler, NewIdentity
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.sign_in import VISITOR_S
+from zmqchat.web.operations import operation
 
 
 class CookieAct(msgspec.Struct):
@@ -22,10 +24,23 @@ class CookieAct(msgspec.Struct):
     act: Literal["keep", "use", "drop"]
 
 
-class VisitorCookie(AuthHandler):
-    """Returns the identity for ``use``, null if there is none."""
+class VisitorCookieHandler(AuthHandler):
+    """The visitor cookie."""
 
+    @operation(
+        "/api/visitor-cookie",
+        Right.ANYBODY,
+        "Store, read or delete the visitor's identity cookie",
+        request=CookieAct,
+        response=NewIdentity | None,
+        accounts_only=True,
+    )
     async def post(self) -> None:
+        """The cookie belongs to this node, and is meant for its own pages.
+
+        `act` is `keep` to store the bearer token's identity, `use` to get the stored identity or
+        null, or `drop` to delete it.
+        """
         act = self.body(CookieAct).act
         if act == "keep":
             await self._keep()

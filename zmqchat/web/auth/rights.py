@@ -1,0 +1,37 @@
+"""The rights that REST operations require."""
+
+from __future__ import annotations
+
+import enum
+
+from zmqchat.chat.permissions import Identity
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role
+
+
+class Right(enum.Enum):
+    """What a route requires."""
+
+    ANYBODY = "nothing"
+    KNOWN_OR_NEW = "an identity, if one is sent"
+    SIGNED_IN = "an identity"
+    AGENT = "an agent's identity"
+    ADMIN = "an admin's identity"
+    OPERATOR = (
+        "an admin's identity, or a request from an operator address to a node's own host name"
+    )
+    COMMAND = "an admin's identity, or a command token"
+
+
+def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -> None:
+    """Raise `Refused` unless an identity has the right that a route requires."""
+    if right in (Right.ANYBODY, Right.KNOWN_OR_NEW) or (right is Right.OPERATOR and is_operator):
+        return
+    if identity is None:
+        raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {right.value}")
+    enough = {
+        Right.SIGNED_IN: True,
+        Right.AGENT: identity.agent,
+    }
+    if not enough.get(right, identity.role is Role.ADMIN):
+        raise Refused(ErrorCode.FORBIDDEN, f"requires {right.value}, not a {identity.role}'s")

@@ -1,0 +1,174 @@
+"""REST API for finding conversations: lists, online customers, read marks and search."""
+
+from __future__ import annotations
+
+import heapq
+from typing import Literal
+
+import msgspec
+
+from zmqchat.chat.permissions import check_may_read
+from zmqchat.cluster.online import OnlineStatus
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.names import MAX_NAME_CHARS
+from zmqchat.store import accounts, conversations, customer_search
+from zmqchat.store.paging import first_page
+from zmqchat.store.records import ConversationHead, FoundCustomer, Hit
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import DisplayNames, Only, operation, up_to
+
+LIST_DEFAULT, LIST_MAX = 200, 1000
+SEARCH_DEFAULT, SEARCH_MAX = 20, 100
+
+
+class OnlineHandler(ApiHandler):
+    """Online customers of the whole cluster."""
+
+    @operation(
+        "/api/online",
+        Right.AGENT,
+        "List the customers who are online",
+        query={"after": str, "limit": up_to(LIST_MAX)},
+        response=list[str],
+        extra={
+            "unknown": list[str],
+            "hasMore": bool,
+            "online": int,
+            "listVersion": int,
+            "displayNames": DisplayNames,
+        },
+    )
+    async def get(self) -> None:
+        """Return sorted names, starting `after` a name.
+
+        `unknown` repeats those whose node may be down.
+        """
+        after = self.get_query_argument("after", "")
+        limit = self.limit(LIST_DEFAULT, LIST_MAX)
+        cluster = self.services.cluster
+        cluster.flush_online()  # a customer who leaves before being announced would stay listed
+        online = cluster.online.users
+        found = heapq.nsmallest(limit + 1, (name for name in online if name > after))
+        names = found[:limit]
+        beside = {
+            "unknown": [name for name in names if online[name] is OnlineStatus.UNKNOWN],
+            "hasMore": len(found) > limit,
+            "online": len(online),
+            "listVersion": cluster.online.version,
+        }
+        display_names = await self.services.store.read(accounts.display_names, names)
+        await self.answer_rows(names, displayNames=display_names, **beside)
+
+
+class ConversationsHandler(ApiHandler):
+    """The desk's conversation lists."""
+
+    @operation(
+        "/api/conversations",
+        Right.AGENT,
+        "List conversations, most recently changed first",
+        query={"before": str, "limit": up_to(LIST_MAX), "list": Literal["all", "waiting", "mine"]},
+        response=list[ConversationHead],
+        extra={"hasMore": bool, "listVersion": int, "displayNames": DisplayNames},
+    )
+    async def get(self) -> None:
+        """`list` selects the conversations.
+
+        `waiting` returns those with a waiting customer, longest wait first. `mine` returns those
+        that are assigned to the caller and not done.
+        """
+        limit = self.limit(LIST_DEFAULT, LIST_MAX)
+        before = self.get_query_argument("before", None) or None
+        version = self.services.cluster.online.version
+        wanted, store = self.get_query_argument("list", "all"), self.services.store
+        if wanted == "waiting":
+            found = await store.read(conversations.waiting, before=before, limit=limit + 1)
+        elif wanted in ("all", "mine"):
+            assignee = self.known.user if wanted == "mine" else None
+            found = await store.read(
+                conversations.heads, before=before, limit=limit + 1, assignee=assignee
+            )
+        else:
+            shown = wanted[:MAX_NAME_CHARS]
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting or mine: {shown!r}")
+        rows, has_more = first_page(found, limit)
+        names = await self.services.store.read(
+            accounts.display_names, [row.conversation for row in rows]
+        )
+        await self.answer_rows(rows, displayNames=names, hasMore=has_more, listVersion=version)
+
+
+class ReadMarks(msgspec.Struct, rename="camel"):
+    """The last message of a conversation, and the last one that each side has read."""
+
+    conversation: str
+    last_seq: int
+    customer_read_seq: int
+    desk_read_seq: int
+
+
+class WatermarksHandler(ApiHandler):
+    """Read marks."""
+
+    @operation(
+        "/api/conversations/{user}",
+        Right.SIGNED_IN,
+        "Get a conversation's last sequence number and read marks",
+        only=Only.OWNER_OR_AGENT,
+        response=ReadMarks,
+    )
+    async def get(self, user: str) -> None:
+        conversation = checked_user(user)
+        check_may_read(conversation, self.known)
+        states = await self.services.store.read(conversations.states, [conversation])
+        self.answer(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
+
+
+class SearchHandler(ApiHandler):
+    """Full-text search."""
+
+    @operation(
+        "/api/search",
+        Right.AGENT,
+        "Search messages and customers",
+        query={"q": str, "before": str, "limit": up_to(SEARCH_MAX)},
+        response=list[Hit],
+        extra={
+            "hasMore": bool,
+            "next": str | None,
+            "complete": bool,
+            "displayNames": DisplayNames,
+            "customers": list[FoundCustomer],
+        },
+    )
+    async def get(self) -> None:
+        """Return the messages that contain all words of `q`, newest first.
+
+        Search ignores case, accents, character widths, and spaces in phone numbers, and finds as
+        few as two Chinese characters. `complete: false` means that messages are still being
+        indexed, and older ones may be missing.
+
+        For the next page send `next` as `before`, until it is null. A page before the last may have
+        fewer than `limit` messages, or none.
+
+        The first page also has `customers`, matched by the beginning of any word of their name or
+        e-mail address. Changes to those become searchable after a few seconds.
+        """
+        limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
+        before = self.get_query_argument("before", None) or None
+        # Tornado removes control characters, which the search treats as spaces.
+        q = self.get_query_argument("q", "")
+        found = await self.services.store.search(q, before, limit)
+        store = self.services.store
+        customers = [] if before else await store.read(customer_search.find, q)
+        names = {hit.conversation for hit in found.hits} | {one.user for one in customers}
+        display_names = await store.read(accounts.display_names, names)
+        await self.answer_rows(
+            found.hits,
+            displayNames=display_names,
+            hasMore=found.next is not None,
+            next=found.next,
+            complete=found.complete,
+            customers=customers,
+        )

@@ -1,0 +1,71 @@
+"""REST API for monitoring: liveness, readiness and metrics."""
+
+from __future__ import annotations
+
+import msgspec
+from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
+
+from zmqchat.errors import ErrorCode
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+
+
+class LiveHandler(ApiHandler):
+    """Liveness probe: succeeds while the event loop runs."""
+
+    is_watched = True
+
+    @operation("/livez", Right.ANYBODY, "Check that the node responds", response=str)
+    async def get(self) -> None:
+        self.answer("alive")
+
+
+class Readiness(msgspec.Struct):
+    """Readiness checks of a node, for operators."""
+
+    node: str
+    database: str
+    checks: dict[str, str]  # "ok", or the problem
+
+
+class ReadyHandler(ApiHandler):
+    """Readiness probe for load balancers."""
+
+    is_watched = True
+
+    @operation(
+        "/readyz",
+        Right.KNOWN_OR_NEW,
+        "Check that the node accepts clients",
+        response=str | Readiness,
+    )
+    async def get(self) -> None:
+        """The status is 200 or 503. Only operators see the details."""
+        checks = await self.services.vitals.checks()
+        wrong = [f"{name}: {problem}" for name, problem in checks.items() if problem]
+        details = self._details(checks) if self.is_operator() else None
+        if not wrong:
+            self.answer(details or "ready")
+        else:
+            text = "not ready" if details is None else "; ".join(wrong)
+            self.refuse(ErrorCode.UNAVAILABLE, text, details)
+
+    def _details(self, checks: dict[str, str | None]) -> Readiness:
+        return Readiness(
+            self.services.cluster.peers.own.name,
+            self.services.config.database,
+            {name: problem or "ok" for name, problem in checks.items()},
+        )
+
+
+class MetricsHandler(ApiHandler):
+    """Prometheus endpoint."""
+
+    is_watched = True
+
+    @operation("/metrics", Right.OPERATOR, "Get the metrics in Prometheus format", response=bytes)
+    async def get(self) -> None:
+        await self.services.vitals.checks()
+        self.set_header("Content-Type", CONTENT_TYPE_LATEST)
+        self.finish(generate_latest(self.services.registry))

@@ -1,0 +1,112 @@
+"""The `operation` decorator, which declares a REST operation on its handler method.
+
+The routing table, the access test, docs/openapi.json and docs/rest.md are generated from these
+declarations. Run scripts/openapi after changing one.
+"""
+
+from __future__ import annotations
+
+import enum
+import inspect
+from collections.abc import Callable, Mapping
+from typing import Annotated, Any, NamedTuple, TypeVar
+
+from msgspec import Meta
+
+from zmqchat.web.auth.rights import Right
+
+METHODS = ("GET", "POST")
+
+DisplayNames = dict[str, str]  # by account name
+Method = TypeVar("Method", bound=Callable[..., Any])
+
+
+class Only(enum.Enum):
+    """A restriction beyond the `Right`. The handler enforces it; the access test verifies it."""
+
+    OWNER = "that user"
+    OWNER_OR_AGENT = "that user, agents"
+    AGENT = "agents"
+    SIGNED_IN = "signed-in users"
+    INVITED = "agents who signed in with a link and have no password"
+    MAIL_RECIPIENT = "anyone with the link from an e-mail"
+
+
+class Operation(NamedTuple):
+    """One HTTP method of one path; see `operation` for the fields."""
+
+    id: str  # the public OpenAPI operation id
+    method: str
+    path: str
+    right: Right
+    only: Only | None
+    summary: str
+    description: str
+    query: Mapping[str, Any]
+    request: Any
+    response: Any
+    extra: Mapping[str, Any]
+    accounts_only: bool
+
+
+_declared: dict[Callable[..., Any], Operation] = {}
+
+
+def operation(
+    path: str,
+    right: Right,
+    summary: str,
+    *,
+    response: Any,
+    extra: Mapping[str, Any] | None = None,
+    request: Any = None,
+    query: Mapping[str, Any] | None = None,
+    only: Only | None = None,
+    accounts_only: bool = False,
+) -> Callable[[Method], Method]:
+    """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
+
+    Each ``{parameter}`` in ``path`` becomes an argument of the method. ``right`` is checked before
+    the method runs. An operation that is ``accounts_only`` does not exist in open mode.
+
+    ``request`` is the type of the request body and ``response`` the type of ``data``; `bytes`
+    stands for a body that is not JSON. ``extra`` has the types of the response fields next to
+    ``data``, and ``query`` those of the query parameters.
+
+    The method's docstring is published as Markdown. The class name is public too:
+    ``HistoryHandler.get`` has the operation id ``getHistory``.
+    """
+
+    def declare(method: Method) -> Method:
+        class_name, name = method.__qualname__.split(".")[-2:]
+        if name.upper() not in METHODS:
+            raise TypeError(f"{method.__qualname__}: an operation must be named get or post")
+        _declared[method] = Operation(
+            id=name + class_name.removesuffix("Handler"),
+            method=name.upper(),
+            path=path,
+            right=right,
+            only=only,
+            summary=summary,
+            description=inspect.cleandoc(method.__doc__ or ""),
+            query=query or {},
+            request=request,
+            response=response,
+            extra=extra or {},
+            accounts_only=accounts_only,
+        )
+        return method
+
+    return declare
+
+
+def declaration(method: Callable[..., Any]) -> Operation:
+    """Return the operation of a handler method; raise `TypeError` if it has none."""
+    if method not in _declared:
+        raise TypeError(f"{method.__qualname__} needs an @operation decorator")
+    return _declared[method]
+
+
+def up_to(maximum: int) -> Any:
+    """Return the type of an integer from 1 to ``maximum``."""
+    return Annotated[int, Meta(ge=1, le=maximum)]

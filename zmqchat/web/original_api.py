@@ -1,0 +1,84 @@
+"""The three REST calls of the original application: WebSocket URL, history and user list."""
+
+from __future__ import annotations
+
+from urllib.parse import quote
+
+from zmqchat.chat.permissions import check_may_read
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import MAX_NUMBER, Message, Number
+from zmqchat.store import conversations
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import Only, operation, up_to
+
+HISTORY_DEFAULT, HISTORY_MAX = 200, 500
+USERS_MAX = 10_000
+
+
+class WebSocketAddressHandler(ApiHandler):
+    """Directs a client to a lightly loaded node."""
+
+    is_entrance = True
+
+    @operation(
+        "/chatMsg/getWebSocketAddress/{user}",
+        Right.SIGNED_IN,
+        "Get the WebSocket URL to connect to",
+        only=Only.OWNER,
+        response=str,
+    )
+    async def get(self, user: str) -> None:
+        name = checked_user(user)
+        services = self.services
+        node = services.cluster.less_loaded()
+        query = services.access.gate.query_for(self.known, name, node)
+        address = node.url.replace("http", "ws", 1).rstrip("/")
+        self.answer(f"{address}/websocket/mq/chat/{quote(name, safe='')}{query}")
+
+
+class HistoryHandler(ApiHandler):
+    """Message history."""
+
+    @operation(
+        "/chatMsg/getHistoryChat/{user}",
+        Right.SIGNED_IN,
+        "List the messages of a conversation, oldest first",
+        only=Only.OWNER_OR_AGENT,
+        query={"before": Number, "after": Number, "limit": up_to(HISTORY_MAX)},
+        response=list[Message],
+        extra={"hasMore": bool},
+    )
+    async def get(self, user: str) -> None:
+        """Return the newest messages, or those `before` or `after` a `seq`."""
+        before = self.number("before", 1, MAX_NUMBER)
+        after = self.number("after", 0, MAX_NUMBER)
+        if before is not None and after is not None:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "before and after are mutually exclusive")
+        conversation = checked_user(user)
+        check_may_read(conversation, self.known)
+        page = await self.services.store.read(
+            conversations.page,
+            conversation,
+            before=before,
+            after=after,
+            limit=self.limit(HISTORY_DEFAULT, HISTORY_MAX),
+        )
+        # Tells a page that missed the erasure of the conversation.
+        if not page.messages and await self.services.store.is_erased(conversation):
+            raise Refused(ErrorCode.ERASED)
+        await self.answer_rows(page.messages, hasMore=page.has_more)
+
+
+class UserListHandler(ApiHandler):
+    """The original's customer list."""
+
+    @operation(
+        "/chatMsg/getUserList",
+        Right.AGENT,
+        "List the customers who have written",
+        response=list[str],
+    )
+    async def get(self) -> None:
+        """Return at most 10,000 names, newest first."""
+        await self.answer_rows(await self.services.store.read(conversations.customers, USERS_MAX))

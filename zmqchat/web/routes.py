@@ -1,0 +1,95 @@
+"""The REST routing table, built from the `operation` declarations of the handlers."""
+
+from __future__ import annotations
+
+import re
+from types import ModuleType
+from typing import NamedTuple
+
+from zmqchat.web import (
+    conversations,
+    customers,
+    desk,
+    files,
+    health,
+    messages,
+    ops,
+    original_api,
+    staff,
+    statistics,
+    trace,
+)
+from zmqchat.web.auth import api as auth
+from zmqchat.web.auth import visitor_cookie
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import Operation, declaration
+
+# The modules with REST handlers, by their heading in docs/rest.md.
+SECTIONS = {
+    "Identity and sign-in": (auth, visitor_cookie),
+    "Conversations": (original_api, conversations, customers),
+    "Messages and files": (messages, files),
+    "Desk": (desk,),
+    "Administration": (staff, statistics),
+    "Monitoring and nodes": (health, ops, trace),
+}
+
+PREFIX = r"(?:/test/mq)?"  # the original's servlet context, which its clients may use
+PARAMETER = re.compile(r"\{(\w+)\}")
+_PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)"}  # other parameters match any segment
+
+
+class RestRoute(NamedTuple):
+    """One path, its handler and its operations."""
+
+    path: str
+    handler: type[ApiHandler]
+    operations: list[Operation]
+    accounts_only: bool
+
+    @property
+    def pattern(self) -> str:
+        """The path as a regular expression, with one group per parameter."""
+        prefix = PREFIX if self.path.startswith("/chatMsg/") else ""
+        escaped = self.path.replace(".", r"\.")
+        return prefix + PARAMETER.sub(lambda match: _PATTERNS.get(match[1], "([^/]+)"), escaped)
+
+    @property
+    def rights(self) -> dict[str, Right]:
+        """The right for each HTTP method; HEAD and unsupported methods use the first one's."""
+        fallback = dict.fromkeys(self.handler.SUPPORTED_METHODS, self.operations[0].right)
+        return fallback | {operation.method: operation.right for operation in self.operations}
+
+
+def make_route(handler: type[ApiHandler]) -> RestRoute | None:
+    """Return a handler's route, None for a base class; raise `TypeError` if it is misdeclared."""
+    operations = [
+        declaration(getattr(handler, name))
+        for name in map(str.lower, handler.SUPPORTED_METHODS)
+        if getattr(handler, name) is not getattr(ApiHandler, name)
+    ]
+    if not operations:
+        return None
+    if len({(operation.path, operation.accounts_only) for operation in operations}) > 1:
+        raise TypeError(f"{handler.__name__}: operations must agree on path and accounts_only")
+    return RestRoute(operations[0].path, handler, operations, operations[0].accounts_only)
+
+
+def routes_in(*modules: ModuleType) -> list[RestRoute]:
+    """Return the routes of the handlers that these modules define, in source order."""
+    return [
+        route
+        for module in modules
+        for value in vars(module).values()
+        if isinstance(value, type) and value.__module__ == module.__name__
+        if issubclass(value, ApiHandler) and (route := make_route(value)) is not None
+    ]
+
+
+# "{" sorts after letters and digits, so /x/new is matched before /x/{name}.
+ROUTES = sorted(
+    (route for modules in SECTIONS.values() for route in routes_in(*modules)),
+    key=lambda route: route.path,
+)
+OPERATIONS = [operation for route in ROUTES for operation in route.operations]
