@@ -1,12 +1,12 @@
 # The example cluster: three nodes and two forwarders on this machine, one SQLite file.
-# `zmqchat config default` prints every key with what it means.
+# `zmqchat config default` prints every key with its description.
 cluster: atp
 database: sqlite:///zmqchat.db
 support: {account: super_admin}
 auth:
   mode: accounts
   identity: optional
-  sites:  # whose pages show the chat, here docs/example-host.html, served on this machine
+  sites:  # sites that embed the chat; this one is docs/example-host.html, served on this machine
     - {name: example, origins: ["http://127.0.0.1:8080", "http://localhost:8080"]}
 sessions: {customer: many, agent: many}
 mesh: {topology: forwarder}

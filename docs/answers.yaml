@@ -1,5 +1,5 @@
-# What bot.py knows: words that a question has, and the answer. Without an answer a person is called.
-person, human, somebody, colleague:
+# Keywords and answers for bot.py. An empty answer escalates the question to an agent.
+"person, human, somebody, colleague":
 open, opening hours, closed: We are here from Monday to Friday, 9:00 to 17:00.
 delivery, shipping, parcel: Parcels take two to three days. The mail that we sent you has the tracking number.
 return, refund: You can send anything back within 30 days, and get your money back.

@@ -1,9 +1,9 @@
-"""A bot for the desk: it answers what answers.yaml knows, and calls a person for the rest.
+"""An example bot: it answers the questions in answers.yaml, and escalates the rest to an agent.
 
     zmqchat token create faq --display-name "Quick answers" > faq.token
     python docs/bot.py http://127.0.0.1:8001 faq.token
 
-To let a language model answer, ask it in `answer`.
+To use a language model, call it in `answer`.
 """
 
 import asyncio
@@ -16,14 +16,14 @@ import yaml
 from zmqchat.client import Act, Client, Message, Refused, Team, Token, Unanswered, Unreachable
 
 ANSWERS = Path(__file__).with_name("answers.yaml")
-CALLING = "I will call a colleague, who answers you here."
+ESCALATION_TEXT = "I will call a colleague, who answers you here."
 staff: set[str] = set()  # people who are at the desk, or have just left it
 
 
 def read_answers(file: Path) -> list[tuple[re.Pattern[str], str | None]]:
-    """Return a pattern for the words of each answer; they are compared without case."""
-    with file.open("rb") as content:  # every key is text, also no and 24
-        known = yaml.load(content, yaml.BaseLoader)  # noqa: S506 - it makes nothing but text
+    """Return each answer with a pattern that matches its case-folded keywords."""
+    with file.open("rb") as content:  # keys such as no and 24 must stay strings
+        known = yaml.load(content, yaml.BaseLoader)  # noqa: S506 - it only creates strings
     return [
         (
             re.compile("|".join(rf"(?<![a-z]){re.escape(word)}" for word in _words(key))),
@@ -41,13 +41,13 @@ KNOWN = read_answers(ANSWERS)
 
 
 async def answer(conversation: list[Message]) -> str | None:
-    """Answer the last message of a conversation; None calls a person."""
+    """Answer the last message of a conversation; None escalates it."""
     question = conversation[-1].msg.casefold()
     return next((text for words, text in KNOWN if words.search(question)), None)
 
 
-async def is_with_people(bot: Client, customer: str) -> bool:
-    """Whether somebody has the conversation, or was called."""
+async def is_escalated(bot: Client, customer: str) -> bool:
+    """Whether an agent has the conversation, or was already requested."""
     case, entries = await bot.case(customer)
     return case.assignee in staff or (entries != [] and entries[-1].kind == Act.WAIT)
 
@@ -55,16 +55,16 @@ async def is_with_people(bot: Client, customer: str) -> bool:
 async def serve(bot: Client, question: Message) -> None:
     customer = question.conversation
     try:
-        if await is_with_people(bot, customer):
+        if await is_escalated(bot, customer):
             return
         text = await answer([*await bot.history(customer, before=question.seq), question])
-        if await is_with_people(bot, customer):  # who came while we thought
+        if await is_escalated(bot, customer):  # an agent took over meanwhile
             return
-        await bot.send(text or CALLING, to=customer)
+        await bot.send(text or ESCALATION_TEXT, to=customer)
         if text is None:
             await bot.act(Act.WAIT, on=customer)
     except (Refused, Unanswered, Unreachable) as error:
-        print(f"{customer} has no answer: {error}", file=sys.stderr)
+        print(f"cannot answer {customer}: {error}", file=sys.stderr)
 
 
 async def main(node: str, token: str) -> None:

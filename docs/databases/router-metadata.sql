@@ -1,5 +1,5 @@
--- What MySQL Router wants to know of a group: run once, on the primary of a group that is whole.
--- MySQL Shell makes the same and more; leave this out for a group that it has made.
+-- Group metadata for MySQL Router. Run once on the primary, while all members are online.
+-- Skip this for a group created by MySQL Shell, which writes the metadata itself.
 CREATE DATABASE mysql_innodb_cluster_metadata;
 USE mysql_innodb_cluster_metadata;
 

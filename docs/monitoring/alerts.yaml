@@ -8,69 +8,69 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "Its clients have gone to other nodes. Run zmqchat status, look at the end of the node's log, and start it again."
+          description: "Its clients have moved to other nodes. Run zmqchat status, check the end of the node's log, and start it again."
       - alert: ZmqchatNotStored
         expr: zmqchat_writes_waiting > 0 and rate(zmqchat_commits_total[2m]) == 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} stores no messages"
-          description: "The database takes no writes, and messages wait in the node. Run zmqchat db status, and look for a full disk or a server that is away."
+          description: "The database accepts no writes, and messages wait in the node. Run zmqchat db status, and look for a full disk or an unreachable server."
       - alert: ZmqchatNotReady
         expr: zmqchat_ready == 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} takes no clients: its check {{ $labels.check }} fails"
-          description: "/readyz on the node says what is wrong. If it is the database, run zmqchat db status and look at its server; new messages wait in the nodes."
+          summary: "{{ $labels.instance }} accepts no clients: its check {{ $labels.check }} fails"
+          description: "/readyz on the node shows the cause. If it is the database, run zmqchat db status and check its server; new messages wait in the nodes."
       - alert: ZmqchatForwarderLost
         expr: zmqchat_forwarder_up == 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is not connected to {{ $labels.forwarder }}"
-          description: "Start the forwarder again. If only some nodes have lost it, look at the network and the keys of the mesh."
+          description: "Start the forwarder again. If only some nodes have lost it, check the network and the mesh keys."
       - alert: ZmqchatMeshSplit
         expr: zmqchat_mesh_peers < scalar(count(up{job="zmqchat"} == 1)) - 1
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not hear all other nodes"
-          description: "Messages between them take a second, by the database. zmqchat status tells who does not hear whom: look at the network, the keys of the mesh and the forwarders."
+          summary: "{{ $labels.instance }} does not receive from all other nodes"
+          description: "Messages between them go through the database and take a second. zmqchat status lists the broken links: check the network, the mesh keys and the forwarders."
       - alert: ZmqchatBusy
         expr: zmqchat_event_loop_lag_seconds > 0.25
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} answers late, by {{ $value | humanizeDuration }}"
-          description: "The node or its machine has too much to do. Look at the CPU and at zmqchat_limited_total; add a node."
+          summary: "{{ $labels.instance }} has an event loop lag of {{ $value | humanizeDuration }}"
+          description: "The node or its machine is overloaded. Check the CPU load and zmqchat_limited_total; add a node."
       - alert: ZmqchatSlowCommits
         expr: histogram_quantile(0.95, rate(zmqchat_commit_seconds_bucket[5m])) > 0.5
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Commits of {{ $labels.instance }} take {{ $value | humanizeDuration }}"
-          description: "The disk or the database server is slow. Look at its load, and for a backup that runs by day."
+          description: "The disk or the database server is slow. Check its load, and whether a backup is running."
       - alert: ZmqchatSlowMessages
         expr: histogram_quantile(0.95, rate(zmqchat_delivery_seconds_bucket[5m])) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Messages on {{ $labels.instance }} take {{ $value | humanizeDuration }}"
-          description: "If commits are slow as well, see to the database. If not, the node is busy: add another one."
+          description: "If commits are slow as well, check the database. If not, the node is busy: add another one."
       - alert: ZmqchatRefusedMessages
         expr: increase(zmqchat_messages_total{result="not_stored"}[15m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "The database refused messages of {{ $labels.instance }} for good"
-          description: "The node's log has a traceback for each. Their senders were told."
+          summary: "The database permanently rejected messages from {{ $labels.instance }}"
+          description: "The node's log has a traceback for each. Their senders were notified."
       - alert: ZmqchatTwoVersions
         expr: count(count by (version) (zmqchat_build_info)) > 1
         for: 1h
         labels: {severity: ticket}
         annotations:
           summary: "Nodes of different versions have run for an hour"
-          description: "An upgrade was not finished. zmqchat status tells which nodes to restart."
+          description: "An upgrade was not finished. zmqchat status shows which nodes to restart."
       - alert: ZmqchatEventsWait
         expr: zmqchat_events_failing_seconds > 600
         labels: {severity: ticket}
@@ -90,11 +90,11 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Browsers refuse to connect afterwards. Renew it, then send the node SIGHUP, which reads it again."
+          description: "Browsers refuse to connect afterwards. Renew it, then send the node SIGHUP, which reloads it."
       - alert: ZmqchatFilesRunOut
         expr: process_open_fds{job="zmqchat"} / process_max_fds{job="zmqchat"} > 0.8
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has nearly as many open connections as it may"
+          summary: "{{ $labels.instance }} is close to its open file limit"
           description: "Raise the limit of open files of the service (LimitNOFILE of systemd), or add a node."

@@ -58,7 +58,7 @@ def unit(name: str) -> configparser.ConfigParser:
 @pytest.mark.skipif(sys.platform != "linux", reason="systemd runs on Linux")
 @pytest.mark.parametrize("name", UNITS)
 def test_units_allow_what_their_program_needs(name: str, tmp_path: Path) -> None:
-    """Nodes and forwarders start with the address families that their unit leaves them."""
+    """Nodes and forwarders start with the address families that their unit allows."""
     if name == "zmqchat@.service":
         file = tmp_path / "nodes.yaml"
         file.write_text('nodes: [{name: n1, http: "127.0.0.1:0"}]')
@@ -80,8 +80,8 @@ def test_systemd_never_gives_up(name: str) -> None:
     assert unit(name)["Unit"]["StartLimitIntervalSec"] == "0"
 
 
-def test_the_containers_are_the_cluster_of_the_file() -> None:
-    """Each node and forwarder of nodes.yaml is a service, at the address that the file says."""
+def test_compose_services_match_nodes_yaml() -> None:
+    """Each node and forwarder of nodes.yaml is a service, at its configured address."""
     settings = config.load(DEPLOY / "nodes.yaml", {config.KEYS_VARIABLE: config.new_key()})
     services = yaml.safe_load((DEPLOY / "compose.yaml").read_text())["services"]
     nodes = {name for name, one in services.items() if "ZMQCHAT_NODE" in one.get("environment", {})}
@@ -95,17 +95,17 @@ def test_the_containers_are_the_cluster_of_the_file() -> None:
         ]
 
 
-def test_the_server_of_the_example_is_monitored() -> None:
-    """Prometheus asks each node of server.yaml, by the name in its certificate."""
+def test_example_server_is_monitored() -> None:
+    """Prometheus scrapes each node of server.yaml, by the name in its certificate."""
     nodes = config.load(DEPLOY / "server.yaml", {}).nodes
     (job,) = yaml.safe_load((DEPLOY / "prometheus.yaml").read_text())["scrape_configs"]
-    (asked,) = job["static_configs"]
-    assert asked["targets"] == [f"127.0.0.1:{node.http_address.port}" for node in nodes]
+    (scraped,) = job["static_configs"]
+    assert scraped["targets"] == [f"127.0.0.1:{node.http_address.port}" for node in nodes]
     assert {urlsplit(node.url).hostname for node in nodes} == {job["tls_config"]["server_name"]}
 
 
 @pytest.mark.parametrize("name", ["nginx.conf", "nginx-https.conf"])
-def test_nginx_passes_on_what_nodes_accept(name: str) -> None:
+def test_nginx_body_limits_cover_node_limits(name: str) -> None:
     """Its first limit is for messages, the second for files of the default size."""
     sizes = re.findall(r"client_max_body_size +(\d+)([km]);", (DEPLOY / name).read_text())
     messages, files = (int(size) * {"k": 1024, "m": 1024**2}[unit] for size, unit in sizes)
@@ -113,13 +113,12 @@ def test_nginx_passes_on_what_nodes_accept(name: str) -> None:
     assert files >= config.Limits().file_bytes
 
 
-def test_this_version_is_installed() -> None:
-    """Its number stands in the paths of the installation."""
+def test_guide_installs_the_current_version() -> None:
     assert f"/opt/zmqchat-{__version__}/bin/pip install" in (ROOT / "docs/deploy.md").read_text()
 
 
 def test_every_package_has_a_tested_version() -> None:
-    """constraints.txt has a version for all that is installed, and setup.cfg allows it."""
+    """constraints.txt pins every dependency to a version that setup.cfg allows."""
     lines = Path(ROOT / "constraints.txt").read_text().splitlines()
     pinned = (line.split("==") for line in lines if not line.startswith("#"))
     tested = {canonicalize_name(name): version for name, version in pinned}
