@@ -1,4 +1,4 @@
-"""The whole of scripts/bench against real processes, with few messages."""
+"""End-to-end tests of scripts/bench, with real processes and few messages."""
 
 from __future__ import annotations
 
@@ -49,8 +49,7 @@ def _measured(folder: Path, *options: str) -> dict[str, Any]:
 
 @pytest.mark.cluster
 @pytest.mark.parametrize("topology", [pytest.param("direct", marks=pytest.mark.long), "forwarder"])
-def test_messages_are_counted_and_none_is_wrong(tmp_path: Path, topology: str) -> None:
-    """Windowed and wide deliver exactly what was asked for, with nothing lost or doubled."""
+def test_windowed_and_wide_deliver_each_message_once(tmp_path: Path, topology: str) -> None:
     figures = _measured(tmp_path, "--only", "windowed,wide", "--topology", topology)
     for name in ("windowed", "wide"):
         found = figures[name]
@@ -64,7 +63,7 @@ def test_messages_are_counted_and_none_is_wrong(tmp_path: Path, topology: str) -
 
 @pytest.mark.cluster
 def test_latency_is_measured_at_a_fixed_rate(tmp_path: Path) -> None:
-    """At 400 messages a second 200 take half a second, and the percentiles rise."""
+    """200 messages at 400 per second take half a second."""
     found = _measured(tmp_path, "--only", "rates", "--rates", "400")["rate_400"]
     assert found["messages"]["median"] == 200
     assert found["messages_per_s"]["median"] < 410
@@ -76,7 +75,6 @@ def test_latency_is_measured_at_a_fixed_rate(tmp_path: Path) -> None:
 @pytest.mark.long
 @pytest.mark.cluster
 def test_idle_sessions_are_compared_with_bare_tornado(tmp_path: Path) -> None:
-    """CPU a connect and memory a connection stand beside the ratios to a bare handler."""
     figures = _measured(tmp_path, "--only", "connects", "--connects", "100")
     ours, bare = figures["connects"], figures["bare_connects"]
     for name in ("cpu_ms_per_connect", "kib_per_connection"):
@@ -92,8 +90,7 @@ def test_fan_out_reaches_every_session(tmp_path: Path) -> None:
     assert found["deliveries"]["median"] == 1000
 
 
-def test_bare_echo_is_the_yardstick(tmp_path: Path) -> None:
-    """A bare Tornado echo is measured by the same clients."""
+def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "echo")
     assert figures["echo_windowed"]["messages"]["median"] == 200
     assert figures["echo_wide"]["messages"]["median"] == 200
@@ -102,8 +99,8 @@ def test_bare_echo_is_the_yardstick(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("options", "said"),
     [
-        (["--only", "windowed,nothing"], "'nothing' is none of echo, windowed"),
-        (["--rates", "500,fast"], "expected numbers above 0 as 500,1000, got '500,fast'"),
+        (["--only", "windowed,nothing"], "'nothing' is not one of echo, windowed"),
+        (["--rates", "500,fast"], "expected positive numbers such as 500,1000, got '500,fast'"),
     ],
 )
 def test_bad_options_are_named(tmp_path: Path, options: list[str], said: str) -> None:
@@ -114,8 +111,7 @@ def test_bad_options_are_named(tmp_path: Path, options: list[str], said: str) ->
     assert said in errors
 
 
-def test_nothing_stays_behind_when_it_is_stopped(tmp_path: Path) -> None:
-    """SIGTERM in the middle of a run ends the server that was started and removes the folder."""
+def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
     with _bench(tmp_path, "--only", "echo", "--seconds", "60") as bench:
         children = _children_at_work(bench.pid)
         bench.send_signal(signal.SIGTERM)
@@ -126,7 +122,7 @@ def test_nothing_stays_behind_when_it_is_stopped(tmp_path: Path) -> None:
 
 
 def test_servers_do_not_outlive_a_bench_that_was_killed(tmp_path: Path) -> None:
-    """SIGKILL leaves no time to clean up, and still no server runs on."""
+    """SIGKILL allows no cleanup, so the servers must exit by themselves."""
     with _bench(tmp_path, "--only", "echo", "--seconds", "60") as bench:
         children = _children_at_work(bench.pid)
         bench.kill()
@@ -138,7 +134,7 @@ def test_servers_do_not_outlive_a_bench_that_was_killed(tmp_path: Path) -> None:
 
 
 def _runs(pid: int) -> bool:
-    """Whether a process is there and no zombie that nobody has waited for yet."""
+    """Whether a process exists and is not a zombie."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
     except FileNotFoundError:

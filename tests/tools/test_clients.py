@@ -1,4 +1,4 @@
-"""The load generator's way of checking: it must notice what a test of messages is for."""
+"""The load generator detects lost, duplicated and reordered messages."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ def _stream(*counters: int) -> Stream:
         ((1, 3, 2, 2, 4), (0, 1, 1)),
     ],
 )
-def test_stream_counts_what_is_wrong(seen: tuple[int, ...], faults: tuple[int, int, int]) -> None:
-    """Of four messages sent, what is lost, doubled and out of order is told apart."""
+def test_stream_counts_lost_duplicated_and_reordered_messages(
+    seen: tuple[int, ...], faults: tuple[int, int, int]
+) -> None:
     stream = _stream(*seen)
     assert (stream.lost(4), stream.doubled, stream.out_of_order) == faults
 
 
-def test_a_seq_that_does_not_grow_with_the_counter_is_out_of_order() -> None:
-    """Whatever the conversation had before, the next message has the next seq."""
+def test_seq_out_of_step_with_counter_counts_as_reordered() -> None:
     stream = Stream()
     for counter, seq in ((1, 51), (2, 52), (3, 54)):
         stream.see(counter, seq)

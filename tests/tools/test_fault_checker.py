@@ -1,4 +1,4 @@
-"""The judge of the fault runs finds what is wrong with histories that were made up for it."""
+"""The fault checker finds the violations in synthetic histories."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.tools.faults.history import Entry, History
 
 
 def entry(seq: int, conversation: str = "u1") -> Entry:
-    """The message with a seq, as everybody should have it."""
+    """The correct entry for a seq."""
     return Entry(conversation, seq, f"{seq:016x}", f"{conversation}-{seq}")
 
 
@@ -25,7 +25,7 @@ def judged(
     sent: Sequence[Entry] = ROWS,
     sees: str | None = "u1",
 ) -> Verdict:
-    """Judge a run with one observer that was shown these seqs of one conversation."""
+    """Check a run in which one observer saw these seqs of one conversation."""
     history = History()
     history.sent = [one.text for one in sent]
     history.acks = list(acks)
@@ -35,8 +35,7 @@ def judged(
     return check(history, rows)
 
 
-def test_a_run_in_which_everybody_has_everything_is_clean() -> None:
-    """Nothing is found where nothing is wrong."""
+def test_complete_run_is_clean() -> None:
     verdict = judged()
     assert verdict.clean
     assert verdict.lost_by_place() == {Where.PREFIX: 0, Where.MIDDLE: 0, Where.END: 0}
@@ -51,17 +50,15 @@ def test_a_run_in_which_everybody_has_everything_is_clean() -> None:
         ((), dict.fromkeys(range(1, 6), Where.END)),
     ],
 )
-def test_what_is_missing_is_told_with_its_place(
+def test_lost_message_is_reported_with_its_position(
     shown: Sequence[int], lost: dict[int, Where]
 ) -> None:
-    """Prefix, middle and end are told apart."""
     verdict = judged(shown)
     assert {one.entry.seq: one.where for one in verdict.lost} == lost
     assert not verdict.clean
 
 
-def test_the_desk_misses_what_no_page_of_it_ever_showed() -> None:
-    """Who follows all conversations loses a whole one that was never told of."""
+def test_conversation_that_desk_never_saw_is_lost() -> None:
     other = entry(1, "u2")
     rows = [*ROWS, other]
     assert [lost.entry for lost in judged(rows=rows, acks=rows, sent=rows, sees=None).lost] == [
@@ -70,8 +67,7 @@ def test_the_desk_misses_what_no_page_of_it_ever_showed() -> None:
     assert judged(rows=rows, acks=rows, sent=rows).clean
 
 
-def test_an_acknowledged_message_that_is_not_stored_is_lost() -> None:
-    """The promise is the acknowledgement, not the row."""
+def test_acknowledged_but_unstored_message_is_lost() -> None:
     verdict = judged(shown=(1, 2, 3, 4), rows=ROWS[:4])
     assert [(lost.observer, lost.where) for lost in verdict.lost] == [
         (DATABASE, Where.END),
@@ -79,37 +75,32 @@ def test_an_acknowledged_message_that_is_not_stored_is_lost() -> None:
     ]
 
 
-def test_an_acknowledgement_with_another_seq_than_the_row_is_found() -> None:
-    """It names a message that does not exist."""
+def test_acknowledgement_with_wrong_seq_is_detected() -> None:
     wrong = ROWS[0]._replace(seq=9)
     verdict = judged(acks=[wrong, *ROWS[1:]])
     assert [fault.entry for fault in verdict.unexpected] == [wrong]
 
 
-def test_a_message_stored_twice_is_found() -> None:
-    """A retry that became a second row is doubled for everybody."""
+def test_message_stored_twice_is_detected() -> None:
     twice = Entry("u1", 6, "f" * 16, ROWS[0].text)
     verdict = judged(rows=[*ROWS, twice])
     assert [(fault.observer, fault.entry) for fault in verdict.doubled] == [(DATABASE, twice)]
 
 
-def test_a_seq_that_comes_twice_or_late_is_found() -> None:
-    """What was shown comes again: doubled; what was passed over comes at last: out of order."""
+def test_duplicate_or_late_seq_is_detected() -> None:
     verdict = judged((1, 2, 2, 4, 3, 5))
     assert [fault.entry.seq for fault in verdict.doubled] == [2]
     assert [fault.entry.seq for fault in verdict.out_of_order] == [3]
     assert [(lost.entry.seq, lost.where) for lost in verdict.lost] == [(3, Where.MIDDLE)]
 
 
-def test_what_nobody_sent_or_stored_is_found() -> None:
-    """In the database without a sender, on a page without a row, at somebody it is not for."""
+def test_unsent_unstored_or_misdelivered_message_is_detected() -> None:
     assert [fault.observer for fault in judged(sent=ROWS[1:]).unexpected] == [DATABASE]
     shown_only = judged((1, 2, 3, 4, 5, 6))
     assert [fault.entry.seq for fault in shown_only.unexpected] == [6]
     assert len(judged(sees="u2").unexpected) == 5
 
 
-def test_holes_and_missing_answers_are_found() -> None:
-    """Seqs are 1, 2, 3 …; by the end of a run every message is acknowledged."""
+def test_seq_gaps_and_missing_acknowledgements_are_detected() -> None:
     assert judged(rows=[*ROWS[:2], *ROWS[3:]]).holes == ["u1"]
     assert judged(acks=ROWS[:4]).unanswered == ["u1-5"]

@@ -1,4 +1,4 @@
-"""The links of the fault runs: what they pass, and how they break."""
+"""The TCP proxies that inject link faults."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 from tests.support.processes import PATIENCE_S, wait_until
 from tests.tools.faults.links import GREETING_BYTES, Frames, Link, Network, Way
 
-SILENCE_S = 0.1  # what is held does not come for as long, and longer
+SILENCE_S = 0.1  # how long to check that no data arrives
 
 GREETING = bytes(range(GREETING_BYTES))
 READY = b"\x04\x05READY"
@@ -47,7 +47,7 @@ def connected(link: Link, server: socket.socket) -> Iterator[tuple[socket.socket
 
 
 def silent(end: socket.socket) -> bool:
-    """Whether nothing comes for a while."""
+    """Whether no data arrives within `SILENCE_S`."""
     end.settimeout(SILENCE_S)
     try:
         end.recv(1)
@@ -66,8 +66,7 @@ def ended(end: socket.socket) -> bool:
         return True
 
 
-def test_a_link_passes_everything_both_ways_and_the_end() -> None:
-    """More than fits into any buffer, and the close of either end."""
+def test_link_forwards_large_data_and_close_in_both_directions() -> None:
     much = bytes(range(256)) * 32_768
     with (
         linked() as (link, server),
@@ -83,8 +82,7 @@ def test_a_link_passes_everything_both_ways_and_the_end() -> None:
         assert ended(client)
 
 
-def test_a_cut_link_ends_connections_and_refuses_new_ones() -> None:
-    """Until it is healed; then the same address works again."""
+def test_cut_link_closes_and_refuses_connections_until_healed() -> None:
     with linked() as (link, server):
         with connected(link, server) as (client, accepted):
             link.cut()
@@ -99,8 +97,7 @@ def test_a_cut_link_ends_connections_and_refuses_new_ones() -> None:
 
 
 @pytest.mark.parametrize("way", [Way.OUT, Way.IN, Way.BOTH])
-def test_a_held_link_passes_nothing_that_way_until_it_is_healed(way: Way) -> None:
-    """What was sent meanwhile is not lost; the other direction goes on."""
+def test_held_link_delays_one_direction_until_healed(way: Way) -> None:
     with linked() as (link, server), connected(link, server) as (client, accepted):
         link.hold(way)
         client.sendall(b"out")
@@ -115,7 +112,7 @@ def test_a_held_link_passes_nothing_that_way_until_it_is_healed(way: Way) -> Non
 
 
 def test_a_held_link_accepts_connections() -> None:
-    """As the kernel of a frozen machine does, and says nothing."""
+    """Like the kernel of a frozen process, it accepts them and stays silent."""
     with linked() as (link, server):
         link.hold()
         with connected(link, server) as (client, accepted):
@@ -125,8 +122,7 @@ def test_a_held_link_accepts_connections() -> None:
             assert client.recv(5, socket.MSG_WAITALL) == b"hello"
 
 
-def test_a_target_that_refuses_is_passed_on_as_an_end() -> None:
-    """Nobody behind the link: whoever connects is cut off, and nothing is left."""
+def test_refusing_target_closes_client_connection() -> None:
     with linked() as (link, server):
         server.close()
         with connect(link) as client:
@@ -135,8 +131,8 @@ def test_a_target_that_refuses_is_passed_on_as_an_end() -> None:
 
 
 @pytest.mark.parametrize("size", [1, 7, 64, 1000])
-def test_only_what_is_to_be_lost_is_missing(size: int) -> None:
-    """However the stream is cut into pieces; commands are never asked about."""
+def test_only_selected_frames_are_dropped(size: int) -> None:
+    """Regardless of how the stream is chunked. Commands are never dropped."""
     stream = GREETING + READY + SHORT + OTHER + LONG + OTHER
     asked: list[bytes] = []
 

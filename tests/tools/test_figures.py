@@ -1,4 +1,4 @@
-"""How fast and how right simulated clusters are: the promised figures as thresholds."""
+"""Thresholds for the latency and accuracy of presence in simulated clusters."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.tools.simulation.measure import crash, make_world, mended, quiet
+from tests.tools.simulation.measure import convergence_time, crash, make_world, quiet
 
 ROOT = Path(__file__).parents[2]
 HUNDRED = pytest.param(100, marks=pytest.mark.long)
@@ -17,7 +17,7 @@ HUNDRED = pytest.param(100, marks=pytest.mark.long)
 
 @pytest.mark.parametrize("nodes", [3, 10, HUNDRED])
 def test_changes_are_visible_everywhere_soon(nodes: int) -> None:
-    """Without loss, within 250 ms up to 100 nodes; and nobody dies meanwhile."""
+    """Within 250 ms for up to 100 nodes without loss, and with no false deaths."""
     figures = quiet(make_world(nodes, seed=1), 15.0)
     assert figures.visible.p99 <= 0.25
     assert figures.false_deaths == 0
@@ -26,7 +26,7 @@ def test_changes_are_visible_everywhere_soon(nodes: int) -> None:
 
 @pytest.mark.long
 def test_a_thousand_nodes_for_twenty_seconds() -> None:
-    """Changes within 400 ms, no false death, and less than 65 kB a second for a node."""
+    """Changes propagate within 400 ms, with no false deaths and under 65 kB/s per node."""
     figures = quiet(make_world(1000, seed=1), 20.0)
     assert figures.visible.p99 <= 0.4
     assert figures.false_deaths == 0
@@ -43,51 +43,49 @@ def test_a_thousand_nodes_for_twenty_seconds() -> None:
         pytest.param(100, 0.5, 30.0, marks=pytest.mark.long),
     ],
 )
-def test_loss_kills_nobody(nodes: int, loss: float, seconds: float) -> None:
-    """Beats that are lost one by one are made good by those that others relay."""
+def test_frame_loss_causes_no_false_deaths(nodes: int, loss: float, seconds: float) -> None:
+    """Relayed heartbeats compensate for lost ones."""
     assert quiet(make_world(nodes, seed=2, loss=loss), seconds).false_deaths == 0
 
 
 @pytest.mark.long
-def test_without_relays_loss_does_kill() -> None:
-    """So the test before this one can fail."""
+def test_frame_loss_without_relays_causes_false_deaths() -> None:
+    """Negative control for the previous test."""
     assert quiet(make_world(100, seed=2, loss=0.5, relays=0), 20.0).false_deaths > 0
 
 
 @pytest.mark.parametrize("direct", [True, False])
 @pytest.mark.parametrize("nodes", [3, 10, 30])
-def test_a_crash_is_hidden_within_a_second_and_a_half(nodes: int, direct: bool) -> None:
-    """Its users are unknown at once, and it is down soon after."""
+def test_crash_is_detected_within_a_second_and_a_half(nodes: int, direct: bool) -> None:
     figures = crash(make_world(nodes, seed=3, direct=direct))
     assert figures.unknown.p99 <= 0.1
     assert figures.down.p99 <= 1.5
 
 
 @pytest.mark.parametrize("direct", [True, False])
-def test_a_stopped_process_is_hidden_within_six_seconds(direct: bool) -> None:
-    """ZeroMQ's own heartbeats find it first."""
+def test_paused_process_is_detected_within_six_seconds(direct: bool) -> None:
+    """ZeroMQ's heartbeats detect it first."""
     assert crash(make_world(10, seed=3, direct=direct), paused=True).down.max <= 6.0
 
 
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("direct", [True, False])
-def test_after_any_trouble_all_views_are_right_soon(seed: int, direct: bool) -> None:
-    """Two intervals and half a second after the last link is up; nothing is wrong meanwhile."""
-    mended(make_world(2 + seed % 9, seed, direct=direct), 30.0)
+def test_views_converge_after_random_faults(seed: int, direct: bool) -> None:
+    """Within two intervals plus 0.5 s of the last repair."""
+    convergence_time(make_world(2 + seed % 9, seed, direct=direct), 30.0)
 
 
-def test_trouble_with_every_frame_encoded_and_decoded() -> None:
-    """Nothing hangs on objects that nodes share in the simulation."""
-    mended(make_world(6, seed=5, direct=True, decode_each=True), 30.0)
+def test_views_converge_with_every_frame_decoded() -> None:
+    """The result must not depend on objects that simulated nodes share."""
+    convergence_time(make_world(6, seed=5, direct=True, decode_each=True), 30.0)
 
 
-def test_the_same_seed_is_the_same_run_whatever_the_hash_seed() -> None:
-    """Event by event: nothing depends on the order of sets or on addresses in memory."""
+def test_run_is_deterministic_for_any_hash_seed() -> None:
     program = (
         "from tests.tools.simulation.measure import make_world\n"
-        "from tests.tools.simulation.trouble import Trouble\n"
+        "from tests.tools.simulation.random_faults import RandomFaults\n"
         "world = make_world(7, seed=11, direct=True)\n"
-        "Trouble(world, 11).make(20.0)\n"
+        "RandomFaults(world, 11).make(20.0)\n"
         "print(world.trace)"
     )
     traces = {

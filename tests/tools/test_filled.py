@@ -1,4 +1,4 @@
-"""A database that is filled for a measurement is one as nodes would have left it."""
+"""A generated benchmark database is equivalent to one that nodes wrote."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ from zmqchat.store import conversations
 
 
 @pytest.mark.parametrize("random_ids", [False, True])
-async def test_a_store_goes_on_with_a_filled_database(tmp_path: Path, random_ids: bool) -> None:
-    """Its messages are read and found, nothing is left to be indexed, and new ones come behind."""
+async def test_store_can_read_search_and_extend_a_filled_database(
+    tmp_path: Path, random_ids: bool
+) -> None:
     place = SqlitePlace(tmp_path)
     fill(place.path, 1000, 20, random_ids=random_ids)
     async with opened(place) as store:

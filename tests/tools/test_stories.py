@@ -1,4 +1,4 @@
-"""What happens to a simulated cluster, step by step; every step is checked for what must not be."""
+"""Failure scenarios in a simulated cluster, with invariants checked at every step."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ ONLINE, OFFLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.OFFLINE, OnlineStat
 def story(
     *, nodes: int = 5, forwarders: Iterable[str] = (), guards_pauses: bool = True
 ) -> tuple[World, Checks]:
-    """Begin in a cluster where u1 has had a session on node 1 for a second."""
+    """Create a cluster in which u1 has been connected to node 1 for a second."""
     world = World(nodes, 7, forwarders=forwarders, guards_pauses=guards_pauses)
     checks = Checks(world)
     world.open(1, "u1")
@@ -29,7 +29,7 @@ def story(
 
 
 def expect(world: World, user: str, shown: OnlineStatus, viewers: Iterable[int]) -> None:
-    """See that these nodes show a user so, now."""
+    """Assert that these nodes show the user with this status."""
     for viewer in viewers:
         seen = world.hosts[viewer].engine.online.users.get(user, OnlineStatus.OFFLINE)
         if seen is not shown:
@@ -37,7 +37,7 @@ def expect(world: World, user: str, shown: OnlineStatus, viewers: Iterable[int])
 
 
 def expect_down(world: World, node: int, *viewers: int) -> None:
-    """See that a node is down to these, now."""
+    """Assert that these nodes consider the node down."""
     for viewer in viewers:
         member = world.hosts[viewer].engine.members.get(node)
         if member is None or member.health is not Health.DOWN:
@@ -45,7 +45,7 @@ def expect_down(world: World, node: int, *viewers: int) -> None:
 
 
 @pytest.mark.parametrize("forwarders", [(), ("f1", "f2")])
-def test_a_killed_node_is_found_out_at_once(forwarders: tuple[str, ...]) -> None:
+def test_killed_node_is_detected_immediately(forwarders: tuple[str, ...]) -> None:
     """Its users are unknown in milliseconds, it is down after 1 s, they are offline 5 s later."""
     world, _ = story(forwarders=forwarders)
     expect(world, "u1", ONLINE, ALL)
@@ -60,8 +60,7 @@ def test_a_killed_node_is_found_out_at_once(forwarders: tuple[str, ...]) -> None
     expect(world, "u1", OFFLINE, OTHERS)
 
 
-def test_in_a_large_cluster_some_tell_of_a_killed_node() -> None:
-    """Enough for all to find it down, and not each to everybody."""
+def test_only_some_nodes_of_a_large_cluster_report_a_killed_node() -> None:
     world, _ = story(nodes=100, forwarders=["f1"])
     world.kill(1)
     world.run(0.5)
@@ -73,8 +72,7 @@ def test_in_a_large_cluster_some_tell_of_a_killed_node() -> None:
     expect_down(world, 1, *range(2, 101))
 
 
-def test_a_user_who_comes_back_elsewhere_is_never_offline() -> None:
-    """Though its node died, and though that is found out later."""
+def test_user_who_fails_over_is_never_offline() -> None:
     world, _ = story()
     world.kill(1)
     world.run(4.0)
@@ -83,8 +81,8 @@ def test_a_user_who_comes_back_elsewhere_is_never_offline() -> None:
     expect(world, "u1", ONLINE, OTHERS)
 
 
-def test_a_crowd_whose_node_died_has_time_to_come_back() -> None:
-    """A thousand users have ten seconds more than one."""
+def test_linger_grows_with_the_number_of_users() -> None:
+    """A thousand users get ten seconds more than one."""
     world, _ = story()
     for number in range(1000):
         world.open(1, f"crowd{number}")
@@ -96,8 +94,7 @@ def test_a_crowd_whose_node_died_has_time_to_come_back() -> None:
     expect(world, "u1", OFFLINE, OTHERS)
 
 
-def test_of_a_node_that_died_without_a_forwarder_beats_alone_tell() -> None:
-    """No forwarder saw it go: it is down D after the forwarder is back."""
+def test_death_during_forwarder_outage_is_detected_by_heartbeats() -> None:
     world, _ = story(forwarders=["f1"])
     world.stop_forwarder("f1")
     world.kill(1)
@@ -112,8 +109,7 @@ def test_of_a_node_that_died_without_a_forwarder_beats_alone_tell() -> None:
 
 
 @pytest.mark.parametrize("away_s", [0.2, 2.0, 20.0])
-def test_a_new_life_leaves_nothing_of_the_old_one(away_s: float) -> None:
-    """However soon a killed node is back, its old sessions are gone and the new ones are there."""
+def test_new_incarnation_replaces_all_old_sessions(away_s: float) -> None:
     world, _ = story()
     world.kill(1)
     world.run(away_s)
@@ -127,8 +123,7 @@ def test_a_new_life_leaves_nothing_of_the_old_one(away_s: float) -> None:
 
 
 @pytest.mark.parametrize("forwarders", [(), ("f1",)])
-def test_a_stopped_node_recovers_by_itself(forwarders: tuple[str, ...]) -> None:
-    """It is down within 6 s, and when it goes on nobody is in doubt about anybody any more."""
+def test_paused_node_is_declared_down_and_recovers(forwarders: tuple[str, ...]) -> None:
     world, _ = story(forwarders=forwarders)
     world.pause(1)
     world.run(6.0)
@@ -143,8 +138,8 @@ def test_a_stopped_node_recovers_by_itself(forwarders: tuple[str, ...]) -> None:
     expect(world, "u2", ONLINE, ALL)
 
 
-def test_a_short_pause_is_no_news() -> None:
-    """What a node missed it finds in its queues."""
+def test_short_pause_changes_nothing() -> None:
+    """The node finds the missed frames in its queues."""
     world, checks = story()
     world.pause(1)
     world.run(1.2)
@@ -155,10 +150,9 @@ def test_a_short_pause_is_no_news() -> None:
     assert checks.deaths == 0
 
 
-def test_without_the_only_forwarder_nobody_is_offline() -> None:
-    """For half a minute all others are unknown, then presence is whole again."""
+def test_forwarder_outage_makes_users_unknown_but_not_offline() -> None:
     world, checks = story(forwarders=["f1"])
-    # It may have gone to a node that is not heard any more.
+    # The user may have moved to an unreachable node.
     world.close(1, next(iter(world.hosts[1].sessions)))
     world.run(0.2)
     world.stop_forwarder("f1")
@@ -176,8 +170,7 @@ def test_without_the_only_forwarder_nobody_is_offline() -> None:
     assert checks.deaths == 0
 
 
-def test_with_one_of_two_forwarders_nothing_changes() -> None:
-    """Frames came twice; now they come once."""
+def test_losing_one_of_two_forwarders_changes_nothing() -> None:
     world, checks = story(forwarders=["f1", "f2"])
     world.stop_forwarder("f1")
     world.run(0.5)
@@ -188,8 +181,8 @@ def test_with_one_of_two_forwarders_nothing_changes() -> None:
 
 
 @pytest.mark.parametrize("silent", [True, False])
-def test_one_way_that_is_cut_kills_nobody(silent: bool) -> None:
-    """Others relay the beats; what was missed is fetched when the way is back."""
+def test_one_way_cut_causes_no_false_deaths(silent: bool) -> None:
+    """Peers relay the heartbeats, and missed entries are fetched once the link is back."""
     world, checks = story()
     world.cut(1, 2, silent=silent)
     world.open(1, "u2")
@@ -202,8 +195,7 @@ def test_one_way_that_is_cut_kills_nobody(silent: bool) -> None:
     assert checks.deaths == 0
 
 
-def test_a_burst_that_is_lost_is_fetched() -> None:
-    """A node that did not read for a while has all of it soon after."""
+def test_burst_lost_during_a_stall_is_fetched() -> None:
     world, _ = story()
     world.stall(1, 2, 2.0)
     world.open(1, "u2")
@@ -211,8 +203,8 @@ def test_a_burst_that_is_lost_is_fetched() -> None:
     expect_agreement(world)
 
 
-def test_of_two_nodes_one_dies() -> None:
-    """Nobody can confirm it; its closed port does."""
+def test_death_is_detected_in_a_two_node_cluster() -> None:
+    """No third node can confirm it, but the closed port does."""
     world, _ = story(nodes=2)
     world.kill(1)
     world.run(0.1)
@@ -223,8 +215,8 @@ def test_of_two_nodes_one_dies() -> None:
     expect(world, "u1", OFFLINE, (2,))
 
 
-def test_a_node_that_leaves_takes_its_users_along_slowly() -> None:
-    """They have 30 s to come back elsewhere."""
+def test_users_of_a_leaving_node_linger() -> None:
+    """They have 30 s to reconnect elsewhere."""
     world, _ = story()
     world.leave(1)
     world.run(29.5)
@@ -232,8 +224,7 @@ def test_a_node_that_leaves_takes_its_users_along_slowly() -> None:
     world.run(1.0)
 
 
-def test_a_newcomer_knows_everybody_within_a_second() -> None:
-    """And is known."""
+def test_new_node_converges_within_a_second() -> None:
     world, _ = story()
     world.start(6)
     world.run(1.0)
@@ -241,8 +232,8 @@ def test_a_newcomer_knows_everybody_within_a_second() -> None:
     expect(world, "u1", ONLINE, (*ALL, 6))
 
 
-def test_a_clock_that_jumps_kills_nobody() -> None:
-    """The node takes it for a pause of its own."""
+def test_clock_jump_causes_no_false_deaths() -> None:
+    """The node treats the jump as a local pause."""
     world, checks = story()
     world.jump_clock(2, 100.0)
     world.run(10.0)
@@ -251,16 +242,15 @@ def test_a_clock_that_jumps_kills_nobody() -> None:
     assert checks.deaths == 0
 
 
-def test_without_the_guard_a_jump_does_kill() -> None:
-    """So the test before this one can fail."""
+def test_clock_jump_without_pause_guard_causes_false_deaths() -> None:
+    """Negative control for the previous test."""
     world, checks = story(guards_pauses=False)
     world.jump_clock(2, 100.0)
     world.run(10.0)
     assert checks.false_deaths > 0
 
 
-def test_a_wrong_expectation_names_the_seed_and_the_last_events() -> None:
-    """Whoever sees it can see it again."""
+def test_failure_reports_seed_and_last_events() -> None:
     world, _ = story()
     with pytest.raises(SimulationError) as failed:
         expect(world, "u1", OFFLINE, (2,))

@@ -1,1 +1,1 @@
-"""What the dearest requests cost a node, and whether others notice them."""
+"""Measures the cost of the most expensive requests, and their effect on other clients."""

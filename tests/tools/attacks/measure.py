@@ -1,4 +1,4 @@
-"""Measures what an ask costs a node, and how others fare while somebody repeats it."""
+"""Measures the cost of an attack, and other clients' latency while it is repeated."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ from tornado.httpclient import AsyncHTTPClient
 from tests.support.accounts import PASSWORD, address_for, data_of, sign_in, visitor
 from tests.support.client import DESK, V1, Event, V1Client, until
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
-from tests.tools.attacks.asks import ASKS, CONTROL, FILE, MESSAGE, WORD, Ask, World
-from tests.tools.attacks.line import Line
+from tests.tools.attacks.asks import ASKS, CONTROL, FILE, MESSAGE, WORD, Attack, Target
+from tests.tools.attacks.connection import RawConnection
 from tests.tools.attacks.watched import LoopTimes
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store import accounts
@@ -28,26 +28,26 @@ from zmqchat.store.transactions import open_database
 
 LONG_MESSAGES = 100
 CONVERSATIONS = 10_000
-ASKED = 5  # times; the median counts
-SETTLE_S = 0.01  # for what is done behind an answer
-AGAIN_S = 0.5  # until a session may send more
+REPETITIONS = 5  # the median is reported
+SETTLE_S = 0.01  # for work that continues after the response
+RETRY_S = 0.5  # until a session may send more
 BYSTANDERS = 3
-PACE_S = 0.055  # of each: a customer may write 20 times a second
+PACE_S = 0.055  # per bystander; the limit is 20 messages per second
 _addresses = (f"127.0.{n // 250 + 1}.{n % 250 + 1}" for n in itertools.count())
 
 
 class Cost(NamedTuple):
-    """Milliseconds that one ask takes of an event loop: in all, and without a break."""
+    """Event loop time per request in milliseconds: total, and longest uninterrupted."""
 
     total_ms: float
     longest_ms: float
 
 
-class Felt(NamedTuple):
-    """How others fared for a while: how long their messages took until the ACK."""
+class Impact(NamedTuple):
+    """The effect of an attack on the node and on other customers' ACK latency."""
 
-    asked: int  # how often somebody asked meanwhile
-    busy: float  # the part of the time that the event loop worked
+    asked: int  # number of attack requests
+    busy: float  # event loop utilisation
     p50_ms: float
     p99_ms: float
     grown_mib: float  # the node's memory
@@ -55,7 +55,7 @@ class Felt(NamedTuple):
 
 @contextlib.contextmanager
 def watched_node(folder: Path) -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
-    """Run a node with the limits that it has by default, in accounts mode."""
+    """Run an instrumented node in accounts mode, with default limits."""
     file = folder / "times"
     times = LoopTimes(file)
     watched = (sys.executable, "-m", "tests.tools.attacks.watched", str(file))
@@ -64,15 +64,15 @@ def watched_node(folder: Path) -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
             folder,
             nodes=1,
             auth={"mode": "accounts"},
-            limits={"files_per_min": 1000},  # so an address uploads as much as by many visitors
+            limits={"files_per_min": 1000},  # emulates many visitors at one address
             own_argv=lambda _, argv: (*watched, *argv[len(ZMQCHAT) :]),
         ) as cluster
     ):
         yield cluster, times
 
 
-async def furnished(cluster: ClusterProcesses) -> World:
-    """Fill a new node with as much as strangers can leave there."""
+async def furnished(cluster: ClusterProcesses) -> Target:
+    """Fill a new node with as much data as anonymous clients can store."""
     (url,), database = cluster.urls, cluster.database
     with open_database(f"sqlite:///{database}") as transactions:
         accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
@@ -84,7 +84,7 @@ async def furnished(cluster: ClusterProcesses) -> World:
         body=b"a text " * (FILE // 7),
         headers={**someone.headers, "Content-Type": "text/plain", "X-File-Name": "a"},
     )
-    return World(url, someone, agent, f"/api/files/{someone.user}/{data_of(file)['id']}")
+    return Target(url, someone, agent, f"/api/files/{someone.user}/{data_of(file)['id']}")
 
 
 def _fill(database: Path, user: str) -> None:
@@ -112,62 +112,64 @@ def _fill(database: Path, user: str) -> None:
     connection.close()
 
 
-async def cost(world: World, ask: Ask, times: LoopTimes) -> Cost:
-    """Ask some times, one after the other."""
+async def cost(target: Target, attack: Attack, times: LoopTimes) -> Cost:
+    """Send the request several times in sequence, and return its median cost."""
     found: list[tuple[float, float]] = []
-    sent = ask.make(world)
+    sent = attack.make(target)
     address = next(_addresses)
-    while len(found) < ASKED:
-        async with Line(world.url, address) as line:
-            if ask.answered_by:
-                await line.upgrade(ask.person(world))
+    while len(found) < REPETITIONS:
+        async with RawConnection(target.url, address) as connection:
+            if attack.answered_by:
+                await connection.upgrade(attack.person(target))
             await asyncio.sleep(SETTLE_S)
             times.take()
-            is_answered = await _once(line, ask, sent)
+            is_answered = await _once(connection, attack, sent)
             await asyncio.sleep(SETTLE_S)
             if is_answered:
                 found.append(times.take())
             else:
-                await asyncio.sleep(AGAIN_S)
+                await asyncio.sleep(RETRY_S)
     total, longest = (1000 * statistics.median(one) for one in zip(*found, strict=True))
     return Cost(total, longest)
 
 
-async def _once(line: Line, ask: Ask, sent: bytes) -> bool:
+async def _once(connection: RawConnection, attack: Attack, sent: bytes) -> bool:
     """Return False if a WebSocket has sent too much."""
-    if not ask.answered_by:
-        await line.ask(sent)
+    if not attack.answered_by:
+        await connection.request(sent)
         return True
-    await line.send(sent)
-    return await line.answered(ask.answered_by)
+    await connection.send(sent)
+    return await connection.answered(attack.answered_by)
 
 
-def flood(world: World, number: int, lines: int, seconds: float) -> int:
-    """Ask all the time, by some connections of one address; return how often.
+def flood(target: Target, number: int, connections: int, seconds: float) -> int:
+    """Repeat a request on several connections from one address; return the count.
 
-    To be run in a process of its own, so that it keeps nobody else from measuring.
+    Run it in a separate process, so that it does not distort the measurement.
     """
-    return asyncio.run(_flood(world, ASKS[number], f"127.1.1.{number + 1}", lines, seconds))
+    return asyncio.run(_flood(target, ASKS[number], f"127.1.1.{number + 1}", connections, seconds))
 
 
-async def _flood(world: World, ask: Ask, address: str, lines: int, seconds: float) -> int:
+async def _flood(
+    target: Target, attack: Attack, address: str, connections: int, seconds: float
+) -> int:
     end = time.monotonic() + seconds
-    sent = ask.make(world)
+    sent = attack.make(target)
     asked = itertools.count()
 
     async def one() -> None:
         while time.monotonic() < end:
             with contextlib.suppress(OSError, EOFError):  # it was refused, and closed
-                async with Line(world.url, address) as line:
-                    if ask.answered_by:
-                        await line.upgrade(ask.person(world))
+                async with RawConnection(target.url, address) as connection:
+                    if attack.answered_by:
+                        await connection.upgrade(attack.person(target))
                     while time.monotonic() < end:
-                        await _once(line, ask, sent)
+                        await _once(connection, attack, sent)
                         next(asked)
-                        await asyncio.sleep(PACE_S if ask.answered_by else 0)
+                        await asyncio.sleep(PACE_S if attack.answered_by else 0)
             await asyncio.sleep(SETTLE_S)
 
-    await asyncio.gather(*(one() for _ in range(lines)))
+    await asyncio.gather(*(one() for _ in range(connections)))
     return next(asked)
 
 
@@ -202,8 +204,8 @@ async def _bystander(url: str) -> _Bystander:
     return customer
 
 
-async def felt(url: str, node: Process, work: Awaitable[int], times: LoopTimes) -> Felt:
-    """Let others write until some work is done."""
+async def impact(url: str, node: Process, work: Awaitable[int], times: LoopTimes) -> Impact:
+    """Measure the bystanders' latency until the work completes."""
     customers = [await _bystander(url) for _ in range(BYSTANDERS)]
     before = most = node.rss_kib()
     times.take()
@@ -222,7 +224,7 @@ async def felt(url: str, node: Process, work: Awaitable[int], times: LoopTimes) 
     for customer in customers:
         await customer.close()
     took = sorted(1000 * took for customer in customers for took in customer.took)
-    return Felt(
+    return Impact(
         asked,
         busy,
         statistics.median(took),

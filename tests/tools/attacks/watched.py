@@ -1,7 +1,6 @@
-"""``python -m zmqchat``, whose event loop tells a file how long it is busy.
+"""``python -m zmqchat``, instrumented to record its event loop's busy time in a file.
 
-The file is the first argument. What counts is CPU time: it hardly changes with what else the
-machine does.
+The file is the first argument. It records CPU time, which hardly depends on the machine's load.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from pathlib import Path
 
 
 class LoopTimes:
-    """Seconds that an event loop was busy: all together, and the longest time without a break."""
+    """An event loop's busy time in seconds: total, and longest uninterrupted."""
 
     def __init__(self, file: Path) -> None:
         if not file.exists():
@@ -27,7 +26,7 @@ class LoopTimes:
         self._seconds[1] = max(self._seconds[1], seconds)
 
     def take(self) -> tuple[float, float]:
-        """Return both, and begin anew."""
+        """Return both times, and reset them."""
         total, longest = self._seconds
         self._seconds[0] = self._seconds[1] = 0.0
         return total, longest

@@ -1,5 +1,5 @@
-"""What ``scripts/bench`` runs: real nodes under load from a process of its own.
+"""The benchmarks of ``scripts/bench``: real nodes under load from a separate process.
 
-`servers` are the processes under test, `baselines` the bare Tornado they are compared with,
-`clients` the WebSocket clients that check what they receive. Only loopback addresses are used.
+`servers` runs the processes under test, and `baselines` bare Tornado for comparison. `clients`
+generates load and verifies delivery. Only loopback addresses are used.
 """

@@ -26,7 +26,7 @@ _ON_DISK = Path("/var/tmp")  # kept between reboots, so never in memory, as /tmp
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
     names = list(SCENARIOS) if value is None else [name.strip() for name in value.split(",")]
     if unknown := [name for name in names if name not in SCENARIOS]:
-        raise click.BadParameter(f"{unknown[0]!r} is none of {', '.join(SCENARIOS)}")
+        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(SCENARIOS)}")
     return names
 
 
@@ -37,34 +37,34 @@ def _numbers(
         return None
     numbers = [int(part) if part.strip().isdecimal() else 0 for part in value.split(",")]
     if not all(numbers):
-        raise click.BadParameter(f"expected numbers above 0 as 500,1000, got {value!r}")
+        raise click.BadParameter(f"expected positive numbers such as 500,1000, got {value!r}")
     return numbers
 
 
 @click.command()
-@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Some of {','.join(SCENARIOS)}.")
-@click.option("--runs", type=click.IntRange(1), help="Measure so often; medians are shown. [3]")
-@click.option("--seconds", type=click.FloatRange(0.1), help="Of each phase of load. [5]")
-@click.option("--messages", type=click.IntRange(1), help="Of each phase of load, at most.")
-@click.option("--warm-up", type=click.IntRange(0), help="Messages before a phase. [20000]")
-@click.option("--rates", callback=_numbers, help="Messages a second. [500,1000,2000,5000]")
+@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(SCENARIOS)}.")
+@click.option("--runs", type=click.IntRange(1), help="Number of runs; medians are shown. [3]")
+@click.option("--seconds", type=click.FloatRange(0.1), help="Duration of each phase. [5]")
+@click.option("--messages", type=click.IntRange(1), help="Maximum messages per phase.")
+@click.option("--warm-up", type=click.IntRange(0), help="Warm-up messages per phase. [20000]")
+@click.option("--rates", callback=_numbers, help="Messages per second. [500,1000,2000,5000]")
 @click.option("--connects", type=click.IntRange(1, 9000), help="Idle sessions. [2000]")
-@click.option("--agents", type=click.IntRange(1), help="Sessions of the fan-out. [200]")
+@click.option("--agents", type=click.IntRange(1), help="Fan-out sessions. [200]")
 @click.option("--topology", type=click.Choice(["direct", "forwarder"]), default="direct")
 @click.option(
     "--client-ids",
     type=click.Choice(["growing", "random", "none"]),
     default="growing",
-    help="As pages make them, or without an order; without any nothing is acknowledged.",
+    help="Time-ordered as in the pages, random, or none (which disables ACKs).",
 )
 @click.option("--auth", type=click.Choice(["open", "accounts"]), default="open")
-@click.option("--stored", type=click.IntRange(0), default=0, help="Messages that are there before.")
+@click.option("--stored", type=click.IntRange(0), default=0, help="Messages to store beforehand.")
 @click.option(
-    "--peers", "with_peers", is_flag=True, help="Measure Node with socket.io and Redis beside it."
+    "--peers", "with_peers", is_flag=True, help="Also measure Node.js with socket.io and Redis."
 )
 @click.option("--pin", is_flag=True, help="One core for the clients, the others for the servers.")
-@click.option("--quick", is_flag=True, help="One short run: for a look, not for figures.")
-@click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="For databases.")
+@click.option("--quick", is_flag=True, help="One short run, as a smoke test.")
+@click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Database folder.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def main(
     only: list[str],
@@ -75,7 +75,7 @@ def main(
     with_peers: bool,
     **options: Any,
 ) -> None:
-    """Measure a cluster of two nodes on this machine, and bare Tornado next to it."""
+    """Benchmark a two-node cluster on this machine, and compare it with bare Tornado."""
     given = {name: value for name, value in options.items() if value is not None}
     settings = (_QUICK if quick else _DEFAULTS)._replace(**given)
     _raise_file_limit()
@@ -122,13 +122,13 @@ def _for_programs(
 
 
 def _raise_file_limit() -> None:
-    """Allow as many open connections as the system lets this process and its children have."""
+    """Raise the open file limit to the maximum, for this process and its children."""
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
 def _leave(number: int, _frame: FrameType | None) -> None:
-    """End by way of every ``with`` block, so that no server stays behind."""
+    """Exit by unwinding all ``with`` blocks, so that every server is stopped."""
     sys.exit(128 + number)
 
 

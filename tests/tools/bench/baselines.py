@@ -23,10 +23,10 @@ _PING_INTERVAL_S = 10
 
 
 class Echo(tornado.websocket.WebSocketHandler):
-    """Send back what comes in, frame by frame."""
+    """Echoes every frame."""
 
     def open(self, *_: str) -> None:
-        """Send small frames at once."""
+        """Disable Nagle's algorithm."""
         self.set_nodelay(True)
 
     def on_message(self, message: str | bytes) -> None:
@@ -34,10 +34,10 @@ class Echo(tornado.websocket.WebSocketHandler):
 
 
 class Silent(tornado.websocket.WebSocketHandler):
-    """Hold the connection; Tornado's own pings find out whether it lives."""
+    """Holds the connection open, with Tornado's built-in pings."""
 
     def open(self, *_: str) -> None:
-        """Send small frames at once."""
+        """Disable Nagle's algorithm."""
         self.set_nodelay(True)
 
     def on_message(self, _message: str | bytes) -> None:

@@ -1,4 +1,4 @@
-"""WebSocket clients cheap enough to load two nodes from one core, which check what they see."""
+"""WebSocket clients that verify delivery, and are fast enough to load two nodes from one core."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.tools.bench.entrances import COUNTER_DIGITS, CUSTOMER_DIGITS, Entranc
 from tests.tools.bench.servers import BenchError
 
 TEXT = picows.WSMsgType.TEXT
-PROBE = 0  # the number of a customer who only finds out whether the mesh is up; others begin at 1
+PROBE = 0  # the customer that probes the mesh; the others are numbered from 1
 _MSG = b'"msg":"'
 _SEQ = b'"seq":'
 _CONNECT_TIMEOUT_S = 20.0
@@ -21,14 +21,14 @@ Arrived = Callable[[int, int], None]  # customer, counter
 
 
 class Stream:
-    """Counters that ought to come as 1, 2, 3 …, as one receiver saw them.
+    """Checks that a receiver sees the counters 1, 2, 3 … in order.
 
-    The database's seqs have to grow with them, from wherever the conversation stood.
+    The seq must increase in step with the counter, from any starting value.
     """
 
     def __init__(self) -> None:
         self.next = 1
-        self._ahead: int | None = None  # of the counter, the seq
+        self._ahead: int | None = None  # offset of the seq from the counter
         self.doubled = 0
         self.out_of_order = 0
         self._missing: set[int] = set()
@@ -68,7 +68,7 @@ def read_message(payload: bytes) -> tuple[int, int, int]:
 
 
 class Client(picows.WSListener):
-    """One session; subclasses say what a message does."""
+    """One session; subclasses handle its messages."""
 
     def __init__(self) -> None:
         self.errors: list[bytes] = []  # ERROR events as received
@@ -98,7 +98,7 @@ class Client(picows.WSListener):
         self.connected = True
 
     def on_ws_disconnected(self, _transport: picows.WSTransport) -> None:
-        """Called by picows when the connection is gone, whoever ended it."""
+        """Called by picows when either side has closed the connection."""
         self.connected = False
 
     def on_ws_frame(self, transport: picows.WSTransport, frame: picows.WSFrame) -> None:
@@ -116,10 +116,10 @@ class Client(picows.WSListener):
             self._welcomed.set()
 
     def on_message(self, payload: bytes) -> None:
-        """Take a message."""
+        """Handle a message."""
 
     def on_ack(self) -> None:
-        """Take an acknowledgement."""
+        """Handle an acknowledgement."""
 
 
 class Customer(Client):
@@ -162,12 +162,12 @@ class Customer(Client):
         return 0 if self.client_ids == "none" else self.sent - self.acks
 
     def missing(self) -> int:
-        """Echoes and ACKs that have not come yet."""
+        """The number of outstanding echoes and ACKs."""
         return max(0, self.sent + 1 - self.echoes.next) + max(0, self.unacknowledged())
 
 
 class Desk(Client):
-    """One session of the desk: sees what all customers write."""
+    """A desk session, which receives the messages of all customers."""
 
     def __init__(self, customers: int, arrived: Arrived | None = None) -> None:
         super().__init__()

@@ -1,7 +1,7 @@
-"""Where the clients of the load get in, and what the frames there look like.
+"""How load clients connect to each kind of server, and its frame format.
 
-Every text begins with the number of its customer and a counter, so that a receiver finds out by
-slicing bytes what is missing, doubled or out of order; JSON is never parsed.
+Every text begins with the customer's number and a counter, so that a receiver detects lost,
+duplicated and reordered messages by slicing bytes, without parsing JSON.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Entrance:
     message: ClassVar[bytes] = b'{"key":3,'
     ack: ClassVar[bytes] = b'{"key":5,'
     error: ClassVar[bytes] = b'{"key":6,'
-    welcome: ClassVar[bytes] = b""  # what a client waits for before it writes
+    welcome: ClassVar[bytes] = b""  # a client waits for this before sending
 
     def __init__(self, url: str) -> None:
         self.url = url
@@ -40,20 +40,20 @@ class Entrance:
         return Visits(self.url, None, anywhere=True)
 
     def reply(self, _user: str, _payload: bytes) -> bytes | None:
-        """What a client has to answer to a frame that is no event."""
+        """The required reply to a frame that is not an event."""
         return None
 
     def template(self, user: str, number: int, client_ids: str) -> bytes:
-        """What a customer sends, with ``%`` places for the counter ``n`` and a random ``r``."""
+        """A message template, with ``%`` placeholders for the counter ``n`` and a random ``r``."""
         fields = f'"msg":"{_text(number)}","sender":"{user}","receiver":"{DESK}"'
         return f"{{{fields}{_client_id(number, client_ids)}}}".encode()
 
 
 class Visits(Entrance):
-    """A node that tells each user the address of a socket, as the pages ask for it.
+    """A node from which clients request their WebSocket address, as the pages do.
 
-    All requests use one connection, as those of a page do. With ``tokens`` they are signed.
-    ``anywhere`` tells that the address may be another node's.
+    All requests share one connection. ``tokens`` authenticate them. ``anywhere`` allows the address
+    of another node.
     """
 
     def __init__(self, url: str, tokens: Tokens | None, *, anywhere: bool = False) -> None:
@@ -124,6 +124,6 @@ def _text(number: int) -> str:
 
 
 def _client_id(number: int, kind: str) -> str:
-    """As long as a UUID, and growing with the time, as those of pages do, or without an order."""
+    """A client id of UUID length: time-ordered as in the pages, or random."""
     first = {"none": "", "growing": "%(n)08x", "random": "%(r)08x"}[kind]
     return f',"clientId":"{first}-0000-4000-8000-{number:012d}"' if first else ""

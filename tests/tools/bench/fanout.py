@@ -1,4 +1,4 @@
-"""One customer on n1, many sessions of the desk on n2: how fast copies go out."""
+"""Fan-out throughput: one customer on n1, many desk sessions on n2."""
 
 from __future__ import annotations
 
@@ -51,11 +51,11 @@ class Desk:
         self._finished = asyncio.Event()
 
     def missing(self) -> int:
-        """Deliveries that have not come yet."""
+        """The number of outstanding deliveries."""
         return self._customer.sent * len(self.sessions) - self.delivered
 
     async def run(self, bound: Bound) -> None:
-        """Keep messages in flight for some seconds, and at most so many."""
+        """Keep messages in flight until the time or message limit is reached."""
         self._last = self._customer.sent + bound.messages
         self._finished.clear()
         self.refill()
@@ -73,7 +73,7 @@ class Desk:
         self._finished.set()
 
     def take_unexpected(self, session: DeskSession, payload: bytes) -> None:
-        """Take a message whose bytes are not those of the next one known."""
+        """Handle a message that differs from the next known payload."""
         number, counter, seq = read_message(payload)
         if number == PROBE:
             self.probed = True
@@ -98,7 +98,7 @@ class DeskSession(Client):
         self._desk = desk
 
     def on_ws_frame(self, transport: picows.WSTransport, frame: picows.WSFrame) -> None:
-        """Compare with what another session got already."""
+        """Compare the frame with the one that another session received."""
         payload = frame.get_payload_as_bytes()
         desk, seen = self._desk, self.seen
         if seen < len(desk.payloads) and payload == desk.payloads[seen]:
@@ -114,7 +114,7 @@ class DeskSession(Client):
 
 
 async def fan_out(servers: Servers, settings: Settings) -> Figures:
-    """Load both nodes and tell how many deliveries there were, a second and a CPU second."""
+    """Load both nodes, and return the deliveries per second and per CPU second."""
     customer = Customer(1, settings.client_ids)
     desk = Desk(settings.agents, customer)
     clients: list[Client] = [customer, *desk.sessions]

@@ -1,4 +1,4 @@
-"""Databases that have long been in use, with as many messages as years of chats leave behind."""
+"""Generates large databases, as after years of use."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from zmqchat.store.ids import MessageIds
 
 TEXT = "is my order on its way?"
 
-# Nobody else uses the file yet, and one that was half filled when the power went is made anew.
+# No other process uses the file yet, and it can be regenerated after a power failure.
 _PRAGMAS = ("journal_mode = OFF", "synchronous = OFF", "cache_size = -2000000")
 _CONVERSATIONS = (
     "INSERT INTO conversation"
@@ -32,15 +32,15 @@ _MESSAGES = (
 )
 _TOKENS = "INSERT INTO search_text (message, tokens) SELECT id, :tokens FROM message ORDER BY id"
 _INDEXED = "INSERT INTO search_mark (conversation, seq) SELECT id, last_seq FROM conversation"
-_GROWING = "printf('%012x%020x', :start + i, i)"  # as pages make them: the time first
+_GROWING = "printf('%012x%020x', :start + i, i)"  # time-ordered, as in the pages
 _RANDOM = "lower(hex(randomblob(16)))"
 
 
 def fill(path: Path, messages: int, conversations: int, *, random_ids: bool = False) -> None:
-    """Make an SQLite database with so many messages, all of which a search finds.
+    """Create an SQLite database with ``messages`` messages, all indexed for search.
 
-    They came one a millisecond until now, from the customers ``old1``, ``old2`` and so on in turn;
-    ``messages`` is cut to a multiple of ``conversations``.
+    They are 1 ms apart, end now, and rotate through the customers ``old1``, ``old2`` and so on.
+    ``messages`` is rounded down to a multiple of ``conversations``.
     """
     migrate.migrate(dialect_of(f"sqlite:///{path}"))
     each = messages // conversations

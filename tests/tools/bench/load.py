@@ -22,11 +22,11 @@ Figures = dict[str, float]
 
 CONNECTS_AT_ONCE = 50
 _POLL_S = 0.002
-_TICK_S = 0.001  # of a fixed rate: what is due since the last tick goes out at once
+_TICK_S = 0.001  # at a fixed rate, each tick sends all messages that are due
 _STALL_S = 5.0
-_WARM_UP = 0.2  # the part of a paced phase that goes before it uncounted
+_WARM_UP = 0.2  # warm-up of a paced phase, as a fraction of its length
 _MAX_WARM_UP_S = 120.0
-_LATE_S = 0.1  # in which a second copy of the last messages would come
+_LATE_S = 0.1  # wait for duplicates of the last messages
 _PROBES = 100
 _PROBE_WAIT_S = 0.1
 
@@ -39,31 +39,31 @@ class Bound(NamedTuple):
 
 
 class Settings(NamedTuple):
-    """What the command line may change."""
+    """Benchmark settings from the command line."""
 
-    seconds: float = 5.0  # of each phase of load
-    messages: int = 10_000_000  # of each phase, at most
-    warm_up: int = 20_000  # messages before a phase without a pace: engines compile what runs often
+    seconds: float = 5.0  # per phase
+    messages: int = 10_000_000  # maximum per phase
+    warm_up: int = 20_000  # messages before an unpaced phase, to warm up JIT compilers
     topology: str = "direct"
     client_ids: str = "growing"  # or "random", or "none": then nothing is acknowledged
     auth: str = "open"  # or "accounts"
-    stored: int = 0  # messages that the database has before
-    rates: Sequence[int] = (500, 1000, 2000, 5000)  # messages a second
+    stored: int = 0  # messages stored beforehand
+    rates: Sequence[int] = (500, 1000, 2000, 5000)  # messages per second
     connects: int = 2000
     agents: int = 200  # sessions of the desk in the fan-out
     pin: bool = False
 
 
-def warm_up_of(settings: Settings) -> Bound:
-    """How much load goes before a phase whose speed depends on how warm the servers are.
+def warm_up_bound(settings: Settings) -> Bound:
+    """The warm-up load for a throughput phase.
 
-    It is a number of messages: on a busy machine a time would end before a server is warm.
+    It is a number of messages, because a fixed time would be too short on a busy machine.
     """
     return Bound(_MAX_WARM_UP_S, min(settings.warm_up, settings.messages))
 
 
 class Meter:
-    """Wall and CPU time since it was made."""
+    """Measures wall and CPU time from its creation."""
 
     def __init__(self, processes: Mapping[str, Process]) -> None:
         self._processes = processes
@@ -74,7 +74,7 @@ class Meter:
         return Usage.read(self._processes).since(self._before)
 
     def figures(self, count: int, what: str = "messages") -> Figures:
-        """What ``count`` of something took until now, in all and in each process."""
+        """The cost of ``count`` operations so far, in total and per process."""
         usage = Usage.read(self._processes)
         spent = usage.since(self._before)
         elapsed = usage.at - self._before.at
@@ -106,7 +106,7 @@ class Flow:
                 self._closed.set()
 
     async def run(self, bound: Bound) -> None:
-        """Send for some seconds, and at most so many messages."""
+        """Send until the time or message limit is reached."""
         self._left = bound.messages
         self._closed.clear()
         for _ in range(self._in_flight):
@@ -122,7 +122,7 @@ class Flow:
 async def pace(
     senders: Sequence[Customer], rate: int, count: int, send: Callable[[Customer], None]
 ) -> None:
-    """Send ``count`` messages, ``rate`` a second, each sender in turn, whatever comes back."""
+    """Send ``count`` messages at ``rate`` per second, round-robin, without awaiting responses."""
     turns = itertools.cycle(senders)
     start = time.perf_counter()
     sent = 0
@@ -144,10 +144,10 @@ async def measure(
     what: str = "messages",
     warm_up: Bound | None = None,
 ) -> Figures:
-    """Run a load for a while uncounted, then for as long as the settings say, and count.
+    """Warm up, then run and measure a load.
 
-    ``missing`` returns how much of what was sent has not arrived yet, ``arrived`` how much has.
-    Without a ``warm_up`` a part of the phase goes before it.
+    ``missing`` and ``arrived`` return the numbers of outstanding and delivered messages.
+    ``warm_up`` defaults to a fraction of the phase.
     """
     part = Bound(settings.seconds * _WARM_UP, math.ceil(settings.messages * _WARM_UP))
     await run(warm_up or part)
@@ -161,7 +161,7 @@ async def measure(
 
 
 async def settle(missing: Callable[[], int]) -> None:
-    """Wait until nothing is missing, or five seconds have brought nothing more."""
+    """Wait until nothing is outstanding, or five seconds pass without progress."""
     before = missing()
     deadline = time.monotonic() + _STALL_S
     while (now := missing()) > 0 and time.monotonic() < deadline:
@@ -185,9 +185,9 @@ async def disconnect_all(clients: Iterable[Client]) -> None:
 
 
 async def await_mesh(servers: Servers, heard: Callable[[], bool]) -> None:
-    """Write from n1 until somebody on n2 has heard it, so that all links have settled.
+    """Send probes from n1 until one arrives on n2, which shows that the links are up.
 
-    Raise `BenchError` after ten seconds. No figure counts these messages.
+    Raise `BenchError` after ten seconds. Probes are not counted in the results.
     """
     probe = Customer(PROBE, "none")
     await probe.connect(servers.entrances["n1"], customer_name(PROBE))
@@ -197,12 +197,12 @@ async def await_mesh(servers: Servers, heard: Callable[[], bool]) -> None:
         if heard():
             break
     else:
-        raise BenchError(f"n2 heard nothing of n1 in {_PROBES * _PROBE_WAIT_S:g} s")
+        raise BenchError(f"n2 received nothing from n1 in {_PROBES * _PROBE_WAIT_S:g} s")
     await disconnect_all([probe])
 
 
 def broken(clients: Sequence[Client]) -> Figures:
-    """Answers of ERROR, and sessions that ended by themselves; zero when all is well."""
+    """Count ERROR events and unexpected disconnects."""
     return {
         "errors": sum(len(client.errors) for client in clients),
         "disconnects": sum(not client.connected for client in clients),

@@ -1,4 +1,4 @@
-"""Customers on n1, one session of the desk on n2: how many messages, and how late."""
+"""Throughput and latency from customers on n1 to one desk session on n2."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from tests.tools.bench.load import (
     disconnect_all,
     measure,
     pace,
-    warm_up_of,
+    warm_up_bound,
 )
-from tests.tools.bench.servers import STORED_EACH, Servers
+from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, Servers
 
 PERCENTILES = {"p50_ms": 0.5, "p99_ms": 0.99, "p999_ms": 0.999, "max_ms": 1.0}
 
@@ -46,7 +46,7 @@ class Sessions:
         echoed: Arrived | None = None,
         arrived: Arrived | None = None,
     ) -> Self:
-        """Connect everybody, and wait until what is written on n1 is heard on n2."""
+        """Connect all clients, and wait until messages from n1 reach n2."""
         desk = Desk(size, arrived)
         customers = [Customer(number, settings.client_ids, echoed) for number in range(1, size + 1)]
         await desk.connect(servers.entrances["n2"], DESK)
@@ -57,13 +57,13 @@ class Sessions:
         return cls(customers, desk)
 
     def missing(self) -> int:
-        """Deliveries, echoes and ACKs that have not come yet."""
+        """The number of outstanding deliveries, echoes and ACKs."""
         sent = sum(customer.sent for customer in self.customers)
         owed = sum(customer.missing() for customer in self.customers)
         return owed + max(0, sent - self.desk.received)
 
     async def close(self) -> Figures:
-        """Disconnect all; return what went wrong for the desk and the customers, zero at best."""
+        """Disconnect all clients, and return their error counts."""
         views = [
             (customer.sent, stream)
             for customer in self.customers
@@ -81,15 +81,15 @@ class Sessions:
 
 
 def users(size: int, stored: int) -> list[str]:
-    """New customers, or some from all over the conversations that a database has before."""
+    """New customers, or a sample spread over the stored conversations."""
     if not stored:
         return [customer_name(number) for number in range(1, size + 1)]
-    apart = stored // STORED_EACH // size
+    apart = stored // MESSAGES_PER_CONVERSATION // size
     return [f"old{1 + number * apart}" for number in range(size)]
 
 
 async def keep_in_flight(servers: Servers, load: tuple[int, int], settings: Settings) -> Figures:
-    """Let each of some customers keep some messages in flight; ``load`` tells how many of both."""
+    """Measure throughput; ``load`` is (customers, messages in flight per customer)."""
     size, in_flight = load
     flow = Flow(in_flight)
     sessions = await Sessions.open(servers, size, settings, echoed=flow.echoed)
@@ -100,13 +100,13 @@ async def keep_in_flight(servers: Servers, load: tuple[int, int], settings: Sett
         flow.run,
         missing=sessions.missing,
         arrived=lambda: sessions.desk.received,
-        warm_up=warm_up_of(settings),
+        warm_up=warm_up_bound(settings),
     )
     return figures | await sessions.close()
 
 
 async def keep_pace(servers: Servers, size: int, rate: int, settings: Settings) -> Figures:
-    """Let customers together write ``rate`` messages a second; measure from send to the desk."""
+    """Measure the latency to the desk at a total of ``rate`` messages per second."""
     sent_at: list[list[float]] = [[0.0] for _ in range(size + 1)]  # by customer and counter
     latencies: list[float] = []
 
@@ -155,7 +155,7 @@ async def echo(
         flow.run,
         missing=missing,
         arrived=returned,
-        warm_up=warm_up_of(settings),
+        warm_up=warm_up_bound(settings),
     )
     figures |= {"lost": missing(), **broken(clients)}
     await disconnect_all(clients)
@@ -163,7 +163,7 @@ async def echo(
 
 
 def percentiles(latencies: Sequence[float]) -> Figures:
-    """The latencies (seconds) at which this part of all messages had arrived, in milliseconds."""
+    """Convert latencies in seconds to percentiles in milliseconds."""
     ordered = sorted(latencies) or [math.inf]
     return {
         name: 1000 * ordered[max(0, math.ceil(part * len(ordered)) - 1)]

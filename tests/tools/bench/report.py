@@ -1,4 +1,4 @@
-"""Medians of several runs, the ratios between scenarios, and how all that is shown."""
+"""Summarises and prints benchmark runs: medians, and ratios between scenarios."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.tools.bench.load import Figures
 
 Run = dict[str, Figures]  # by scenario
 
-# What has to be zero; anything else makes the whole measurement worthless.
+# These must be zero, or the measurement is invalid.
 FAULTS = ("lost", "doubled", "out_of_order", "unacknowledged", "errors", "disconnects")
 _FSYNCS = 50
 
@@ -56,7 +56,7 @@ Summary = dict[str, dict[str, Spread]]  # by scenario and figure
 
 
 def add_ratios(run: Run) -> None:
-    """Add the ratios that can be told from the scenarios of this run."""
+    """Add the ratios for which this run has both scenarios."""
     for ratio in RATIOS:
         ours = run.get(ratio.scenario, {}).get(ratio.figure)
         theirs = run.get(ratio.yardstick, {}).get(ratio.figure)
@@ -65,7 +65,7 @@ def add_ratios(run: Run) -> None:
 
 
 def summary(runs: Sequence[Run]) -> Summary:
-    """Median, least and most of every figure; all runs measured the same scenarios."""
+    """Median, minimum and maximum of every figure. All runs must have the same scenarios."""
     return {
         scenario: {figure: _spread([run[scenario][figure] for run in runs]) for figure in figures}
         for scenario, figures in runs[0].items()
@@ -95,13 +95,13 @@ def table(result: Summary) -> Iterable[str]:
 
 
 def machine(folder: Path) -> dict[str, str | int | float]:
-    """What the figures were measured on."""
+    """Describe the hardware and software."""
     return {
         "cpu": _cpu_model(),
         "cores": len(os.sched_getaffinity(0)),
         "system": f"{platform.system()} {platform.release()}",
         "python": sys.version.split()[0],
-        "load_before": round(os.getloadavg()[0], 2),  # what else the machine was busy with
+        "load_before": round(os.getloadavg()[0], 2),  # background load
         "fsync_ms": _fsync_ms(folder),
     }
 

@@ -1,4 +1,4 @@
-"""What is measured: each scenario starts fresh servers, loads them and returns its figures."""
+"""Benchmark scenarios: each starts fresh servers, loads them and returns its figures."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ WINDOWED = (10, 20)  # customers, messages in flight of each
 WIDE = (200, 1)
 ECHO_WIDE = (100, 1)
 PACED_CUSTOMERS = 100
-_WARM_UP = 100  # sessions opened before, so that what every process needs once is there
-_QUIET_S = 1.0  # until gathered presence is out and memory does not move any more
+_WARM_UP = 100  # sessions opened beforehand, to exclude one-time costs
+_QUIET_S = 1.0  # until presence batches are sent and memory use is stable
 
 Result = dict[str, Figures]
 
 
 def echo(settings: Settings, folder: Path) -> Result:
-    """A bare Tornado echo under the same clients: what the machine can do."""
+    """A bare Tornado echo server under the same clients, as the machine's baseline."""
     result = {}
     for name, load in (("echo_windowed", WINDOWED), ("echo_wide", ECHO_WIDE)):
         with _baseline("echo", settings, folder) as (processes, url):
@@ -68,7 +68,7 @@ def connect(settings: Settings, folder: Path) -> Result:
 
 
 def visits(settings: Settings, folder: Path) -> Result:
-    """Connects of pages, which ask for their address before, without and with accounts."""
+    """An address request and a connect, as pages do, with and without accounts."""
     result = {}
     for auth in ("open", "accounts"):
         with _cluster(settings._replace(auth=auth), folder) as servers:
@@ -107,9 +107,9 @@ SCENARIOS: dict[str, Callable[[Settings, Path], Result]] = {
 async def open_sessions(
     processes: Mapping[str, Process], entrance: Entrance, count: int
 ) -> Figures:
-    """Open sessions on the first of the processes, by its entrance, and wait.
+    """Open sessions on the first process, and measure their cost.
 
-    CPU time is that of all the processes; the first one's alone and its memory stand beside it.
+    Reports the CPU time of all processes, and the CPU time and memory of the first.
     """
     name, server = next(iter(processes.items()))
     warm = [Client() for _ in range(_WARM_UP)]

@@ -1,4 +1,4 @@
-"""The processes under test, and what they use of the machine."""
+"""The processes under test, and their resource usage."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from zmqchat.store import nodes
 from zmqchat.store.transactions import open_database
 
 CLUSTER = "test"
-STORED_EACH = 50  # messages of a conversation in a database that has some
+MESSAGES_PER_CONVERSATION = 50  # messages per conversation in a prefilled database
 _CORES = sorted(os.sched_getaffinity(0))
 
 
 class BenchError(Exception):
-    """Something that makes it impossible to measure; the text is for people."""
+    """The benchmark cannot run. The message is shown to the user."""
 
 
 class Usage(NamedTuple):
@@ -44,7 +44,7 @@ class Usage(NamedTuple):
 
 
 class Servers(NamedTuple):
-    """What is under load; customers write to n1, the desk listens at n2."""
+    """The servers under load: customers send to n1, and the desk receives on n2."""
 
     processes: Mapping[str, Process]
     entrances: Mapping[str, Entrance]
@@ -52,17 +52,17 @@ class Servers(NamedTuple):
 
 @contextlib.contextmanager
 def cluster(folder: Path, *, topology: str, auth: str, stored: int) -> Iterator[Servers]:
-    """Run nodes n1 and n2 until the block is left, with a database that has some messages."""
+    """Run the nodes n1 and n2, optionally with a prefilled database."""
     running = ClusterProcesses(
         folder,
         topology=topology,
         forwarders=int(topology == "forwarder"),
-        own_argv=_as_operators_do,
+        own_argv=_spawn,
         auth={"mode": auth},
         sessions={"agent": "many"},  # a fan-out has many desks
     )
     if stored:
-        fill(running.database, stored, stored // STORED_EACH)
+        fill(running.database, stored, stored // MESSAGES_PER_CONVERSATION)
     with running:
         if auth == "open":
             entrances = {name: Entrance(url) for name, url in running.url_of.items()}
@@ -76,12 +76,12 @@ def cluster(folder: Path, *, topology: str, auth: str, stored: int) -> Iterator[
 
 @contextlib.contextmanager
 def socket_io(folder: Path) -> Iterator[Servers]:
-    """Run the same chat as one would write it for Node, with socket.io, Redis and SQLite."""
+    """Run an equivalent chat on Node.js, with socket.io, Redis and SQLite."""
     home, node, redis = Path(__file__).parent / "socketio", which("node"), which("redis-server")
     if node is None or redis is None:
         raise BenchError("needs node and redis-server; on Debian: apt-get install nodejs redis")
     if not (home / "node_modules").exists():
-        raise BenchError(f"needs what it depends on: cd {home} && npm install --no-package-lock")
+        raise BenchError(f"dependencies are missing: cd {home} && npm install --no-package-lock")
     with contextlib.ExitStack() as stack:
         channel = str(folder / "redis.sock")
         argv = [redis, "--port", "0", "--unixsocket", channel, "--save", "", "--dir", str(folder)]
@@ -98,8 +98,8 @@ def socket_io(folder: Path) -> Iterator[Servers]:
         _check_alive(processes)
 
 
-def _as_operators_do(_name: str, argv: Sequence[str]) -> Sequence[str]:
-    """Start a process of its own, as `zmqchat up` does, not a fork of one that is there."""
+def _spawn(_name: str, argv: Sequence[str]) -> Sequence[str]:
+    """Start a fresh process, as `zmqchat up` does, instead of forking a running one."""
     python, *rest = argv
     return (python, "-P", *rest)
 
@@ -127,4 +127,4 @@ def pin(processes: Mapping[str, Process]) -> None:
 def _check_alive(processes: Mapping[str, Process]) -> None:
     for name, process in processes.items():
         if process.returncode is not None:
-            raise BenchError(f"{name} ended with {process.returncode}:\n{process.last_words}")
+            raise BenchError(f"{name} exited with {process.returncode}:\n{process.last_words}")

@@ -1,5 +1,5 @@
-"""Fault injection in a real cluster, and the check that no message is lost, doubled or reordered.
+"""Injects faults into a real cluster, and checks for lost, duplicated and reordered messages.
 
-`site` is the cluster with its `links` and `databases`, `faults` what can be broken in it, `page`
-and `people` are the clients, `run` is a whole run, of which `checker` judges the `history`.
+`site` is the cluster with its `links` and `databases`, `faults` lists the faults, and `people` are
+the clients. `run` drives them and records a `history`, which `checker` verifies.
 """

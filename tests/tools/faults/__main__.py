@@ -29,15 +29,17 @@ DATABASES: dict[str, Callable[[Path], Database]] = {
     "galera": lambda folder: ClusterDatabase(folder, Galera),
     "group-replication": lambda folder: ClusterDatabase(folder, GroupReplication),
 }
-MYSQL = ("mysql", "group-replication")  # which is fetched the first time
+MYSQL = ("mysql", "group-replication")  # MySQL is downloaded on first use
 
 
-def names_of(_context: click.Context, _option: click.Parameter, text: str | None) -> Sequence[str]:
-    """Read a list of faults with commas; all of them if there is none."""
+def parse_faults(
+    _context: click.Context, _option: click.Parameter, text: str | None
+) -> Sequence[str]:
+    """Parse a comma-separated list of faults; the default is all of them."""
     names = list(FAULTS) if text is None else [name.strip() for name in text.split(",")]
     for name in names:
         if name not in FAULTS:
-            raise click.BadParameter(f"{name!r}; expected some of {', '.join(FAULTS)}")
+            raise click.BadParameter(f"{name!r}; expected any of {', '.join(FAULTS)}")
     return names
 
 
@@ -46,25 +48,27 @@ def run(
 ) -> Outcome:
     with Site(folder, database, nodes=nodes, forwarders=forwarders, wires=True) as site:
         for name, reason in site.missing.items():
-            console.print(f"left out: {name}, {reason}")
+            console.print(f"skipped: {name}, {reason}")
         faults = possible(site, plan.faults)
         if not faults:
-            raise click.UsageError(f"none of {', '.join(plan.faults)} can be had here")
+            raise click.UsageError(f"none of {', '.join(plan.faults)} is supported here")
         return asyncio.run(Run(site, plan._replace(faults=faults)).outcome())
 
 
 @click.command()
 @click.option("--minutes", default=1.0, show_default=True, type=click.FloatRange(min=0.0))
-@click.option("--seed", type=int, help="Of what is broken; at random by default.")
+@click.option("--seed", type=int, help="Seed for the faults; random by default.")
 @click.option("--database", default="sqlite", show_default=True, type=click.Choice(list(DATABASES)))
-@click.option("--only", callback=names_of, help=f"Faults, with commas: {', '.join(FAULTS)}.")
+@click.option("--only", callback=parse_faults, help=f"Comma-separated faults: {', '.join(FAULTS)}.")
 @click.option(
     "--every", default=5.0, show_default=True, type=click.FloatRange(0.1), help="Seconds."
 )
 @click.option("--nodes", default=3, show_default=True, type=click.IntRange(2))
 @click.option("--forwarders", default=2, show_default=True, type=click.IntRange(1))
 @click.option("--clients", default=60, show_default=True, type=click.IntRange(1))
-@click.option("--json", "file", type=click.Path(path_type=Path), help="Write the figures there.")
+@click.option(
+    "--json", "file", type=click.Path(path_type=Path), help="Write the results to this file."
+)
 def main(
     minutes: float,
     seed: int | None,
@@ -76,9 +80,9 @@ def main(
     clients: int,
     file: Path | None,
 ) -> None:
-    """Break a real cluster at random, and check that no message is lost, doubled or out of order.
+    """Inject random faults into a local cluster, and verify message delivery.
 
-    Exit code 1 if any promise was broken.
+    Exits with 1 if a guarantee was violated, such as by a lost, duplicated or reordered message.
     """
     console = Console()
     if database in MYSQL:
@@ -96,7 +100,7 @@ def main(
     if file is not None:
         file.write_text(json.dumps(as_data(outcome), indent=2) + "\n")
     if not outcome.good:
-        console.print(f"FAILED; again with --seed {seed}", style="red")
+        console.print(f"FAILED; repeat with --seed {seed}", style="red")
         raise SystemExit(1)
 
 

@@ -1,9 +1,8 @@
-"""Judges a run: whether the database, the acknowledgements and what was shown agree.
+"""Checks that the database, the acknowledgements and the delivered messages of a run agree.
 
-A pure function of a `History` and the rows of the database at the end. Lost is what was stored or
-acknowledged and is not shown by somebody it is for. Where it is missing tells which part failed: at
-the beginning of a conversation where a page starts, in the middle the filling of gaps, at the end
-the recheck of the database.
+A pure function of a `History` and the final database rows. A message is lost if it was stored or
+acknowledged, but a recipient never saw it. Its position points to the cause: the initial load at
+the beginning of a conversation, gap filling in the middle, the database recheck at the end.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ DATABASE = "the database"
 
 
 class Where(enum.StrEnum):
-    """Where in what an observer was shown of a conversation something is missing."""
+    """The position of a missing message in an observer's view of a conversation."""
 
     PREFIX = "prefix"
     MIDDLE = "middle"
@@ -36,19 +35,19 @@ class Lost(NamedTuple):
 
 
 class Finding(NamedTuple):
-    """An entry that an observer has, and should not have like this."""
+    """An incorrect entry, and the observer that has it."""
 
     observer: str
     entry: Entry
 
 
 class Verdict(NamedTuple):
-    """All that is wrong with a run; each list is empty if nothing is."""
+    """All violations found in a run."""
 
     lost: list[Lost]
     doubled: list[Finding]
     out_of_order: list[Finding]
-    unexpected: list[Finding]  # shown or acknowledged, and not so in the database
+    unexpected: list[Finding]  # shown or acknowledged, but not matching the database
     holes: list[str]  # conversations whose seqs in the database are not 1, 2, 3 …
     unanswered: list[str]  # texts that were sent and not acknowledged
     refused: list[tuple[str, str]]
@@ -58,7 +57,7 @@ class Verdict(NamedTuple):
         return not any(self)
 
     def lost_by_place(self) -> dict[Where, int]:
-        """How many messages were lost where; one is counted for each observer that misses it."""
+        """Count lost messages by position, once for each observer that missed them."""
         counts = collections.Counter(lost.where for lost in self.lost)
         return {where: counts[where] for where in Where}
 
@@ -92,7 +91,7 @@ def check(history: History, rows: Sequence[Entry]) -> Verdict:
 
 
 def _not_stored(acks: Iterable[Entry], rows: Iterable[Entry]) -> Iterable[Lost]:
-    """Yield what was acknowledged and is not in the database at all."""
+    """Yield the acknowledged messages that are not in the database."""
     texts = {row.text for row in rows}
     heads = {name: found[-1].seq for name, found in by_conversation(sorted(rows)).items()}
     for ack in acks:
@@ -113,7 +112,7 @@ def _missing(observer: Observer, wanted: dict[str, list[Entry]]) -> Iterable[Los
 
 
 def _place(seq: int, shown: Sequence[int]) -> Where:
-    """Tell where a missing seq belongs; a conversation of which nothing is shown lost its end."""
+    """Return the position of a missing seq. An empty view counts as missing its end."""
     if not shown or seq > max(shown):
         return Where.END
     return Where.PREFIX if seq < min(shown) else Where.MIDDLE
@@ -126,7 +125,7 @@ def _doubled(observer: Observer) -> Iterable[Finding]:
 
 
 def _repeated(entries: Iterable[Entry]) -> Iterable[Entry]:
-    """Yield every entry whose text has come before."""
+    """Yield the entries with a duplicate text."""
     seen: set[str] = set()
     for entry in entries:
         if entry.text in seen:

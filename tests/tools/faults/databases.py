@@ -24,7 +24,7 @@ from tests.tools.faults.history import Entry
 
 SQLITE_DISK_MIB = 96
 SERVER_DISK_MIB = 512
-FILL_CHUNKS = (1024 * 1024, 4096)  # bytes; the small ones fill the last corner
+FILL_CHUNKS = (1024 * 1024, 4096)  # bytes; small chunks fill the remainder
 LOCK_PATIENCE_S = 10.0
 
 SELECT_ROWS = (
@@ -35,7 +35,7 @@ SELECT_HEADS = "SELECT customer, last_seq FROM conversation"
 
 
 class SmallDisk(Resource):
-    """A folder with little room; ``problem`` tells why it is a plain one, if it is."""
+    """A folder on a small tmpfs. If mounting fails, ``problem`` has the reason."""
 
     def __init__(self, folder: Path, mib: int) -> None:
         self.folder = folder
@@ -90,19 +90,19 @@ class Database(Resource):
 
     @property
     def missing(self) -> Mapping[str, str]:
-        """Faults that it cannot have, and why."""
+        """Unsupported faults, each with the reason."""
         return {"full-disk": self.disk.problem} if self.disk.problem else {}
 
     @abc.abstractmethod
     def lock(self, seconds: float) -> None:
-        """Let nobody else write for so long; returns when that is over."""
+        """Hold the write lock for the given time, then return."""
 
     def fill_disk(self) -> None:
         """Leave no room until the disk is cleared."""
         self.disk.fill()
 
     def rows(self) -> list[Entry]:
-        """Everything that is stored, in the order of seqs."""
+        """All stored messages, ordered by seq."""
         return [entry_of(row) for row in self._run(SELECT_ROWS)]
 
     def heads(self) -> dict[str, int]:
@@ -134,7 +134,7 @@ class SqliteFile(Database):
             database.execute("ROLLBACK")
 
     def fill_disk(self) -> None:
-        # A log that has room of its own would go on being written for a while.
+        # Free space within the write-ahead log would let writes continue for a while.
         with contextlib.suppress(sqlite3.OperationalError):
             self._run("PRAGMA wal_checkpoint(TRUNCATE)")
         super().fill_disk()

@@ -1,7 +1,7 @@
-"""All faults by their names.
+"""The catalogue of faults.
 
-A fault breaks something, waits, and repairs it. It returns what it broke, in words, or raises
-`Taken` if another fault is at it.
+A fault breaks something, waits, and repairs it. It returns a description of its target, or raises
+`Taken` if another fault has claimed that target.
 """
 
 from __future__ import annotations
@@ -20,23 +20,23 @@ from tests.tools.faults.links import Link, Way
 from tests.tools.faults.people import Customer
 from tests.tools.faults.site import INWARD, OUTWARD, Site
 
-DATABASE, MESH = "database", "mesh"  # what only one fault may have hold of
-MORE = "and more " * 4000  # 36 kB: what room a database has in its own files is soon used up
+DATABASE, MESH = "database", "mesh"  # targets that one fault at a time can claim
+PADDING = "and more " * 4000  # 36 kB, to use up the free pages of the database quickly
 POLL_S = 0.005
-WITNESS_POLLS = 400  # how long to wait for a message that only the database knows of
+WITNESS_POLLS = 400  # how long to wait for a stored but unpublished message
 
 
 class Scene(NamedTuple):
-    """What a fault may touch, and its random numbers."""
+    """The targets available to a fault, and its random number generator."""
 
     site: Site
     history: History
     customers: Sequence[Customer]
-    burst: int  # messages of each customer at once
+    burst: int  # messages per customer in a burst
     rng: random.Random
 
-    async def pause(self, least_s: float, most_s: float) -> None:
-        await asyncio.sleep(self.rng.uniform(least_s, most_s))
+    async def pause(self, min_s: float, max_s: float) -> None:
+        await asyncio.sleep(self.rng.uniform(min_s, max_s))
 
     def some_node(self) -> contextlib.AbstractContextManager[str]:
         """Claim a node; another one is left alone."""
@@ -46,7 +46,7 @@ class Scene(NamedTuple):
         """Claim a forwarder; it may be the last one."""
         return self.site.claim(self.rng, self.site.cluster.forwarders)
 
-    def the(self, name: str) -> contextlib.AbstractContextManager[str]:
+    def claim(self, name: str) -> contextlib.AbstractContextManager[str]:
         return self.site.claim(self.rng, [name])
 
     @property
@@ -65,7 +65,7 @@ Fault = Callable[[Scene], Awaitable[str]]
 
 @contextlib.contextmanager
 def cut(links: Iterable[Link], way: Way | None = None) -> Iterator[None]:
-    """Cut links while the block runs; with a way they stay, and pass nothing on in it."""
+    """Cut links while the block runs. Given a direction, stall them in that direction instead."""
     for link in links:
         if way is None:
             link.cut()
@@ -107,25 +107,25 @@ async def _kill(scene: Scene, claimed: contextlib.AbstractContextManager[str]) -
 
 
 async def freeze_node(scene: Scene) -> str:
-    """Stop a node, and let it go on; its peers may take it for dead meanwhile."""
+    """Suspend and resume a node; its peers may declare it down meanwhile."""
     return await _freeze(scene, scene.some_node(), 8.0)
 
 
 async def freeze_forwarder(scene: Scene) -> str:
-    """Stop a forwarder, and let it go on: what it had queued comes late."""
+    """Suspend and resume a forwarder, which delays its queued frames."""
     return await _freeze(scene, scene.some_forwarder(), 5.0)
 
 
 async def _freeze(
-    scene: Scene, claimed: contextlib.AbstractContextManager[str], most_s: float
+    scene: Scene, claimed: contextlib.AbstractContextManager[str], max_s: float
 ) -> str:
     with claimed as name, frozen(lambda number: scene.site.cluster.send(name, number)):
-        await scene.pause(0.5, most_s)
+        await scene.pause(0.5, max_s)
         return name
 
 
 async def silent_death(scene: Scene) -> str:
-    """Kill a node between commit and publishing: its peers cannot hear it when it acknowledges."""
+    """Kill a node between commit and publish, by muting it until it acknowledges a message."""
     with scene.some_node() as name:
         with cut(scene.site.links([name], ends=[OUTWARD])):
             await _acknowledged_by(scene, name)
@@ -136,7 +136,7 @@ async def silent_death(scene: Scene) -> str:
 
 
 async def _acknowledged_by(scene: Scene, name: str) -> None:
-    """Wait until a node has acknowledged something, if it does so soon."""
+    """Wait briefly for a node to acknowledge a message."""
     before = len(scene.history.acks)
     here = {one.user for one in scene.customers if one.node == name}
     for _ in range(WITNESS_POLLS):
@@ -145,11 +145,11 @@ async def _acknowledged_by(scene: Scene, name: str) -> None:
         await asyncio.sleep(POLL_S)
 
 
-# Links, and pages that lose theirs.
+# Mesh links and client connections.
 
 
 async def cut_link(scene: Scene) -> str:
-    """Cut a node from one forwarder; the other one is there."""
+    """Cut a node off from one of the two forwarders."""
     with scene.some_node() as name:
         forwarder = scene.rng.choice(scene.site.cluster.forwarders)
         with cut(scene.site.links([name], [forwarder])):
@@ -165,7 +165,7 @@ async def isolate_node(scene: Scene) -> str:
 
 
 async def deafen_node(scene: Scene) -> str:
-    """Let a node be heard but hear nothing, or the other way round."""
+    """Stall either the incoming or the outgoing frames of a node."""
     with scene.some_node() as name:
         end = scene.rng.choice([INWARD, OUTWARD])
         with cut(scene.site.links([name], ends=[end]), scene.rng.choice(list(Way))):
@@ -174,14 +174,14 @@ async def deafen_node(scene: Scene) -> str:
 
 
 async def black_hole(scene: Scene) -> str:
-    """Let a node's connections stay, and pass nothing on."""
+    """Stall a node's links in both directions without closing them."""
     with scene.some_node() as name, cut(scene.site.links([name]), Way.BOTH):
         await scene.pause(0.5, 5.0)
         return name
 
 
 async def pull_wire(scene: Scene) -> str:
-    """Let everything vanish that a node sends or is sent, by its clients as well."""
+    """Drop all packets to and from a node, including client traffic."""
     with scene.some_node() as name, scene.site.wires[name].pulled():
         await scene.pause(0.5, 8.0)
         return name
@@ -189,13 +189,13 @@ async def pull_wire(scene: Scene) -> str:
 
 async def no_mesh(scene: Scene) -> str:
     """Cut every node from every forwarder: only the database is left."""
-    with scene.the(MESH), cut(scene.site.links()):
+    with scene.claim(MESH), cut(scene.site.links()):
         await scene.pause(1.0, 5.0)
         return "all links"
 
 
 async def burst(scene: Scene) -> str:
-    """Write more than queues hold while a node does not hear."""
+    """Overflow the queues while a node receives nothing."""
     with scene.some_node() as name, cut(scene.site.links([name], ends=[INWARD]), Way.BOTH):
         await asyncio.gather(*(one.burst(scene.burst) for one in scene.customers))
         await scene.pause(1.0, 3.0)
@@ -203,7 +203,7 @@ async def burst(scene: Scene) -> str:
 
 
 async def drop_pages(scene: Scene) -> str:
-    """Let all customers of a node lose their connections at once."""
+    """Disconnect all customers on a node at once."""
     connected = [one for one in scene.customers if one.node]
     name = scene.rng.choice(connected).node if connected else ""
     there = [one for one in connected if one.node == name]
@@ -216,19 +216,19 @@ async def drop_pages(scene: Scene) -> str:
 
 
 async def lock_database(scene: Scene) -> str:
-    """Have the only write lock for some seconds."""
-    with scene.the(DATABASE):
+    """Hold the write lock for a few seconds."""
+    with scene.claim(DATABASE):
         await asyncio.to_thread(scene.site.database.lock, scene.rng.uniform(1.0, 4.0))
         return "held"
 
 
 async def full_disk(scene: Scene) -> str:
-    """Leave no room on the database's disk for some seconds, and write more than fits by chance."""
-    with scene.the(DATABASE):
+    """Fill the database's disk for a few seconds, and write enough to exhaust any free pages."""
+    with scene.claim(DATABASE):
         try:
             await asyncio.to_thread(scene.site.database.fill_disk)
             for one in scene.customers:
-                one.say_next(MORE)
+                one.say_next(PADDING)
             await scene.pause(1.0, 4.0)
         finally:
             scene.site.database.disk.clear()
@@ -236,7 +236,7 @@ async def full_disk(scene: Scene) -> str:
 
 
 async def kill_database(scene: Scene) -> str:
-    with scene.the(DATABASE):
+    with scene.claim(DATABASE):
         scene.server.kill()
         await scene.pause(0.5, 3.0)
         scene.server.launch()
@@ -245,7 +245,7 @@ async def kill_database(scene: Scene) -> str:
 
 
 async def freeze_database(scene: Scene) -> str:
-    with scene.the(DATABASE), frozen(scene.server.send):
+    with scene.claim(DATABASE), frozen(scene.server.send):
         await scene.pause(0.5, 6.0)
         return "frozen"
 
@@ -258,30 +258,30 @@ async def cut_database(scene: Scene) -> str:
 
 
 async def hold_database(scene: Scene) -> str:
-    """Let a node ask the database, and hear no answer for a while."""
+    """Stall the database's responses to a node."""
     with scene.some_node() as name, cut([scene.site.database_links[name]], Way.IN):
         await scene.pause(0.5, 5.0)
         return name
 
 
-# A cluster of databases: the next one is broken when all members are there again.
+# Replicated databases. The next fault waits until all members have rejoined.
 
 
 async def kill_primary(scene: Scene) -> str:
-    """Kill the member that writes; another one has to take over."""
-    with scene.the(DATABASE):
+    """Kill the primary, which forces a failover."""
+    with scene.claim(DATABASE):
         return await _kill_member(scene, await asyncio.to_thread(scene.databases.writer))
 
 
 async def kill_secondary(scene: Scene) -> str:
-    with scene.the(DATABASE):
+    with scene.claim(DATABASE):
         writer = await asyncio.to_thread(scene.databases.writer)
         others = [member for member in scene.databases.members if member is not writer]
         return await _kill_member(scene, scene.rng.choice(others))
 
 
 async def _kill_member(scene: Scene, member: Server) -> str:
-    """Kill a member, and start it again no sooner than docs/databases.md tells services to."""
+    """Kill a member, and restart it after the delay that docs/databases.md sets for services."""
     member.kill()
     await scene.pause(10.0, 15.0)
     member.launch()
@@ -291,8 +291,8 @@ async def _kill_member(scene: Scene, member: Server) -> str:
 
 
 async def freeze_primary(scene: Scene) -> str:
-    """Stop the member that writes until another one has taken over, or not so long."""
-    with scene.the(DATABASE):
+    """Suspend the primary, for a time that may or may not cause a failover."""
+    with scene.claim(DATABASE):
         writer = await asyncio.to_thread(scene.databases.writer)
         with frozen(writer.send):
             await scene.pause(1.0, 15.0)
@@ -301,8 +301,8 @@ async def freeze_primary(scene: Scene) -> str:
 
 
 async def kill_router(scene: Scene) -> str:
-    """Kill what leads to the member that writes."""
-    with scene.the(DATABASE):
+    """Kill the proxy in front of the primary."""
+    with scene.claim(DATABASE):
         scene.databases.kill_proxy()
         await scene.pause(0.5, 3.0)
         scene.databases.start_proxy()
@@ -347,7 +347,7 @@ FAULTS: dict[str, Fault] = {
 
 
 def possible(site: Site, names: Iterable[str]) -> list[str]:
-    """Leave out what this site cannot have."""
+    """Filter out the faults that this site does not support."""
     database = site.database
     missing = {
         *site.missing,

@@ -1,10 +1,8 @@
-"""What happened in a run: messages sent, acknowledged, and shown to whom.
+"""The record of a run: messages sent, acknowledged and shown.
 
 Does no I/O; times are arguments, in seconds. Every message begins with a unique word,
-``writer-counter``, which is also its client id.
-
-A `View` is one conversation as it is shown to somebody: each seq once and in order. What comes
-otherwise is kept for the checker.
+``writer-counter``, which is also its client id. A `View` shows each seq of a conversation once and
+in order, and records duplicate and late messages for the checker.
 """
 
 from __future__ import annotations
@@ -37,7 +35,7 @@ class View:
         self._seen: set[int] = set()
 
     def take(self, entry: Entry) -> bool:
-        """Take a message; return whether it is shown."""
+        """Record a message; return whether it is shown."""
         if entry.seq <= self.last:
             (self.doubled if entry.seq in self._seen else self.late).append(entry)
             return False
@@ -48,9 +46,9 @@ class View:
 
 
 class Observer:
-    """Somebody who is to be shown every message of some conversations.
+    """A recipient that must see every message of its conversations.
 
-    ``sees`` names the one conversation it follows, None if it is all of them.
+    ``sees`` names its only conversation, or is None for all.
     """
 
     def __init__(self, name: str, sees: str | None) -> None:
@@ -69,9 +67,9 @@ class Observer:
 
 
 class History:
-    """All that was sent and acknowledged in a run, and its observers.
+    """The sent and acknowledged messages of a run, and its observers.
 
-    ``refused`` has errors that no page should get: who or what it was about, and the code.
+    ``refused`` lists unexpected errors, each with its subject and code.
     """
 
     def __init__(self) -> None:
@@ -96,9 +94,9 @@ class History:
         self.acked_at.setdefault(ack.text, now)
 
     def delays(self) -> dict[str, float]:
-        """How long after its acknowledgement each message was shown to the last observer.
+        """Seconds from each message's acknowledgement until the last observer saw it, by text.
 
-        By text, in seconds; 0 if everybody had it before.
+        The delay is 0 if all observers saw the message first.
         """
         found: dict[str, float] = {}
         for observer in self.observers:

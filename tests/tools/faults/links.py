@@ -1,13 +1,12 @@
-"""TCP proxies between the processes of a cluster, which can be broken.
+"""TCP proxies that inject faults between the processes of a cluster.
 
-A link can be cut (connections end, new ones are refused) or held, in one direction or in both:
-connections stay, and data waits until the link is healed. One that leads to a ZeroMQ socket can
-also lose single frames on their way to who connected.
+A link can be cut (connections close, new ones are refused) or held in one or both directions
+(connections stay open, and data waits until the link is healed). A link to a ZeroMQ socket can also
+drop single frames sent to the connecting side.
 
-The proxies run in a thread with an event loop of its own, so that they work while the main thread
-waits for processes to start. All methods may be called from any thread, and return when they are
-done. Ports are below 32768: a ZeroMQ socket that reconnects to a closed port in the ephemeral range
-may be connected to itself.
+The proxies run in a separate thread and event loop, so that they work while the main thread waits
+for processes to start. All methods are thread-safe and blocking. Ports are below 32768, because a
+ZeroMQ socket that reconnects to a closed ephemeral port may connect to itself.
 """
 
 from __future__ import annotations
@@ -29,10 +28,10 @@ HOST = "127.0.0.1"
 PORTS = range(20_000, 32_768)
 ATTEMPTS = 100
 ANSWER_S = 15.0
-TOPIC_BYTES = 2  # of a frame's topic that are told apart
+TOPIC_BYTES = 2  # length of the topic prefix by which frames are counted
 GREETING_BYTES = 64
 LONG, COMMAND = 0x02, 0x04  # flags of a frame
-TAKEN_PAUSE_S = 0.05  # before a port of a healed link is tried again, if somebody else has it
+TAKEN_PAUSE_S = 0.05  # retry delay if the port of a healed link is in use
 
 
 class Way(enum.Flag):
@@ -50,14 +49,14 @@ class Network(Resource):
         self._links: list[Link] = []
 
     def link(self, target: str, *, host: str = HOST, zeromq: bool = False) -> Link:
-        """Make a link to ``host:port``; whoever connects uses the link's own address."""
+        """Create a link to ``host:port``. Clients connect to the link's address."""
         link = Link(self, target, host, zeromq=zeromq)
         self.wait(link.listen_anywhere())
         self._links.append(link)
         return link
 
     def wait(self, work: Coroutine[Any, Any, T]) -> T:
-        """Run a coroutine in the links' thread, and return what it returns."""
+        """Run a coroutine in the links' thread, and return its result."""
         return self._thread.wait(work)
 
     def held(self) -> Iterator[None]:
@@ -74,10 +73,10 @@ class Link:
         self.host = host
         self.port = 0
         self.zeromq = zeromq
-        self.lost = 0  # frames that were told to be lost, and were
+        self.lost = 0  # frames dropped on request
         self.carried: collections.Counter[bytes] = collections.Counter()  # others, by topic
         self._network = network
-        self._to_lose: list[bytes] = []  # what frames begin with that are to be lost
+        self._to_lose: list[bytes] = []  # prefixes of the frames to drop
         to_host, _, to_port = target.rpartition(":")
         self._target = (to_host, int(to_port))
         self._server: asyncio.Server | None = None
@@ -93,15 +92,15 @@ class Link:
         self._network.wait(self.shut())
 
     def hold(self, way: Way = Way.BOTH) -> None:
-        """Pass nothing on in a direction; what is sent meanwhile waits."""
+        """Stall one direction; its data is delayed, not lost."""
         self._network.wait(self._set_held(way))
 
     def lose(self, beginning: bytes) -> None:
-        """Lose the next frame of a ZeroMQ link that begins so."""
+        """Drop the next ZeroMQ frame with this prefix."""
         self._to_lose.append(beginning)
 
     def heal(self) -> None:
-        """Listen again if it was cut, and pass on what waits."""
+        """Listen again after a cut, and forward the delayed data."""
         self._network.wait(self._heal())
 
     async def listen_anywhere(self) -> None:
@@ -119,7 +118,7 @@ class Link:
             self._server = None
         for pipe in list(self._pipes):
             pipe.abort()
-        await asyncio.sleep(0)  # for what was aborted to be told so
+        await asyncio.sleep(0)  # run the callbacks of the aborted transports
 
     def forget(self, pipe: _Pipe) -> None:
         self._pipes.discard(pipe)
@@ -173,7 +172,7 @@ class _Pipe:
 
     def connect(self, target: tuple[str, int]) -> None:
         """Connect the far end; until then the near end is not read."""
-        self.near.stop_for(_End.CONNECTING)
+        self.near.pause_for(_End.CONNECTING)
         self._connecting = asyncio.get_running_loop().create_task(self._connect(target))
 
     async def _connect(self, target: tuple[str, int]) -> None:
@@ -182,21 +181,21 @@ class _Pipe:
         except OSError:
             self.abort()
         else:
-            self.near.go_on_after(_End.CONNECTING)
+            self.near.resume_for(_End.CONNECTING)
 
     def hold(self, way: Way) -> None:
-        """Stop reading the end from which a direction begins."""
+        """Stop reading from the sending end of a direction."""
         for end, begins in ((self.near, Way.OUT), (self.far, Way.IN)):
             if begins in way:
-                end.stop_for(_End.HELD)
+                end.pause_for(_End.HELD)
             else:
-                end.go_on_after(_End.HELD)
+                end.resume_for(_End.HELD)
 
     def other(self, end: _End) -> _End:
         return self.far if end is self.near else self.near
 
     def ended(self, end: _End) -> None:
-        """Note that an end is closed; close the other one after what it still has to write."""
+        """Record that one end closed, and close the other after flushing it."""
         other = self.other(end)
         self._closed.add(end)
         if other in self._closed:
@@ -209,7 +208,7 @@ class _Pipe:
             other.transport.close()
 
     def abort(self) -> None:
-        """End the connection at once; what is under way is lost."""
+        """Abort the connection, discarding data in flight."""
         if self._connecting is not None:
             self._connecting.cancel()
         for end in (self.near, self.far):
@@ -220,7 +219,7 @@ class _Pipe:
 
 
 class _End(asyncio.Protocol):
-    """One end of a pipe: forwards what it reads, unless there are reasons not to read."""
+    """One end of a pipe, which forwards its input unless it is paused."""
 
     CONNECTING, HELD, FULL = "connecting", "held", "full"
 
@@ -230,14 +229,14 @@ class _End(asyncio.Protocol):
         self._pipe = pipe
         self._stopped_for: set[str] = set()
 
-    def stop_for(self, reason: str) -> None:
-        """Do not read, for a reason."""
+    def pause_for(self, reason: str) -> None:
+        """Pause reading for the given reason."""
         self._stopped_for.add(reason)
         if self.transport is not None:
             self.transport.pause_reading()
 
-    def go_on_after(self, reason: str) -> None:
-        """Read again if this was the last reason not to."""
+    def resume_for(self, reason: str) -> None:
+        """Clear a reason for pausing, and resume reading if none remains."""
         self._stopped_for.discard(reason)
         if self.transport is not None and not self._stopped_for:
             self.transport.resume_reading()
@@ -253,10 +252,10 @@ class _End(asyncio.Protocol):
             other.write(data if self._frames is None else self._frames.passed(data))
 
     def pause_writing(self) -> None:
-        self._pipe.other(self).stop_for(self.FULL)
+        self._pipe.other(self).pause_for(self.FULL)
 
     def resume_writing(self) -> None:
-        self._pipe.other(self).go_on_after(self.FULL)
+        self._pipe.other(self).resume_for(self.FULL)
 
     def connection_lost(self, error: Exception | None) -> None:  # noqa: ARG002 - asyncio's signature
         self._pipe.ended(self)
@@ -275,7 +274,7 @@ class Frames:
         self._greeting_left = GREETING_BYTES
 
     def passed(self, data: bytes) -> bytes:
-        """Take what came, and return what goes on: whole frames."""
+        """Consume input, and return the complete frames to forward."""
         greeting, rest = data[: self._greeting_left], data[self._greeting_left :]
         self._greeting_left -= len(greeting)
         self._pending += rest
@@ -288,7 +287,7 @@ class Frames:
         return bytes(kept)
 
     def _first_size(self) -> int | None:
-        """The size of the first frame with its header; None if it is not all there."""
+        """The size of the first frame with its header; None if it is incomplete."""
         if not self._pending:
             return None
         header = _header_bytes(self._pending[0])

@@ -1,6 +1,6 @@
-"""Those who write and read in a run: customers, and the desk, which answers.
+"""The clients of a run: customers, and the desk that answers them.
 
-Each is a `zmqchat.client`, which has to lose, double and reorder nothing whatever happens to nodes.
+Each uses `zmqchat.client`, which must not lose, duplicate or reorder messages under any fault.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from zmqchat.client.events import decode, encode
 from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.client_frames import Ack
 
-PACES_S = ((0.5, 1.5), (4.0, 16.0))  # between two messages: of the busy, and of those who pause
+PACES_S = ((0.5, 1.5), (4.0, 16.0))  # message intervals of busy and of quiet customers
 ANSWERED = 3  # the desk answers every third message
 BEGINNING = datetime.datetime.fromtimestamp(0, datetime.UTC)
-BURST_S = 5.0  # then what is not acknowledged is sent again
-NEVER_GIVE_UP = 1_000_000  # tries
+BURST_S = 5.0  # unacknowledged messages are resent after this time
+MAX_RETRIES = 1_000_000  # tries
 
 
 class Running:
-    """The addresses of the nodes that run, in any order: one that starts again has another."""
+    """The URLs of the running nodes, unordered. A restarted node has a new URL."""
 
     def __init__(self, urls: Callable[[], Mapping[str, str]], rng: random.Random) -> None:
         self._urls = urls
@@ -40,7 +40,7 @@ class Running:
 
 
 class Person:
-    """What customers and the desk have in common; ``urls`` are those of running nodes."""
+    """Base class of customers and the desk. ``urls`` lists the running nodes."""
 
     def __init__(
         self,
@@ -66,12 +66,12 @@ class Person:
         return client.welcome.node if client is not None and client.connected else None
 
     async def stay_connected(self) -> None:
-        """Take what comes, until cancelled."""
+        """Receive events until cancelled."""
         nodes = Running(self._urls, self._rng)
         login = Name(self.user)
         try:
             async with Client.connect(
-                nodes, login, since=BEGINNING, retries=NEVER_GIVE_UP
+                nodes, login, since=BEGINNING, retries=MAX_RETRIES
             ) as self._client:
                 async for event in self._client:
                     if isinstance(event, Message):
@@ -98,7 +98,7 @@ class Person:
         self._client.send_soon(f"{text} {more}".strip(), to=to, client_id=text, on_done=on_done)
 
     def on_shown(self, entry: Entry) -> None:
-        """Do what follows from a message."""
+        """React to a delivered message."""
 
     def _take(self, message: Message) -> None:
         entry = Entry.of(message.conversation, message.seq, message.id, message.msg)
@@ -135,9 +135,9 @@ class Customer(Person):
         self._pace_s = rng.choice(PACES_S)
 
     async def write(self) -> None:
-        """Write at this customer's own pace, until cancelled.
+        """Send messages at this customer's pace, until cancelled.
 
-        What is lost where nothing follows for long is not found by what follows.
+        Long pauses test the recovery of a lost message when no later one reveals the gap.
         """
         while True:
             await asyncio.sleep(self._rng.uniform(*self._pace_s))
@@ -148,9 +148,9 @@ class Customer(Person):
         self.say(f"{self.user}-{self._count}", more=more)
 
     async def burst(self, count: int) -> None:
-        """Write much at once, without waiting for each answer as the client does.
+        """Send many messages at once, bypassing the client's wait for each ACK.
 
-        What is not acknowledged soon the client sends again, under the same client ids.
+        The client resends the unacknowledged ones with the same client ids.
         """
         texts = [f"{self.user}-{self._count + number}" for number in range(1, count + 1)]
         self._count += count

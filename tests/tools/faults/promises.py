@@ -1,7 +1,7 @@
-"""The command line of ``scripts/promises``: how soon what is lost on its way is there all the same.
+"""The command line of ``scripts/promises``: measures how fast lost messages are recovered.
 
-Two nodes and two forwarders; a customer writes on n1, the desk is on n2. Times are taken from the
-acknowledgement until the desk has the message. Links can be cut and can lose single frames.
+Two nodes and two forwarders; a customer writes on n1, and the desk is on n2. Times run from the
+acknowledgement until the desk has the message. Links can be cut and can drop single frames.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from tests.tools.faults.site import INWARD, OUTWARD, Site
 from zmqchat.protocol.client_events import Key
 
 CHAT = b"m/"
-UNDER_WAY = 200  # messages, when a forwarder dies
+IN_FLIGHT = 200  # messages, when a forwarder dies
 
 Measure = Callable[[Site], Coroutine[Any, Any, float]]
 
@@ -33,7 +33,7 @@ _users = (f"customer{number}" for number in itertools.count(1))
 
 
 class Timed(V1Client):
-    """A client that notes when each message and each acknowledgement came."""
+    """A client that records the arrival time of each message and acknowledgement."""
 
     def __init__(self, user: str) -> None:
         super().__init__(user)
@@ -49,25 +49,25 @@ class Timed(V1Client):
             self.acked_at.setdefault(event["data"]["clientId"], now)
 
     async def write(self, text: str) -> float:
-        """Send a message, and return when it was acknowledged."""
+        """Send a message, and return the time of its acknowledgement."""
         await self.say(text, client_id=text)
         await until(f"{text} acknowledged", lambda: text in self.acked_at, lambda: self.events)
         return self.acked_at[text]
 
     async def shows(self, text: str) -> float:
-        """Wait until a message is shown, and return when it was."""
+        """Wait for a message, and return its arrival time."""
         await until(f"{text} shown", lambda: text in self.shown_at, lambda: self.events[-3:])
         return self.shown_at[text]
 
     def shown_of(self, user: str) -> list[str]:
-        """What a user has written, without the name, in the order in which it was shown."""
+        """A user's messages in order of arrival, without the user's name."""
         return [text.removeprefix(f"{user} ") for text in self.shown_at if text.startswith(user)]
 
 
 @asynccontextmanager
 async def pair(site: Site) -> AsyncIterator[tuple[Timed, Timed]]:
-    """Mend the site; connect a customer to n1 and the desk to n2, which hears n1 on both ways."""
-    await site.mend()
+    """Repair the site, connect a customer to n1 and the desk to n2, and check both forwarders."""
+    await site.repair()
     customer = await Timed(next(_users)).start(site.cluster.url_of["n1"])
     desk = await Timed(DESK).start(site.cluster.url_of["n2"])
     try:
@@ -80,10 +80,10 @@ async def pair(site: Site) -> AsyncIterator[tuple[Timed, Timed]]:
 
 
 async def _both_ways_carry(site: Site, customer: Timed) -> None:
-    """Write until n2 is reached through each forwarder.
+    """Send messages until n2 is reached through each forwarder.
 
-    Then the first frames of an origin are over, too: they ask for a recheck, which would find what
-    is lost later.
+    This also gets past an origin's first frames, which trigger a recheck that would recover the
+    message under test too early.
     """
     links = site.links(["n2"], ends=[INWARD])
     before = [link.carried[CHAT] for link in links]
@@ -96,7 +96,7 @@ async def _both_ways_carry(site: Site, customer: Timed) -> None:
 
 
 async def _lose(site: Site, customer: Timed, text: str) -> float:
-    """Write a message whose copies on both ways to n2 are lost; return when it was acknowledged."""
+    """Send a message, drop both copies to n2, and return the time of its acknowledgement."""
     links = site.links(["n2"], ends=[INWARD])
     before = [link.lost for link in links]
     for link in links:
@@ -111,7 +111,7 @@ async def _lose(site: Site, customer: Timed, text: str) -> float:
 
 
 async def lost_in_the_middle(site: Site) -> float:
-    """From the acknowledgement of the message after it, which is shown after it."""
+    """Drop a message that another one follows; timed from the second one's acknowledgement."""
     async with pair(site) as (customer, desk):
         await _lose(site, customer, f"{customer.user} lost")
         followed_at = await customer.write(f"{customer.user} next")
@@ -121,7 +121,7 @@ async def lost_in_the_middle(site: Site) -> float:
 
 
 async def lost_at_the_end(site: Site) -> float:
-    """Nothing follows; the next beat tells that something was sent."""
+    """Drop the last message, so that only the next heartbeat reveals the gap."""
     async with pair(site) as (customer, desk):
         acked_at = await _lose(site, customer, f"{customer.user} last")
         return await desk.shows(f"{customer.user} last") - acked_at
@@ -138,7 +138,7 @@ async def never_published(site: Site) -> float:
 
 
 async def without_forwarders(site: Site) -> float:
-    """The longest of five, written at different moments between two rechecks."""
+    """The slowest of five messages, sent at different times between two rechecks."""
     async with pair(site) as (customer, desk):
         site.cluster.kill(*site.cluster.forwarders)
         delays = []
@@ -151,16 +151,16 @@ async def without_forwarders(site: Site) -> float:
 
 
 async def one_forwarder_dies(site: Site, victim: str) -> int:
-    """Kill it with messages under way, which all come in order; return how many were recovered."""
+    """Kill a forwarder under load, check the order, and return the number of recovered messages."""
     async with pair(site) as (customer, desk):
         before = await _recovered(site)
-        for number in range(UNDER_WAY):
+        for number in range(IN_FLIGHT):
             await customer.say(f"{customer.user} {number}", client_id=f"{number}")
-            if number == UNDER_WAY // 2:
+            if number == IN_FLIGHT // 2:
                 site.cluster.kill(victim)
             await asyncio.sleep(0.002)
-        await desk.shows(f"{customer.user} {UNDER_WAY - 1}")
-        assert desk.shown_of(customer.user)[-UNDER_WAY:] == list(map(str, range(UNDER_WAY)))
+        await desk.shows(f"{customer.user} {IN_FLIGHT - 1}")
+        assert desk.shown_of(customer.user)[-IN_FLIGHT:] == list(map(str, range(IN_FLIGHT)))
         return await _recovered(site) - before
 
 
@@ -172,7 +172,7 @@ async def _recovered(site: Site) -> int:
     return int(float(match[1]))
 
 
-# What is lost, how it is measured, and the promise in seconds.
+# Each failure, its measurement, and its limit in seconds.
 PROMISES: tuple[tuple[str, Measure, float], ...] = (
     ("a frame in the middle: after the next one", lost_in_the_middle, 0.15),
     ("the frame of the last message", lost_at_the_end, 1.0),
@@ -184,12 +184,12 @@ PROMISES: tuple[tuple[str, Measure, float], ...] = (
 @click.command()
 @click.option("--runs", default=3, show_default=True, type=click.IntRange(1))
 def main(runs: int) -> None:
-    """Lose messages of a real cluster on purpose, and time how soon they are there.
+    """Drop messages in a local cluster, and measure the time to recover them.
 
-    Exit code 1 if it took longer than promised.
+    Exits with 1 if a limit is exceeded.
     """
     table = Table(title="Seconds from the acknowledgement until the other node's client has it")
-    for name in ("what is lost", "there after", "promised"):
+    for name in ("failure", "there after", "promised"):
         table.add_column(name)
     broken = False
     with tempfile.TemporaryDirectory(prefix="promises-") as folder:

@@ -11,7 +11,7 @@ from rich.table import Table
 
 from tests.tools.faults.run import QUIET_S, Broken, Outcome
 
-SHOWN = 5  # examples of each kind of mistake
+SHOWN = 5  # examples per kind of violation
 
 
 def as_data(outcome: Outcome) -> dict[str, Any]:
@@ -42,7 +42,7 @@ def as_data(outcome: Outcome) -> dict[str, Any]:
 
 
 def _by_fault(outcome: Outcome) -> dict[str, dict[str, float]]:
-    """Tell of each kind of fault how often it came, and the slowest messages of its time."""
+    """For each kind of fault, its count and the slowest messages during it."""
     history = outcome.history
     acks = {text: at - history.sent_at[text] for text, at in history.acked_at.items()}
     delays = history.delays()
@@ -60,7 +60,7 @@ def _by_fault(outcome: Outcome) -> dict[str, dict[str, float]]:
 
 
 def _slowest(broken: Broken, since: dict[str, float], took: dict[str, float]) -> float:
-    """The longest that took anything which began while something was broken."""
+    """The longest duration of any operation that began during a fault."""
     within = (
         took[text]
         for text, at in since.items()
@@ -84,7 +84,7 @@ def show(outcome: Outcome, console: Console) -> None:
         times = (f"{row[name]:.2f} s" for name in ("slowest_ack_s", "slowest_shown_s"))
         table.add_row(kind, str(row["count"]), *times)
     console.print(table)
-    table = Table("what", "figure", title="What came of it")
+    table = Table("what", "figure", title="Results")
     for name, value in data.items():
         if name != "faults":
             table.add_row(name.replace("_", " "), _in_words(value))
@@ -98,9 +98,9 @@ def show(outcome: Outcome, console: Console) -> None:
 
 
 def complaints(outcome: Outcome) -> Iterable[str]:
-    """Tell what is wrong, with a few examples of each kind."""
+    """Describe the violations, with a few examples of each kind."""
     if outcome.caught_up_s is None:
-        yield f"somebody still missed something {QUIET_S:g} s after everything was mended"
+        yield f"messages were still missing {QUIET_S:g} s after the last repair"
     for kind, found in outcome.verdict._asdict().items():
         for example in found[:SHOWN]:
             yield f"{kind.replace('_', ' ')}: {example}"

@@ -18,10 +18,10 @@ from tests.tools.faults.history import History
 from tests.tools.faults.people import Customer, Desk, Person
 from tests.tools.faults.site import Site, Taken
 
-READY_S = 30.0  # for everybody to be connected
-QUIET_S = 60.0  # for everybody to have everything when nothing is broken any more
+READY_S = 30.0  # timeout for all clients to connect
+QUIET_S = 60.0  # timeout for all clients to catch up after the last repair
 POLL_S = 0.2
-TRIES = 5  # of finding a fault whose victims are free
+TRIES = 5  # attempts to find a fault with an unclaimed target
 
 
 class Plan(NamedTuple):
@@ -51,7 +51,7 @@ class Outcome(NamedTuple):
     history: History
     verdict: Verdict
     broken: list[Broken]
-    caught_up_s: float | None  # after the last fault was mended; None: not within `QUIET_S`
+    caught_up_s: float | None  # after the last fault was repaired; None: not within `QUIET_S`
     began: float
 
     @property
@@ -61,7 +61,7 @@ class Outcome(NamedTuple):
 
 
 class Warnings(logging.Handler):
-    """Notes what clients say of nodes, as that a message came again: there should be nothing."""
+    """Collects client warnings, such as duplicate messages. There must be none."""
 
     def __init__(self, history: History) -> None:
         super().__init__(logging.WARNING)
@@ -107,22 +107,22 @@ class Run:
             await _until(self._all_connected, READY_S)
             writing = [group.create_task(one.write()) for one in self._customers]
             async with asyncio.TaskGroup() as faults:
-                await self._break_things(faults)
-                # The last messages are written while something is broken still.
+                await self._inject_faults(faults)
+                # The last messages are sent while a fault is still active.
                 for task in writing:
                     task.cancel()
                 self._desk.answering = False
-            mended = now()
+            repaired = now()
             caught_up = await _until(self._all_shown, QUIET_S)
-            caught_up_s = now() - mended if caught_up else None
+            caught_up_s = now() - repaired if caught_up else None
             for task in staying:
                 task.cancel()
         rows = await asyncio.to_thread(self._site.database.rows)
         verdict = check(self.history, rows)
         return Outcome(self._plan, self.history, verdict, self._broken, caught_up_s, began)
 
-    async def _break_things(self, faults: asyncio.TaskGroup) -> None:
-        """Begin faults until the time is over."""
+    async def _inject_faults(self, faults: asyncio.TaskGroup) -> None:
+        """Start faults until the time is up."""
         scene = Scene(
             self._site,
             self.history,
@@ -133,11 +133,11 @@ class Run:
         loop = asyncio.get_running_loop()
         over = loop.time() + self._plan.seconds
         while loop.time() < over:
-            faults.create_task(self._break_one(scene))
+            faults.create_task(self._inject_fault(scene))
             await asyncio.sleep(min(self._plan.every_s, max(0.0, over - loop.time())))
 
-    async def _break_one(self, scene: Scene) -> None:
-        """Let one fault happen, another one if its victims are taken."""
+    async def _inject_fault(self, scene: Scene) -> None:
+        """Inject one fault; choose another if its targets are claimed."""
         now = asyncio.get_running_loop().time
         for _ in range(TRIES):
             name = scene.rng.choice(list(self._plan.faults))
@@ -153,7 +153,7 @@ class Run:
         return all(one.node for one in self._people)
 
     async def _all_shown(self) -> bool:
-        """Whether everything is acknowledged, and everybody shows every head."""
+        """Whether all messages are acknowledged and all clients have caught up."""
         if not await self._all_connected() or any(one.unsent for one in self._people):
             return False
         heads = await asyncio.to_thread(self._site.database.heads)
@@ -166,7 +166,7 @@ class Run:
 
 
 async def _until(done: Callable[[], Awaitable[bool]], within_s: float) -> bool:
-    """Wait until something is so; False if it takes too long."""
+    """Wait for a condition; return False on timeout."""
     give_up_at = asyncio.get_running_loop().time() + within_s
     while not (is_done := await done()):
         if asyncio.get_running_loop().time() > give_up_at:

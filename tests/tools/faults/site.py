@@ -1,8 +1,7 @@
-"""A cluster whose every link can be broken.
+"""A cluster in which every link can be broken.
 
-Each node has a configuration of its own that leads it to links instead of forwarders. A fault
-claims what it breaks, so that two faults do not break the same thing; one node is always left
-alone.
+Each node has a separate configuration that routes it to the forwarders through links. A fault
+claims its target, so that no two faults share one. One node always stays healthy.
 """
 
 from __future__ import annotations
@@ -20,9 +19,9 @@ from tests.support.processes import ClusterProcesses
 from tests.support.resource import Resource
 from tests.tools.faults.databases import Database
 from tests.tools.faults.links import HOST, Link, Network
-from tests.tools.faults.wires import Wire, problem_of_wires
+from tests.tools.faults.wires import Wire, namespace_problem
 
-INWARD, OUTWARD = "xpub", "xsub"  # the ends of a forwarder that bring frames and take them
+INWARD, OUTWARD = "xpub", "xsub"  # the forwarder sockets that a node receives from and sends to
 ENDS = (INWARD, OUTWARD)
 SUPERVISOR_PAUSE_S = 0.5
 
@@ -34,8 +33,8 @@ class Taken(Exception):  # noqa: N818 - a state of the site
 class Site(Resource):
     """A running cluster with forwarders.
 
-    ``lossy`` links can lose single frames, and cost more. A ``shared`` site serves several tests.
-    With ``wires`` each node has a network of its own, where this machine allows it.
+    ``lossy`` links can drop single frames, but are slower. A ``shared`` site serves several tests.
+    With ``wires`` each node runs in a network namespace, if the machine allows it.
     """
 
     def __init__(
@@ -61,14 +60,16 @@ class Site(Resource):
             own_config=self._own_config,
             own_argv=self._own_argv,
             shared=shared,
-            operators=["127.0.0.1", "10.0.0.0/8"],  # a wired node is asked from its network's end
+            operators=["127.0.0.1", "10.0.0.0/8"],  # includes our end of each wire
             **settings,
         )
         self._lossy = lossy
         self._links: dict[tuple[str, str, str], Link] = {}  # by node, forwarder and end
         self.database_links: dict[str, Link] = {}  # by node; none if the database is a file
         self.wires: dict[str, Wire] = {}  # by node
-        self.wires_problem = problem_of_wires() if wires else "no networks were asked for"
+        self.wires_problem = (
+            namespace_problem() if wires else "network namespaces were not requested"
+        )
         self._wire_count = 0 if self.wires_problem else nodes
         self._claimed: set[str] = set()
 
@@ -81,7 +82,7 @@ class Site(Resource):
                 yield
 
     def urls(self) -> Mapping[str, str]:
-        """Where the nodes are whose processes run; one of them may be frozen."""
+        """The URLs of the running nodes, including frozen ones."""
         processes = self.cluster.processes
         return {
             name: self.cluster.url_of[name]
@@ -91,7 +92,7 @@ class Site(Resource):
 
     @property
     def missing(self) -> Mapping[str, str]:
-        """Faults that this site cannot have, and why."""
+        """Unsupported faults, each with the reason."""
         wireless = {"pull-wire": self.wires_problem} if self.wires_problem else {}
         return {**self.database.missing, **wireless}
 
@@ -101,7 +102,7 @@ class Site(Resource):
         forwarders: Sequence[str] | None = None,
         ends: Sequence[str] = ENDS,
     ) -> list[Link]:
-        """Links of these nodes to these ends of these forwarders, or of all and to all."""
+        """The links that match the given nodes, forwarders and ends; by default all."""
         wanted = itertools.product(
             nodes or self.cluster.nodes, forwarders or self.cluster.forwarders, ends
         )
@@ -109,7 +110,7 @@ class Site(Resource):
 
     @contextlib.contextmanager
     def claim(self, rng: random.Random, names: Sequence[str], *, leave: int = 0) -> Iterator[str]:
-        """Have one of these things alone; raise `Taken` unless more than ``leave`` are free."""
+        """Claim one of these targets; raise `Taken` unless more than ``leave`` are free."""
         free = [name for name in names if name not in self._claimed]
         if len(free) <= leave:
             raise Taken(", ".join(names))
@@ -121,7 +122,7 @@ class Site(Resource):
             self._claimed.discard(name)
 
     async def revive(self, name: str) -> None:
-        """Start a process again, as a supervisor does: until it stays."""
+        """Restart a process until it stays up, as a supervisor does."""
         while True:
             self.cluster.launch(name)
             try:
@@ -133,8 +134,8 @@ class Site(Resource):
             else:
                 return
 
-    async def mend(self) -> None:
-        """Heal and start what is broken, and wait until every node hears every other."""
+    async def repair(self) -> None:
+        """Heal all links, restart dead processes, and wait until the mesh is complete."""
         for link in (*self._links.values(), *self.database_links.values()):
             link.heal()
         for wire in self.wires.values():
@@ -145,7 +146,7 @@ class Site(Resource):
         await asyncio.to_thread(self.cluster.await_whole)
 
     def _own_config(self, node: str, config: dict[str, Any]) -> dict[str, Any]:
-        """Lead a node to links of its own, at our end of its wire if it has one."""
+        """Route a node through separate links, at our end of its wire if it has one."""
         host = HOST
         if (wire := self.wires.get(node)) is not None:
             host = wire.near

@@ -1,8 +1,8 @@
-"""A network namespace for each node, joined to ours by a cable that can be pulled.
+"""A network namespace for each node, joined to ours by a virtual cable that can be pulled.
 
-On a pulled cable packets vanish and neither end is told: connections stay until they time out, and
-data is retransmitted when the cable is back. A `Link` cannot show that, since this machine's kernel
-goes on answering for it. `problem_of_wires` tells if namespaces cannot be made here.
+A pulled cable drops packets silently: connections stay open until they time out, and data is
+retransmitted when the cable is back. A `Link` cannot simulate that, because the kernel keeps
+acknowledging its packets. `namespace_problem` checks that namespaces are available.
 """
 
 from __future__ import annotations
@@ -30,11 +30,11 @@ class Wire(Resource):
         network = f"10.{random.randrange(64, 128)}.{random.randrange(256)}"
         self.near, self.far = f"{network}.{4 * number + 1}", f"{network}.{4 * number + 2}"
         self._name = f"zmqchat-{os.getpid()}-{number}"
-        self._device = f"zc{os.getpid() % 10**7}n{number}"  # the kernel takes 15 characters
+        self._device = f"zc{os.getpid() % 10**7}n{number}"  # the kernel's limit is 15 characters
 
     @property
     def inside(self) -> Sequence[str]:
-        """What stands before a command that is to run in the node's network."""
+        """The prefix that runs a command in the node's namespace."""
         return ("ip", "netns", "exec", self._name)
 
     def held(self) -> Iterator[None]:
@@ -53,7 +53,7 @@ class Wire(Resource):
 
     @contextlib.contextmanager
     def pulled(self) -> Iterator[None]:
-        """Let every packet vanish while the block runs."""
+        """Drop all packets while the block runs."""
         _run("ip", "link", "set", self._device, "down")
         try:
             yield
@@ -64,7 +64,7 @@ class Wire(Resource):
         """Let packets through again."""
         _run("ip", "link", "set", self._device, "up")
 
-    def try_out(self) -> None:
+    def check_connectivity(self) -> None:
         """Connect from inside to here; raise CalledProcessError if that is not possible."""
         with socket.create_server((self.near, 0)) as server:
             port = server.getsockname()[1]
@@ -72,16 +72,16 @@ class Wire(Resource):
 
 
 @functools.cache
-def problem_of_wires() -> str | None:
-    """Tell why there can be no wires here, or None."""
+def namespace_problem() -> str | None:
+    """Return the reason why network namespaces are unavailable, or None."""
     if os.geteuid() != 0 or shutil.which("ip") is None:
         return "network namespaces need root, and the command ip"
     try:
         with Wire(0) as wire:
-            wire.try_out()
+            wire.check_connectivity()
     except subprocess.SubprocessError as error:
-        told = getattr(error, "stderr", None) or str(error)
-        return f"no network namespaces: {told.strip()}"
+        output = getattr(error, "stderr", None) or str(error)
+        return f"no network namespaces: {output.strip()}"
     return None
 
 

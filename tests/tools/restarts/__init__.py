@@ -1,1 +1,1 @@
-"""What ``scripts/restarts`` runs: nodes and forwarders that go and come back under clients."""
+"""The scenarios of ``scripts/restarts``: nodes and forwarders restart under client load."""

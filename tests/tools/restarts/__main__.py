@@ -32,8 +32,8 @@ STORM_FIGURES = (
     "meanwhile",
     "customers' messages before, ms",
     "meanwhile",
-    "told offline",
-    "MiB of a node before / at most",
+    "reported offline",
+    "node memory before / peak, MiB",
 )
 
 
@@ -70,20 +70,20 @@ def _median_and_most(seconds: Sequence[float]) -> str:
 
 @click.group()
 def main() -> None:
-    """Stop, kill and freeze nodes and forwarders of a real cluster, and see what desks are told.
+    """Stop, kill and freeze nodes and forwarders of a local cluster, and check presence.
 
-    Exit code 1 if a desk was told something wrong.
+    Exits with 1 if a desk received incorrect presence.
     """
 
 
 @main.command()
 @click.option(
-    "--kills", "count", default=20, show_default=True, type=click.IntRange(1), help="In each mesh."
+    "--kills", "count", default=20, show_default=True, type=click.IntRange(1), help="Per topology."
 )
 def kills(count: int) -> None:
-    """Kill and freeze nodes of a cluster of five, in both kinds of mesh.
+    """Kill and freeze nodes of a five-node cluster, in both topologies.
 
-    With two forwarders, as many nodes again are killed while one of these restarts.
+    With two forwarders, the kills are repeated while one forwarder restarts.
     """
 
     async def kill_and_freeze(cluster: ClusterProcesses) -> tuple[list[str], int]:
@@ -117,7 +117,7 @@ def kills(count: int) -> None:
         "frozen: not online",
         "wrong",
     )
-    _show("Seconds until the last desk knows; median / most", columns, *rows)
+    _show("Seconds until the last desk knows; median / max", columns, *rows)
     raise SystemExit(bool(wrong))
 
 
@@ -143,7 +143,7 @@ def forwarder(away: float) -> None:
 @main.command()
 @click.option("--clients", default=500, show_default=True, type=click.IntRange(3))
 def rolling(clients: int) -> None:
-    """Restart three nodes in turn under clients, in both kinds of mesh."""
+    """Restart three nodes in turn under client load, in both topologies."""
 
     async def roll(cluster: ClusterProcesses) -> Rolled:
         crowd = Crowd(cluster, clients)
@@ -159,7 +159,7 @@ def rolling(clients: int) -> None:
         losses, wrong = str(len(found.outages_s)), str(len(found.mistakes))
         rows.append([topology, losses, _median_and_most(found.outages_s), wrong])
         mistakes += found.mistakes
-    columns = ("mesh", "losses", "median / most", "mistakes at desks")
+    columns = ("mesh", "losses", "median / max", "presence errors")
     _show("Seconds from the loss of a socket to the next connection", columns, *rows)
     for mistake in mistakes:
         click.echo(mistake)
@@ -168,12 +168,12 @@ def rolling(clients: int) -> None:
 
 @main.command()
 @click.option("--arriving", "arrive", default=5000, show_default=True, type=click.IntRange(1))
-@click.option("--within", default=5.0, show_default=True, help="Seconds in which they arrive.")
+@click.option("--within", default=5.0, show_default=True, help="Arrival period in seconds.")
 @click.option("--returning", "come_back", default=3000, show_default=True, type=click.IntRange(1))
 def storm(arrive: int, within: float, come_back: int) -> None:
-    """Let customers arrive within seconds at three nodes, and others lose theirs.
+    """Measure connection storms: mass arrival at three nodes, and failover from a dead node.
 
-    All limits are those of a new installation: each customer has an address of its own.
+    Limits are the defaults; each customer has a separate IP address.
     """
     storms: dict[str, Callable[[ClusterProcesses], Coroutine[Any, Any, Storm]]] = {
         f"{arrive} arrive within {within:g} s": lambda cluster: arriving(cluster, arrive, within),
@@ -184,20 +184,20 @@ def storm(arrive: int, within: float, come_back: int) -> None:
         with _cluster(3, "forwarder", 2, limits={}) as cluster:
             found.append(asyncio.run(begin(cluster)))
     figures = zip(STORM_FIGURES, *map(_figures, found), strict=True)
-    _show("Storms; median / 99th percentile / most", ("", *storms), *figures)
-    raise SystemExit(any(one.told_offline for one in found))
+    _show("Storms; median / 99th percentile / max", ("", *storms), *figures)
+    raise SystemExit(any(one.reported_offline for one in found))
 
 
 def _figures(storm: Storm) -> list[str]:
-    """What `STORM_FIGURES` names."""
+    """The values for `STORM_FIGURES`."""
     quiet, busy = storm.quiet, storm.busy
     spreads = (quiet.agent_s, busy.agent_s, quiet.customer_s, busy.customer_s)
     return [
         " / ".join(f"{seconds:.2f}" for seconds in Spread.of(storm.arrival.waits_s())),
         str(storm.arrival.refused),
         *(" / ".join(f"{1000 * seconds:.0f}" for seconds in one) for one in spreads),
-        str(storm.told_offline),
-        f"{quiet.most_mib:.0f} / {busy.most_mib:.0f}",
+        str(storm.reported_offline),
+        f"{quiet.peak_mib:.0f} / {busy.peak_mib:.0f}",
     ]
 
 

@@ -26,19 +26,19 @@ from tests.support.client import (
 )
 from zmqchat.protocol.client_events import Key
 
-FIRST_WAIT_S = 0.5  # at most, after the first failure; twice as much after each further one
+FIRST_WAIT_S = 0.5  # maximum delay after the first failure; doubles with each further one
 LIST_PAGE = 1000
 
 
 class OnlineList:
-    """One node's list of who is online, and the changes it told of, each with its time."""
+    """One node's online list, and the changes that it reported, with their times."""
 
     def __init__(self) -> None:
         self.changes: list[tuple[float, Event]] = []
         self._listed: Event = {"data": [], "unknown": [], "listVersion": -1}
 
     async def read(self, url: str) -> None:
-        """Load the list as it is; changes may have come before."""
+        """Load the current list; changes may have arrived already."""
         self._listed = await answer(f"{url}/api/online?limit={LIST_PAGE}")
 
     def on_event(self, event: Event) -> None:
@@ -47,7 +47,7 @@ class OnlineList:
 
     @property
     def shown(self) -> dict[str, str]:
-        """Those who are not offline, and whether they are online or unknown."""
+        """The users who are online or unknown, with their status."""
         shown = dict.fromkeys(self._listed["data"], "online")
         shown |= dict.fromkeys(self._listed["unknown"], "unknown")
         for _, event in self.changes:
@@ -59,13 +59,13 @@ class OnlineList:
         return shown
 
     def told(self, user: str, *lists: str) -> float | None:
-        """When it was first told that a user is in one of these lists of an event."""
+        """The time of the first event that had the user in one of these lists."""
         times = (at for at, event in self.changes for name in lists if user in event[name])
         return next(times, None)
 
 
 class Reconnecting:
-    """A user who reconnects until `stop`; ``urls`` tells where the nodes are, or were last."""
+    """A user who reconnects until `stop`. ``urls`` has the last known node addresses."""
 
     def __init__(
         self,
@@ -88,7 +88,7 @@ class Reconnecting:
         return self
 
     async def stop(self) -> None:
-        """Disconnect for good; raises what went wrong before, if anything did."""
+        """Disconnect permanently, and raise any earlier error."""
         assert self._running is not None
         self._running.cancel()
         await asyncio.wait([self._running])
@@ -96,14 +96,14 @@ class Reconnecting:
             self._running.result()
 
     def gone_for_s(self, now: float) -> float:
-        """For how long it has not been connected; 0 if it is."""
+        """Seconds since the disconnect; 0 while connected."""
         return 0.0 if self.lost_at is None else now - self.lost_at
 
     def on_event(self, event: Event) -> None:
-        """Take an event of the present connection."""
+        """Handle an event on the current connection."""
 
     async def on_connected(self, address: str) -> None:
-        """Do what a page does with a new connection."""
+        """Set up a new connection, as a page does."""
 
     async def _run(self, connection: PageConnection) -> None:
         loop = asyncio.get_running_loop()
@@ -119,7 +119,7 @@ class Reconnecting:
             await connection.close()
 
     async def _reconnect(self, url: str | None) -> PageConnection:
-        """Go where a node says; wait longer after each time that none could be reached."""
+        """Connect to the address that a node returns, with backoff after failures."""
         failures = 0
         if url is None:
             await self._back_off(failures)
@@ -135,7 +135,7 @@ class Reconnecting:
         await asyncio.sleep(self._rng.random() * FIRST_WAIT_S * 2**failures)
 
     async def _address(self, url: str | None) -> str:
-        """Ask a node where to connect, and if it does not answer the next."""
+        """Request a WebSocket address, trying each node in turn."""
         urls = self._urls()
         others = self._rng.sample(urls, len(urls))
         for one in [url, *others] if url is not None else others:
@@ -166,7 +166,7 @@ async def _time_to_leave(connection: PageConnection) -> str | None:
 
 
 class ReconnectingDesk(Reconnecting):
-    """A desk that reads the list of each node it comes to; ``look`` is called after each change."""
+    """A desk that reloads the online list on each connect, and calls ``look`` after each change."""
 
     def __init__(
         self,
@@ -175,7 +175,7 @@ class ReconnectingDesk(Reconnecting):
         look: Callable[[ReconnectingDesk], None],
     ) -> None:
         super().__init__(DESK, urls, rng, V1)
-        self.list = OnlineList()  # as the present node tells it
+        self.list = OnlineList()  # from the current node
         self._look = look
 
     def on_event(self, event: Event) -> None:

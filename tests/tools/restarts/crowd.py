@@ -1,9 +1,8 @@
-"""Thousands of pages in a process of their own, so that they delay nobody whose messages are timed.
+"""Thousands of simulated pages, in a separate process so that they don't delay timed clients.
 
-A page does what the real one does (``zmqchat/web/pages/net/connection.js``): it asks the nodes it
-knows for an address, and waits at random, longer after each failure. It is made of less, since it
-shares the machine with the nodes. Each comes from an address of its own in 127.0.0.0/8, so that the
-nodes can have the limits they have anywhere.
+Like the real page (``zmqchat/web/pages/net/connection.js``), each requests an address from the
+known nodes, with randomised backoff. It is minimal, since it shares the machine with the nodes.
+Each has a separate address in 127.0.0.0/8, so that the nodes can use their default limits.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ from zmqchat.protocol.client_events import Key
 FIRST_WAIT_S = 0.5  # at most, before the first attempt after a loss
 LONGEST_WAIT_S = 30.0
 HANDSHAKE_S = 20.0
-STEADY_S = 5.0  # a connection that lasted so long was a good one
+STEADY_S = 5.0  # a connection that lasts this long counts as stable
 
 
 class Visit(NamedTuple):
@@ -40,7 +39,7 @@ class Visit(NamedTuple):
 
 
 class Arrival(NamedTuple):
-    """What a crowd went through until all of it was connected."""
+    """Connection statistics of a crowd."""
 
     visits: list[Visit]
     refused: int  # attempts that failed
@@ -50,7 +49,7 @@ class Arrival(NamedTuple):
 
 
 class Crowd:
-    """Customers c0, c1 … in another process, as seen from here."""
+    """Controls the customers c0, c1 … in another process."""
 
     def __init__(self, pipe: Connection) -> None:
         self._pipe = pipe
@@ -58,7 +57,7 @@ class Crowd:
     @classmethod
     @contextmanager
     def of(cls, urls: Sequence[str], customers: int) -> Iterator[Self]:
-        """Begin with pages that know these nodes; they end with the block."""
+        """Run pages that know these nodes, for the duration of the block."""
         here, there = multiprocessing.Pipe()
         spawn = multiprocessing.get_context("spawn")
         process = spawn.Process(target=_live, args=(there, urls, customers), daemon=True)
@@ -70,12 +69,12 @@ class Crowd:
             process.join()
 
     async def arrives(self, within_s: float, home: str | None = None) -> Arrival:
-        """Connect all, beginning within so many seconds; to one node, if its url is given."""
+        """Connect all pages, spread over the given time; to one node if its URL is given."""
         self._pipe.send((within_s, home))
         return await self._result()
 
     async def returns(self) -> Arrival:
-        """Wait until all have lost their connection, and have another one."""
+        """Wait until all pages have disconnected and reconnected."""
         return await self._result()
 
     async def _result(self) -> Arrival:
@@ -150,7 +149,7 @@ class _Page(picows.WSListener):
         raise ConnectionError("no node answers")
 
     async def _ask(self, url: str) -> str:
-        """Do what `tests.support.client.ask_address` does at a higher price."""
+        """A cheaper version of `tests.support.client.ask_address`."""
         place = urlsplit(url)
         reader, writer = await asyncio.open_connection(
             place.hostname, place.port, local_addr=(self._source, 0)
@@ -172,14 +171,14 @@ def _live(pipe: Connection, urls: Sequence[str], customers: int) -> None:
 
 
 async def _serve(pipe: Connection, pages: Sequence[_Page]) -> None:
-    """Let the pages live as the other end of the pipe says, until this process is killed."""
+    """Execute commands from the pipe until this process is killed."""
     within_s, home = await asyncio.to_thread(pipe.recv)
     async with asyncio.TaskGroup() as living:
         for number, page in enumerate(pages):
             living.create_task(page.live(within_s * number / len(pages), home))
         while True:
             await until(
-                "all pages connected anew",
+                "all pages reconnected",
                 lambda: all(page.connected and page.visits for page in pages),
                 lambda: sum(not page.connected for page in pages),
             )
@@ -187,7 +186,7 @@ async def _serve(pipe: Connection, pages: Sequence[_Page]) -> None:
 
 
 def _arrival(pages: Sequence[_Page]) -> Arrival:
-    """Take what has happened since the last time."""
+    """Collect the statistics since the last call."""
     found = Arrival(
         [visit for page in pages for visit in page.visits], sum(p.refused for p in pages)
     )

@@ -1,7 +1,7 @@
-"""Forwarders that are killed and started again, as desks see it.
+"""Presence while forwarders are killed and restarted.
 
-While the only one is away no node hears another, and users come, leave, and move to the other node.
-When it is back, every desk must learn of each of them.
+While the only forwarder is down, the nodes are isolated, and users connect, leave and change nodes.
+When it returns, every desk must learn of each change.
 """
 
 from __future__ import annotations
@@ -21,16 +21,16 @@ ESTABLISHED = "01"
 
 
 class Absence(NamedTuple):
-    """Seconds until the last desk knew, and who was wrongly told as offline."""
+    """Seconds until the last desk was notified, and the users wrongly reported as offline."""
 
-    unknown_s: float  # after it went: users of the other node
-    whole_s: float  # after it came back: everybody who is connected is online
-    left_s: float  # after it came back: who left meanwhile is offline
+    unknown_s: float  # from the kill until the other node's users are unknown
+    whole_s: float  # from the restart until all connected users are online
+    left_s: float  # from the restart until the users who left are offline
     wrong: set[str]
 
 
 async def take_away(scene: Scene, seconds: float) -> Absence:
-    """Kill the forwarder of a scene of two nodes, and start it again after so many seconds."""
+    """Kill the only forwarder of two nodes, and restart it after the given time."""
     loop, cluster = asyncio.get_running_loop(), scene.cluster
     for user in ("there", "leaves", "moves"):
         await scene.enters(user, THERE)
@@ -84,7 +84,7 @@ async def all_connected(cluster: ClusterProcesses, name: str) -> None:
 
 
 def _connections(cluster: ClusterProcesses, name: str) -> int:
-    """Count those that are open at a forwarder, on Linux."""
+    """Count a forwarder's open connections. Linux only."""
     ports = {int(endpoint.rsplit(":", 1)[1]) for endpoint in cluster.endpoints(name)}
     rows = [row.split() for row in Path("/proc/net/tcp").read_text().splitlines()[1:]]
     return sum(
@@ -105,6 +105,6 @@ def _online(desk: Desk) -> set[str]:
 
 
 def _as_listed(desk: Desk) -> tuple[list[str], list[str]]:
-    """What REST is to say where a desk shows this."""
+    """The REST response that matches a desk's list."""
     shown = sorted(desk.list.shown)
     return shown, [user for user in shown if desk.list.shown[user] == "unknown"]

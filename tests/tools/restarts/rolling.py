@@ -15,15 +15,14 @@ from tests.support.processes import ClusterProcesses
 from tests.tools.restarts.clients import Reconnecting, ReconnectingDesk
 from zmqchat.cluster.online import LINGER_S
 
-AT_ONCE = 20  # clients that connect at the same time in the beginning
+CONCURRENT_CONNECTS = 20  # concurrent connects at startup
 POLL_S = 0.05
 
 
 class Rolled(NamedTuple):
-    """Seconds from each loss of a socket to the next connection, and mistakes.
+    """Reconnect times in seconds, and presence errors.
 
-    A mistake is a desk that did not show customers who were connected, or gone for less than the
-    linger.
+    It is an error if a desk omits a customer who is connected or within the linger period.
     """
 
     outages_s: list[float]
@@ -50,8 +49,8 @@ class Crowd:
         for desk, url in zip(self._desks, urls, strict=True):
             await desk.start(url)
         customers = list(self._customers.values())
-        for first in range(0, len(customers), AT_ONCE):
-            some = enumerate(customers[first : first + AT_ONCE], first)
+        for first in range(0, len(customers), CONCURRENT_CONNECTS):
+            some = enumerate(customers[first : first + CONCURRENT_CONNECTS], first)
             await asyncio.gather(*(one.start(urls[i % len(urls)]) for i, one in some))
         await self._agrees()
         self._watched = True
@@ -72,7 +71,7 @@ class Crowd:
 
     @property
     def rolled(self) -> Rolled:
-        """What the restarts have cost until now."""
+        """The results of the restarts so far."""
         return Rolled([s for one in self._all for s in one.outages_s], self._mistakes)
 
     async def stop(self) -> None:
@@ -87,7 +86,7 @@ class Crowd:
         return self._cluster.urls
 
     def _look(self, desk: ReconnectingDesk) -> None:
-        """Note who should be shown and is not."""
+        """Record the customers that a desk wrongly omits."""
         if not self._watched:
             return
         now = asyncio.get_running_loop().time()

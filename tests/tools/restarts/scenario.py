@@ -14,7 +14,7 @@ from tests.support.client import DESK, Event, V1Client, answer, until
 from tests.support.processes import ClusterProcesses
 from tests.tools.restarts.clients import OnlineList
 
-MOVES_AFTER_S = 0.5  # so soon a page has found another node
+MOVES_AFTER_S = 0.5  # time that a page needs to find another node
 
 SETTINGS: dict[str, Any] = {"sessions": {"agent": "many"}}  # of the cluster: desks on all nodes
 
@@ -42,7 +42,7 @@ class Scene:
     def __init__(self, cluster: ClusterProcesses, survivor: str = "n1") -> None:
         self.cluster = cluster
         self.desks: dict[str, Desk] = {}  # by node
-        self.gone: list[tuple[str, float]] = []  # who died with a node, and when
+        self.gone: list[tuple[str, float]] = []  # users lost with a node, and when
         self._survivor = survivor
         self._customers: dict[str, V1Client] = {}
         self._rounds = 0
@@ -56,7 +56,7 @@ class Scene:
         return self
 
     async def enters(self, user: str, node: str) -> V1Client:
-        """Let a customer connect to a node, as a page that lost its connection does, too."""
+        """Connect or reconnect a customer to a node."""
         client = await V1Client(user).start(self.cluster.url_of[node])
         self._customers[user] = client
         return client
@@ -92,9 +92,9 @@ class Scene:
         return self._latest(gone, "unknown", "closed") - killed_at
 
     async def freeze(self, user: str, victim: str) -> float:
-        """Freeze a node with a new customer, and let it go on once all desks know.
+        """Freeze a node with a new customer, and resume it once all desks have noticed.
 
-        Returns as `kill` does.
+        The result is the same as for `kill`.
         """
         await self.enters(user, victim)
         await self.agrees()
@@ -108,14 +108,14 @@ class Scene:
         return hidden_s
 
     async def agrees(self) -> None:
-        """Wait until every desk shows every customer who is connected as online, nobody else."""
+        """Wait until every desk shows exactly the connected customers as online."""
         expected = dict.fromkeys(self._customers, "online")
         await self.every_desk(
             f"{sorted(expected)} online", lambda desk: desk.list.shown == expected
         )
 
     async def listed(self) -> dict[str, tuple[list[str], list[str]]]:
-        """What each node says over REST: who is not offline, and who of them is unknown."""
+        """Each node's REST view: the users who are not offline, and the unknown ones among them."""
         found = {
             name: await answer(f"{self.cluster.url_of[name]}/api/online") for name in self.desks
         }
@@ -123,11 +123,11 @@ class Scene:
 
     @property
     def online(self) -> list[str]:
-        """The customers who are connected, in the order of names."""
+        """The connected customers, sorted by name."""
         return sorted(self._customers)
 
     def closed_wrongly(self) -> set[str]:
-        """Customers who are connected, now or again, and were told as offline meanwhile."""
+        """Connected customers who were reported as offline at some point."""
         return {
             user
             for user in self._customers
@@ -136,7 +136,7 @@ class Scene:
         }
 
     def offline_after_s(self) -> list[float]:
-        """After how many seconds each who died with a node was offline for the last desk."""
+        """Per user lost with a node, the seconds until the last desk showed them as offline."""
         return [self._latest(user, "closed") - killed_at for user, killed_at in self.gone]
 
     async def close(self) -> None:
@@ -144,9 +144,9 @@ class Scene:
             await client.close()
 
     async def all_told(self, user: str, *lists: str) -> None:
-        """Wait until every desk was told that a user is in one of these lists of an event."""
+        """Wait until every desk has received an event with the user in one of these lists."""
         await self.every_desk(
-            f"{user} told as {lists}", lambda desk: desk.list.told(user, *lists) is not None
+            f"{user} reported as {lists}", lambda desk: desk.list.told(user, *lists) is not None
         )
 
     async def every_desk(self, what: str, condition: Callable[[Desk], bool]) -> None:
@@ -157,6 +157,6 @@ class Scene:
         )
 
     def _latest(self, user: str, *lists: str) -> float:
-        """When the last of the desks that were told was told."""
+        """The time of the last desk's notification."""
         times = (desk.list.told(user, *lists) for desk in self.desks.values())
         return max(at for at in times if at is not None)

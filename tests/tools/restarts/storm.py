@@ -1,6 +1,6 @@
-"""Thousands of customers who come at once, while an agent and a few customers are at work.
+"""Thousands of customers connect at once, while an agent and a few customers are chatting.
 
-They open their pages within seconds, or the node dies that all of them are on.
+They either open their pages within seconds, or lose the node that they all use.
 """
 
 from __future__ import annotations
@@ -19,34 +19,34 @@ from tests.tools.simulation.measure import Spread
 from zmqchat.protocol.client_events import Key
 
 AGENT_ON, WORKERS_ON, VICTIM = "n1", "n2", "n3"
-WORKERS = 5  # customers at work
-PAUSE_S = 0.1  # from one message of each of them to the next, and from answer to answer
+WORKERS = 5  # customers who chat during the storm
+PAUSE_S = 0.1  # interval between messages, per customer and direction
 QUIET_S = 5.0  # measured before a storm
-CONNECTS_PER_S = 300  # where no storm is wanted
+CONNECTS_PER_S = 300  # a rate that causes no storm
 POLL_S = 0.1
 
 T = TypeVar("T")
 
 
 class Period(NamedTuple):
-    """What those at work saw for a while."""
+    """Latency and memory use during a period."""
 
     agent_s: Spread  # from the agent's sending of a message to its arrival at a customer
     customer_s: Spread  # the other way
-    most_mib: float  # resident memory of the largest node
+    peak_mib: float  # resident memory of the largest node
 
 
 class Storm(NamedTuple):
-    """What a storm was like for those in it and for the others."""
+    """The results of a storm, for the crowd and for the chatting clients."""
 
     arrival: Arrival
     quiet: Period
     busy: Period  # until all were connected
-    told_offline: int  # customers whom the agent saw offline, though all of them came, or came back
+    reported_offline: int  # customers wrongly reported as offline
 
 
 class _Worker(V1Client):
-    """Times the messages of others that arrive; the agent also keeps who is online."""
+    """Times incoming messages; the agent also tracks presence."""
 
     def __init__(self, user: str, sent_at: dict[str, float]) -> None:
         super().__init__(user)
@@ -94,23 +94,23 @@ class Work:
             await asyncio.sleep(PAUSE_S / WORKERS)
 
     async def during(self, something: Awaitable[T]) -> tuple[T, Period]:
-        """Await something, and see what those at work notice of it."""
+        """Measure the chat while awaiting an operation."""
         for one in (self._agent, *self._customers):
             one.delays_s.clear()
-        most_mib = 0.0
+        peak_mib = 0.0
         task = asyncio.ensure_future(something)
         while not task.done():
-            most_mib = max(most_mib, *self._mib())
+            peak_mib = max(peak_mib, *self._mib())
             await asyncio.wait([task], timeout=POLL_S)
         to_customers = itertools.chain.from_iterable(one.delays_s for one in self._customers)
         agent_s, customer_s = Spread.of(to_customers), Spread.of(self._agent.delays_s)
-        return task.result(), Period(agent_s, customer_s, most_mib)
+        return task.result(), Period(agent_s, customer_s, peak_mib)
 
     def _mib(self) -> Sequence[float]:
         return [self._cluster.processes[name].rss_kib() / 1024 for name in (AGENT_ON, WORKERS_ON)]
 
     async def all_online(self, customers: int) -> int:
-        """Wait until the agent sees so many online; return how many it was told as offline."""
+        """Wait until the agent sees all customers online; return how many were reported offline."""
         expected = customers + WORKERS
         await until(
             f"{expected} customers online",
@@ -121,7 +121,7 @@ class Work:
 
 
 async def arriving(cluster: ClusterProcesses, customers: int, within_s: float) -> Storm:
-    """Let customers open their pages within so many seconds."""
+    """Connect the customers within the given time."""
     with Crowd.of(cluster.urls, customers) as crowd:
         async with Work.going_on(cluster) as work:
             _, quiet = await work.during(asyncio.sleep(QUIET_S))

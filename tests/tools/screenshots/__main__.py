@@ -17,7 +17,7 @@ PATIENCE_MS = 20_000
 WIDE = {"viewport": {"width": 1100, "height": 760}}
 PHONE = {"viewport": {"width": 390, "height": 760}, "has_touch": True, "is_mobile": True}
 
-# What is told of a look in a picture's name, and what makes it.
+# Each variant's file name suffix and browser settings.
 LOOKS: dict[str, dict[str, Any]] = {
     "light": {**WIDE, "color_scheme": "light"},
     "dark": {**WIDE, "color_scheme": "dark"},
@@ -37,11 +37,13 @@ NARROW = {"viewport": {"width": 440, "height": 740}}
 
 
 @click.command()
+@click.option("--folder", default=FOLDER, type=click.Path(path_type=Path), help="Output folder.")
 @click.option(
-    "--folder", default=FOLDER, type=click.Path(path_type=Path), help="Where to put them."
-)
-@click.option(
-    "--language", default="en", type=click.Choice(list(TALKS)), show_default=True, help="Of pages."
+    "--language",
+    default="en",
+    type=click.Choice(list(TALKS)),
+    show_default=True,
+    help="Page language.",
 )
 def main(folder: Path, language: str) -> None:
     """Take pictures of the customer's page, the desk, the sign-in and the widget.
@@ -56,7 +58,7 @@ def main(folder: Path, language: str) -> None:
             with tempfile.TemporaryDirectory() as scratch, stage(Path(scratch)) as (shop, urls):
                 for name, page in Story(browser, shop, urls, language, settings).pictures():
                     path = folder / f"{name}-{look}.png"
-                    for frame in page.frames:  # what passes by is over the rest
+                    for frame in page.frames:  # transient elements would cover the content
                         expect(frame.locator(".toast")).to_have_count(0)
                     page.screenshot(path=path)
                     click.echo(path)

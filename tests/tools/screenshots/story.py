@@ -42,7 +42,7 @@ TALKS = {
 
 
 class Story:
-    """All pages, in one language and one look."""
+    """All pages, in one language and one theme."""
 
     def __init__(
         self, browser: Browser, shop: Shop, urls: list[str], language: str, look: dict[str, Any]
@@ -59,7 +59,7 @@ class Story:
         self._language = language
 
     def pictures(self) -> Iterator[tuple[str, Page]]:
-        """Play it, and yield each page worth a picture with its name."""
+        """Play the conversation, and yield each page to capture with its name."""
         others, (name, asks), note, answer, thanks = self._talk
         for other, text in others:
             self._visits(other, text)
@@ -109,7 +109,7 @@ class Story:
         expect(page.locator(".message[data-state=stored]").last).to_contain_text(text)
 
     def shop(self, look: str) -> Page:
-        """Chat with a shop that has a look of its own, by attributes of its tag."""
+        """Chat with a shop whose widget is themed by tag attributes."""
         name, text = self._talk[0][0]
         return self._on_the_site(name, text, look)
 
@@ -126,6 +126,6 @@ class Story:
 
 @contextlib.contextmanager
 def stage(folder: Path) -> Iterator[tuple[Shop, list[str]]]:
-    """Run what the story needs: a site's server, and two nodes that keep accounts."""
+    """Run a site's web server, and two nodes in accounts mode."""
     with shop_and_cluster(folder) as (shop, cluster):
         yield shop, list(cluster.urls)

@@ -12,17 +12,17 @@ from rich.console import Console
 from rich.table import Table
 
 from tests.tools.simulation import plot
-from tests.tools.simulation.measure import Case, Row, crash, make_world, mended, quiet
+from tests.tools.simulation.measure import Case, Row, convergence_time, crash, make_world, quiet
 from tests.tools.simulation.timeline import SimulationError
 from tests.tools.simulation.world import World
 from zmqchat.cluster.engine import beat_interval_s
 
-DIRECT_MOST = 50  # nodes in a direct mesh; above that forwarders are the better choice
-TROUBLE_S = 30.0
-TROUBLE_MOST = 100  # nodes, with faults at random: each is checked at every step
+MAX_DIRECT_NODES = 50  # nodes in a direct mesh; above that forwarders are the better choice
+FAULTS_S = 30.0
+MAX_FAULT_NODES = 100  # nodes, with faults at random: each is checked at every step
 
 QUICK = [
-    *(Case(nodes, 0.0, nodes <= DIRECT_MOST, 20.0) for nodes in (3, 10, 100)),
+    *(Case(nodes, 0.0, nodes <= MAX_DIRECT_NODES, 20.0) for nodes in (3, 10, 100)),
     *(Case(nodes, 0.0, direct=False, seconds=20.0) for nodes in (3, 10)),
     *(Case(nodes, 0.3, direct=False, seconds=60.0) for nodes in (3, 10, 100)),
     Case(10, 0.5, direct=False, seconds=60.0),
@@ -36,13 +36,15 @@ FULL = [
 
 
 def run(case: Case, seed: int) -> Row:
-    """Simulate one case, each part in a world of its own."""
+    """Simulate one case, each measurement in a fresh world."""
     flow = quiet(_world(case, seed), case.seconds)
     if case.loss:
         return Row(case, flow, None, None)
     found = crash(_world(case, seed))
-    mended_s = mended(_world(case, seed), TROUBLE_S) if case.nodes <= TROUBLE_MOST else None
-    return Row(case, flow, found, mended_s)
+    converged_s = (
+        convergence_time(_world(case, seed), FAULTS_S) if case.nodes <= MAX_FAULT_NODES else None
+    )
+    return Row(case, flow, found, converged_s)
 
 
 def _world(case: Case, seed: int) -> World:
@@ -63,11 +65,11 @@ def show(rows: list[Row], console: Console) -> None:
         "join or leave visible",
         "crash: unknown",
         "crash: down",
-        "views equal after trouble",
-        "B/s a node",
+        "converged after faults",
+        "B/s per node",
     ):
         table.add_column(name, justify="right")
-    for case, flow, found, mended_s in rows:
+    for case, flow, found, converged_s in rows:
         table.add_row(
             str(case.nodes),
             f"{beat_interval_s(case.nodes):g}",
@@ -78,7 +80,7 @@ def show(rows: list[Row], console: Console) -> None:
             _three(flow.visible),
             _three(found.unknown) if found else "",
             _three(found.down) if found else "",
-            f"{mended_s:.2f}" if mended_s is not None else "",
+            f"{converged_s:.2f}" if converged_s is not None else "",
             f"{flow.bytes_per_second:,.0f}",
         )
     console.print(table)
@@ -90,12 +92,14 @@ def _three(values: tuple[float, float, float]) -> str:
 
 @click.command()
 @click.option("--full", is_flag=True, help="Up to 1000 nodes and 300 s: takes about an hour.")
-@click.option("--nodes", type=click.IntRange(2, 1000), help="Only a cluster of so many nodes.")
+@click.option("--nodes", type=click.IntRange(2, 1000), help="Simulate only this cluster size.")
 @click.option("--loss", type=click.FloatRange(0, 0.9), default=0.0, help="With --nodes. [0]")
 @click.option("--seconds", type=click.FloatRange(1), default=20.0, help="With --nodes. [20]")
 @click.option("--direct", is_flag=True, help="With --nodes: without forwarders.")
-@click.option("--seed", type=int, default=1, show_default=True, help="The same is the same run.")
-@click.option("--plot", "plot_to", type=click.Path(path_type=Path), help="Draw it to a file.")
+@click.option("--seed", type=int, default=1, show_default=True, help="Random seed.")
+@click.option(
+    "--plot", "plot_to", type=click.Path(path_type=Path), help="Save a plot to this file."
+)
 def main(
     *,
     full: bool,
@@ -106,7 +110,7 @@ def main(
     seed: int,
     plot_to: Path | None,
 ) -> None:
-    """Simulate clusters and print how fast and how right their presence is."""
+    """Simulate clusters, and print the latency and accuracy of presence."""
     console = Console(width=160 if not sys.stdout.isatty() else None)
     cases = FULL if full else QUICK
     if nodes is not None:
@@ -122,7 +126,7 @@ def main(
     show(rows, console)
     if plot_to is not None:
         plot.draw(rows, plot_to)
-        console.print(f"drawn to {plot_to}")
+        console.print(f"plot saved to {plot_to}")
 
 
 if __name__ == "__main__":

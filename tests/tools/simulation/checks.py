@@ -1,9 +1,9 @@
 """Invariants, checked whenever something changes.
 
 - The known version of a node's log never decreases, and its content is what the origin had then.
-- Sessions of a life that is over are dropped.
-- The changes that agents are told add up to the list, and nobody is in one of them twice.
-- Nobody is told offline who has a settled session on a node that the teller sees alive.
+- Sessions of an ended incarnation are dropped.
+- The changes sent to agents add up to the list, and no change lists a user twice.
+- A node never reports a user as offline who has a settled session on a peer that it sees alive.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from zmqchat.cluster.online import LINGER_S, OnlineChange, OnlineStatus
 from zmqchat.cluster.session_log import session_hash
 from zmqchat.protocol.mesh_frames import SessionEntry
 
-SETTLED_S = LINGER_S  # a session younger than that may not have been heard of
+SETTLED_S = LINGER_S  # a newer session may not have propagated yet
 
 
 class Checks(Watcher):
@@ -34,7 +34,7 @@ class Checks(Watcher):
         self._versions: dict[
             tuple[int, int], tuple[int, int]
         ] = {}  # (viewer, node) -> inc, version
-        self._shown: dict[int, dict[str, OnlineStatus]] = {}  # viewer -> as its agents were told
+        self._shown: dict[int, dict[str, OnlineStatus]] = {}  # viewer -> its agents' view
         for host in world.hosts.values():
             self.on_start(host)
         world.watchers.append(self)
@@ -68,14 +68,14 @@ class Checks(Watcher):
         sessions = host.engine.peer_logs.sessions(node)
         content = functools.reduce(int.__xor__, map(session_hash, sessions), 0)
         if not truth[version] == known_hash == content:
-            self._world.fail(f"{where} with other sessions than were there")
+            self._world.fail(f"{where} with the wrong sessions")
         before = self._versions.get((host.number, node), (0, 0))
         if (member.incarnation, version) < before:
             self._world.fail(f"{where} after {before}")
         self._versions[host.number, node] = member.incarnation, version
 
     def on_member_event(self, host: Host, event: MemberEvent) -> None:
-        """Count deaths, and see that nothing is left of lives that are over."""
+        """Count deaths, and check that ended incarnations leave no sessions."""
         if event.transition is Transition.DOWN:
             dead = self._world.hosts[event.node]
             self.deaths += 1
@@ -91,23 +91,23 @@ class Checks(Watcher):
             **dict.fromkeys(change.unknown, OnlineStatus.UNKNOWN),
         }
         if len(new) != len(change.opened) + len(change.closed) + len(change.unknown):
-            self._world.fail(f"{host.number} tells somebody twice")
+            self._world.fail(f"{host.number} reports a user twice")
         for user, state in new.items():
             if shown.get(user, OnlineStatus.OFFLINE) is state:
-                self._world.fail(f"{host.number} tells {user} {state.value} again")
+                self._world.fail(f"{host.number} reports {user} {state.value} again")
             shown[user] = state
             if state is OnlineStatus.OFFLINE:
                 del shown[user]
                 self._may_be_offline(host, user)
         if shown != host.engine.online.users:
-            self._world.fail(f"{host.number} tells another list than it keeps")
+            self._world.fail(f"{host.number} reports changes that don't match its list")
 
     def _may_be_offline(self, host: Host, user: str) -> None:
         for session, home in self._homes.get(user, {}).items():
             if self._world.now - self._opened[session] < SETTLED_S:
                 continue
             if home is host:
-                self._world.fail(f"{host.number} tells {user} offline, whom it serves")
+                self._world.fail(f"{host.number} reports {user} offline, whom it serves")
             member = host.engine.members.get(home.number)
             if (
                 member is not None
@@ -115,15 +115,15 @@ class Checks(Watcher):
                 and member.incarnation == home.engine.incarnation
                 and host.engine.sync.requester.target(home.number) is None
             ):
-                self._world.fail(f"{host.number} tells {user} offline, who is on {home.number}")
+                self._world.fail(f"{host.number} reports {user} offline, who is on {home.number}")
 
     def _no_sessions(self, host: Host, node: int) -> None:
         if host.engine.peer_logs.sessions(node):
-            self._world.fail(f"{host.number} keeps sessions of {node}, whose life is over")
+            self._world.fail(f"{host.number} keeps sessions of {node}, whose incarnation ended")
 
 
 def disagreement(world: World) -> str | None:
-    """Tell where the views of the nodes differ from the truth, if they do anywhere."""
+    """Describe a difference between a node's view and the true state, if there is one."""
     running = [host for host in world.hosts.values() if host.running]
     online = {user for host in running for user in host.sessions.values()}
     for viewer in running:
@@ -143,7 +143,7 @@ def disagreement(world: World) -> str | None:
 
 
 def expect_agreement(world: World) -> None:
-    """Let time pass until all views are right: two intervals and half a second at the most."""
+    """Run until all views are correct, for at most two intervals plus half a second."""
     running = sum(host.running for host in world.hosts.values())
     within = 2 * beat_interval_s(running) + 0.5
     start = world.now

@@ -9,14 +9,14 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from tests.tools.simulation.checks import Checks, expect_agreement
+from tests.tools.simulation.random_faults import RandomFaults
 from tests.tools.simulation.timeline import Host, Watcher
-from tests.tools.simulation.trouble import Trouble
 from tests.tools.simulation.world import World
 from zmqchat.cluster.members import RELAYS, MemberEvent, Transition
 
-CHANGES = 40  # sessions opened and closed to see how soon that is known
+CHANGES = 40  # sessions opened and closed to measure propagation
 CHANGES_EVERY_S = 0.23
-MOST_HOMES = 40  # nodes that have sessions: each costs memory at every other
+MAX_SESSION_NODES = 40  # nodes that have sessions: each costs memory at every other
 CRASHES = 5  # one after the other
 
 
@@ -41,7 +41,7 @@ class Spread(NamedTuple):
 
 
 class Quiet(NamedTuple):
-    """Figures of a cluster without faults but loss, while users come and go."""
+    """Results under user churn, with frame loss as the only fault."""
 
     false_deaths: int
     visible: Spread  # a session's opening or closing, at each other node
@@ -66,12 +66,12 @@ class Case(NamedTuple):
 
 
 class Row(NamedTuple):
-    """What came out of a case."""
+    """The results of a case."""
 
     case: Case
     quiet: Quiet
     crash: Crash | None
-    mended_s: float | None
+    converged_s: float | None
 
 
 class _Visibility(Watcher):
@@ -93,7 +93,7 @@ class _Visibility(Watcher):
         self._waiting.setdefault(node, {})[self._versions[node]] = self._world.now
 
     def on_log(self, host: Host, node: int) -> None:
-        """Note the versions that a node has come to know."""
+        """Record the versions that a node has received."""
         version, _ = host.engine.peer_logs.version(node)
         known = self._known.get((host.number, node), 0)
         if version <= known:
@@ -104,7 +104,7 @@ class _Visibility(Watcher):
             self.seconds.append(self._world.now - changed_at[one])
 
     def missing(self, nodes: int) -> int:
-        """How many changes have not reached how many nodes, in all."""
+        """The number of (change, node) pairs that are still undelivered."""
         return sum(self._versions.values()) * (nodes - 1) - len(self.seconds)
 
 
@@ -140,7 +140,7 @@ def make_world(
     guards_pauses: bool = True,
     decode_each: bool = False,
 ) -> World:
-    """Make a settled cluster; the collector is not to walk its millions of objects."""
+    """Create a settled cluster, and exempt its millions of objects from garbage collection."""
     gc.disable()
     world = World(
         nodes,
@@ -157,10 +157,10 @@ def make_world(
 
 
 def quiet(world: World, seconds: float) -> Quiet:
-    """Let users come and go for a while, and nothing else."""
+    """Simulate user churn without faults."""
     checks, visibility = Checks(world), _Visibility(world)
     rng = random.Random(world.seed)
-    homes = list(world.hosts.values())[:MOST_HOMES]
+    homes = list(world.hosts.values())[:MAX_SESSION_NODES]
     end = world.now + seconds
     first_bytes = world.bytes
     for number in range(CHANGES):
@@ -196,11 +196,11 @@ def crash(world: World, *, paused: bool = False) -> Crash:
     return Crash(Spread.of(detection.unknown), Spread.of(detection.down))
 
 
-def mended(world: World, seconds: float) -> float:
+def convergence_time(world: World, seconds: float) -> float:
     Checks(world)
-    trouble = Trouble(world, world.seed)
-    trouble.make(seconds)
-    trouble.mend()
+    faults = RandomFaults(world, world.seed)
+    faults.make(seconds)
+    faults.repair()
     start = world.now
     expect_agreement(world)
     return world.now - start

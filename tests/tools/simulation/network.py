@@ -22,14 +22,14 @@ Source = int | str  # a node's number, or a forwarder's name
 
 
 class Pipe:
-    """The state of one direction between a source and a node, if it is not simply working."""
+    """The state of an impaired one-way link from a source to a node."""
 
     __slots__ = ("carries", "loss", "queue")
 
     def __init__(self) -> None:
         self.carries = True
-        self.loss = 0.0  # share of frames that get lost, each by itself
-        self.queue: deque[Any] | None = None  # what waits while nobody reads
+        self.loss = 0.0  # probability of losing each frame
+        self.queue: deque[Any] | None = None  # frames queued during a stall
 
     @property
     def works(self) -> bool:
@@ -37,7 +37,7 @@ class Pipe:
 
 
 class Network:
-    """Which nodes, by their numbers, hear which, and with what delay."""
+    """Connectivity and delays between numbered nodes."""
 
     def __init__(self, forwarders: Iterable[str], rng: random.Random) -> None:
         self.forwarders = dict.fromkeys(forwarders, True)  # name -> whether it runs
@@ -60,7 +60,7 @@ class Network:
         return self._delays[node]
 
     def sources(self, origin: int) -> list[Source]:
-        """Where a frame of a node comes from, for those who receive it."""
+        """The sources through which a node's frames reach other nodes."""
         if self.direct:
             return [origin]
         return [
@@ -70,11 +70,11 @@ class Network:
         ]
 
     def pipe(self, source: Source, node: int) -> Pipe:
-        """The pipe between two, to be changed; call `changed` afterwards."""
+        """Return a pipe for modification; call `changed` afterwards."""
         return self._pipes.setdefault((source, node), Pipe())
 
     def find(self, source: Source, node: int) -> Pipe | None:
-        """The pipe between two if there is something about it."""
+        """Return the pipe if it is impaired."""
         return self._pipes.get((source, node))
 
     def changed(self) -> None:
@@ -92,7 +92,7 @@ class Network:
         return (node, forwarder) in self._mute
 
     def routes(self, source: Source) -> list[tuple[float, list[int]]]:
-        """Who hears a source through a working pipe, by delay."""
+        """The nodes with a healthy pipe from a source, grouped by delay."""
         if source not in self._routes:
             groups: dict[float, list[int]] = {delay: [] for delay in DELAYS_S}
             for node, delay in self._delays.items():
@@ -101,8 +101,8 @@ class Network:
             self._routes[source] = list(groups.items())
         return self._routes[source]
 
-    def troubled(self, source: Source) -> Iterator[tuple[int, Pipe]]:
-        """Yield the pipes of a source that have something about them."""
+    def impaired(self, source: Source) -> Iterator[tuple[int, Pipe]]:
+        """Yield the impaired pipes of a source."""
         for (start, node), pipe in self._pipes.items():
             if start == source:
                 yield node, pipe

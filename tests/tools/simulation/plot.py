@@ -34,7 +34,7 @@ def draw(rows: Sequence[Row], path: Path) -> None:
         traffic.plot(nodes, [row.quiet.bytes_per_second / 1000 for row in some], "o-", label=label)
     for axes, title, unit in (
         (visible, "join or leave visible everywhere, p99", "s"),
-        (found, "crash found out, p99", "s"),
+        (found, "crash detected, p99", "s"),
         (traffic, "received by a node", "kB/s"),
     ):
         axes.set(title=title, xlabel="nodes", ylabel=unit, xscale="log")

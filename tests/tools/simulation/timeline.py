@@ -62,19 +62,19 @@ class Watcher:
     """An observer of all nodes; see `checks` and `measure`."""
 
     def on_member_event(self, host: Host, event: MemberEvent) -> None:
-        """A node's life changed in a host's eyes."""
+        """A host saw a peer change state."""
 
     def on_online_change(self, host: Host, change: OnlineChange) -> None:
-        """A host told its agents of a change."""
+        """A host notified its agents of a presence change."""
 
     def on_log(self, host: Host, node: int) -> None:
-        """A host may have applied something of a node's log."""
+        """A host may have applied entries of a node's log."""
 
     def on_own(self, host: Host, session: int, user: str, *, opened: bool) -> None:
         """A session opened or closed on a host."""
 
     def on_start(self, host: Host) -> None:
-        """A life of a host began."""
+        """A host started a new incarnation."""
 
 
 class Timeline:
@@ -110,11 +110,11 @@ class Timeline:
         self.now = end
 
     def fail(self, what: str) -> None:
-        """Give up, telling how to see it again."""
+        """Raise an error with the seed and the last events."""
         events = "\n".join(f"  {at:10.4f} {text}" for at, text in self.last_events)
         raise SimulationError(f"{what}\nseed {self.seed}, {self.now:.4f} s, last events:\n{events}")
 
     def note(self, text: str) -> None:
-        """Remember an event, for the trace and for whoever reads a failure."""
+        """Record an event for the trace and for failure reports."""
         self.last_events.append((self.now, text))
         self._trace.update(f"{self.now:.6f} {text}\n".encode())

@@ -26,9 +26,9 @@ from zmqchat.protocol.mesh_frames import (
     State,
 )
 
-LOST_LINK_S = 0.0015  # until the other end of a killed process is told
+LOST_LINK_S = 0.0015  # until peers notice a killed process
 REFUSED_S = 0.25
-HEARTBEAT_TIMEOUT_S = 1.5  # until the other end of a stopped process is told
+HEARTBEAT_TIMEOUT_S = 1.5  # until peers notice a paused process
 TIMER_LATE_S = 0.000001
 FIRST_INCARNATION = 1_790_000_000_000  # as large as real ones, which are milliseconds
 
@@ -63,16 +63,16 @@ class World(Timeline):
         self._relays = relays
         self._guards_pauses = guards_pauses
         self._next_session = itertools.count(1)
-        self._given_up: set[int] = set()  # nodes that forwarders told as lost, until they are back
+        self._given_up: set[int] = set()  # nodes that forwarders currently report as lost
         for number in range(1, nodes + 1):
             self.hosts[number] = Host(number)
             self.network.join(number)
         for host in self.hosts.values():
             self._begin(host, incarnation=FIRST_INCARNATION, settled=nodes)
-        self._acquaint()
+        self._exchange_heartbeats()
 
-    def _acquaint(self) -> None:
-        """Let everybody have heard everybody once."""
+    def _exchange_heartbeats(self) -> None:
+        """Deliver one heartbeat from every node to every other."""
         beat = Beat(int(beat_interval_s(len(self.hosts)) * 1000), 0, 0, 0, State.UP, 0)
         headers = [
             Header(number, host.engine.incarnation, 0) for number, host in self.hosts.items()
@@ -82,13 +82,13 @@ class World(Timeline):
             for header in headers:
                 if header.node != host.number:
                     members.on_beat(header.node, header.incarnation, beat, self.now)
-            members.events.clear()  # it is no news to anybody
+            members.events.clear()  # the initial membership is not a change
             self._schedule_wake(host)
 
     # Processes.
 
     def start(self, number: int) -> None:
-        """Start a node, new or dead, as a new life."""
+        """Start a new or dead node as a new incarnation."""
         host = self.hosts.get(number)
         if host is None:
             host = self.hosts[number] = Host(number)
@@ -124,7 +124,7 @@ class World(Timeline):
             watcher.on_start(host)
 
     def kill(self, number: int) -> None:
-        """End a process without a word; its ports are closed by the system."""
+        """Kill a process; the operating system closes its ports."""
         self.note(f"kill {number}")
         host = self.hosts[number]
         self._end(host)
@@ -134,7 +134,7 @@ class World(Timeline):
                 self.after(REFUSED_S, self._refuse, other, number, host.engine.incarnation)
 
     def leave(self, number: int) -> None:
-        """End a process in good order."""
+        """Stop a process gracefully."""
         self.note(f"leave {number}")
         host = self.hosts[number]
         self._apply(host, host.engine.leave(self.clock(host)))
@@ -151,7 +151,7 @@ class World(Timeline):
                 watcher.on_own(host, session, user, opened=False)
 
     def pause(self, number: int) -> None:
-        """Stop a process (SIGSTOP); what it is sent waits, as far as there is room."""
+        """Pause a process (SIGSTOP); its frames are queued up to the high-water mark."""
         self.note(f"pause {number}")
         host = self.hosts[number]
         host.listens = False
@@ -165,7 +165,7 @@ class World(Timeline):
             self._lose_link(host.number, other.number, 0.0)
 
     def resume(self, number: int) -> None:
-        """Let a stopped process go on: first with what waits."""
+        """Resume a paused process, starting with its backlog."""
         self.note(f"resume {number}")
         host = self.hosts[number]
         paused_s = self.now - host.paused_at
@@ -186,7 +186,7 @@ class World(Timeline):
         self._schedule_wake(host)
 
     def jump_clock(self, number: int, seconds: float) -> None:
-        """Let a node's clock be ahead of the others' from now on."""
+        """Move a node's clock forward."""
         self.note(f"clock of {number} jumps by {seconds} s")
         host = self.hosts[number]
         host.clock_ahead_s += seconds
@@ -223,20 +223,20 @@ class World(Timeline):
     # Links.
 
     def cut(self, source: Source, number: int, *, silent: bool = False) -> None:
-        """Break the way from a source to a node; it is told unless the link dies silently."""
+        """Cut the link from a source to a node, which notices unless ``silent`` is set."""
         self.note(f"cut {source} -> {number}{' silently' if silent else ''}")
         self.network.pipe(source, number).carries = False
         self.network.changed()
         if not silent:
-            self._tell_link(source, number, up=False)
+            self._notify_link(source, number, up=False)
 
     def heal(self, source: Source, number: int) -> None:
-        """Let a broken way be connected again, which takes a moment."""
+        """Reconnect a cut link after a short delay."""
         self.note(f"heal {source} -> {number}")
         self._reconnect(source, number)
 
     def stall(self, source: Source, number: int, seconds: float) -> None:
-        """Let a node not read a pipe for a while: it fills up, then loses what comes last."""
+        """Stall a pipe for a while: it fills up, then drops the newest frames."""
         self.note(f"stall {source} -> {number}")
         pipe = self.network.pipe(source, number)
         pipe.queue = pipe.queue if pipe.queue is not None else deque()
@@ -252,7 +252,7 @@ class World(Timeline):
                 self._lose_forwarder(host, name)
 
     def start_forwarder(self, name: str) -> None:
-        """Start it again; the nodes connect, each in its time."""
+        """Restart a forwarder; each node reconnects after a random delay."""
         self.note(f"start {name}")
         self.network.forwarders[name] = True
         for host in list(self.hosts.values()):
@@ -260,7 +260,7 @@ class World(Timeline):
                 self._reconnect_forwarder(host, name)
 
     def _lose_link(self, source: int, number: int, after_s: float) -> None:
-        """Let a node know that it lost another, which forwarders tell as long as any runs."""
+        """Notify a node that it lost a peer. With forwarders, at least one must be running."""
         if self.network.direct:
             self.network.pipe(source, number).carries = False
             self.network.changed()
@@ -268,7 +268,7 @@ class World(Timeline):
             self._given_up.add(source)
         else:
             return
-        self.after(after_s, self._tell_link, source, number, False)
+        self.after(after_s, self._notify_link, source, number, False)
 
     def _reconnect(self, source: Source, number: int) -> None:
         if not self.network.direct and isinstance(source, int):
@@ -284,13 +284,13 @@ class World(Timeline):
             return
         pipe.carries = True
         self.network.changed()
-        self._tell_link(source, number, up=True)
+        self._notify_link(source, number, up=True)
 
     def _lose_forwarder(self, host: Host, name: str) -> None:
         self.network.pipe(name, host.number).carries = False
         self.network.mute(host.number, name, muted=True)
         self.network.changed()
-        self.after(LOST_LINK_S, self._tell_link, name, host.number, False)
+        self.after(LOST_LINK_S, self._notify_link, name, host.number, False)
 
     def _reconnect_forwarder(self, host: Host, name: str) -> None:
         if self.network.forwarders[name]:
@@ -304,18 +304,18 @@ class World(Timeline):
             self.network.pipe(name, host.number).carries = True
             self.network.mute(host.number, name, muted=False)
             self.network.changed()
-            self._tell_link(name, host.number, up=True)
+            self._notify_link(name, host.number, up=True)
             if host.number in self._given_up:
                 self._given_up.remove(host.number)
                 for other in self._others(host.number):
-                    self._tell_link(host.number, other.number, up=True)
+                    self._notify_link(host.number, other.number, up=True)
 
     def _refuse(self, host: Host, number: int, incarnation: int) -> None:
         gone = self.hosts[number]
         if not gone.running and gone.engine.incarnation == incarnation and host.listens:
             self._call(host, host.engine.on_link(number, self.clock(host), up=False, refused=True))
 
-    def _tell_link(self, source: Source, number: int, up: bool) -> None:
+    def _notify_link(self, source: Source, number: int, up: bool) -> None:
         host = self.hosts[number]
         if not host.listens:
             return
@@ -346,8 +346,8 @@ class World(Timeline):
             for delay, numbers in self.network.routes(source):
                 if numbers:
                     self.at(self.now + delay, self._arrive, numbers, header, control, frame)
-            for number, pipe in self.network.troubled(source):
-                self._send_troubled(pipe, number, (header, control, frame))
+            for number, pipe in self.network.impaired(source):
+                self._send_impaired(pipe, number, (header, control, frame))
 
     def _send_one(self, source: Source, number: int, frame: FRAME) -> None:
         if number not in self.hosts:
@@ -356,9 +356,9 @@ class World(Timeline):
         if pipe is None:
             self.at(self.now + self.network.delay(number), self._arrive, (number,), *frame)
         else:
-            self._send_troubled(pipe, number, frame)
+            self._send_impaired(pipe, number, frame)
 
-    def _send_troubled(self, pipe: Pipe, number: int, frame: FRAME) -> None:
+    def _send_impaired(self, pipe: Pipe, number: int, frame: FRAME) -> None:
         if not pipe.carries or (pipe.loss and self.rng.random() < pipe.loss):
             return
         if pipe.queue is None:
@@ -408,7 +408,7 @@ class World(Timeline):
         if self._decode_each:
             decoded = host.codec.decode(frame)
             if decoded is None or isinstance(decoded[1], ChatFrame):
-                self.fail(f"a frame came out as {decoded}")
+                self.fail(f"a frame was decoded as {decoded}")
                 return
             header, control = decoded[0], decoded[1]
         self._call(host, host.engine.on_frame(header, control, self.clock(host)))
@@ -429,12 +429,12 @@ class World(Timeline):
                 for watcher in self.watchers:
                     watcher.on_member_event(host, effect)
             elif type(effect) is OnlineChange:
-                self.note(f"{host.number} tells {effect}")
+                self.note(f"{host.number} reports {effect}")
                 for watcher in self.watchers:
                     watcher.on_online_change(host, effect)
 
     def _schedule_wake(self, host: Host) -> None:
-        # A timer is never early; by sums of floats, without this, it might be for ever.
+        # Without the margin, float rounding could make a timer fire early in an endless loop.
         wake_at = max(self.now, host.engine.next_wakeup - host.clock_ahead_s + TIMER_LATE_S)
         if wake_at < host.wake_at and host.listens:
             host.wake_at = wake_at

@@ -1,6 +1,6 @@
 """Random faults: users come and go while links, processes and forwarders fail.
 
-Afterwards everything is repaired, and all views have to be right soon.
+Afterwards everything is repaired, and all views must converge.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from tests.tools.simulation.network import RECONNECT_S
 from tests.tools.simulation.world import World
 
 USERS = 12
-OWN_SESSIONS = 0.5  # chance of a user's step being an opening
-MEND_S = RECONNECT_S[1] + 0.01  # until the last link is up
+OPEN_PROBABILITY = 0.5  # probability that a user's step opens a session
+REPAIR_S = RECONNECT_S[1] + 0.01  # until the last link is up
 
 
-class Trouble:
-    """Random faults in a world, from a seed of their own."""
+class RandomFaults:
+    """Injects random faults into a world, with a separate seed."""
 
     def __init__(self, world: World, seed: int) -> None:
         self._world = world
@@ -36,7 +36,7 @@ class Trouble:
             self._makers += [self._forwarder]
 
     def make(self, seconds: float) -> None:
-        """Let users come and go, and things fail and be mended, for a while."""
+        """Simulate user churn, faults and repairs for the given time."""
         end = self._world.now + seconds
         while self._world.now < end:
             self._world.run(self._rng.expovariate(5.0))
@@ -47,25 +47,25 @@ class Trouble:
             else:
                 self._rng.choice(self._makers)()
 
-    def mend(self) -> None:
+    def repair(self) -> None:
         """Undo every fault, and wait until the last link is up."""
-        for _, mend in self._undo:
-            mend()
+        for _, repair in self._undo:
+            repair()
         self._undo = []
-        self._world.run(max(MEND_S, self._stalled_until - self._world.now))
+        self._world.run(max(REPAIR_S, self._stalled_until - self._world.now))
 
     def _user(self) -> None:
         hosts = [host for host in self._world.hosts.values() if host.listens]
         if not hosts:
             return
         host = self._rng.choice(hosts)
-        if host.sessions and self._rng.random() >= OWN_SESSIONS:
+        if host.sessions and self._rng.random() >= OPEN_PROBABILITY:
             self._world.close(host.number, self._rng.choice(list(host.sessions)))
         else:
             self._world.open(host.number, f"u{self._rng.randrange(USERS)}")
 
     def _listening(self) -> int | None:
-        """Choose a node that nothing is wrong with, unless it is the last."""
+        """Choose a healthy node, unless it is the last one."""
         touched = {node for node, _ in self._undo}
         numbers = [
             host.number
@@ -78,14 +78,14 @@ class Trouble:
         node, world = self._listening(), self._world
         if node is None:
             return
-        mends = {world.kill: world.start, world.leave: world.start, world.pause: world.resume}
+        repairs = {world.kill: world.start, world.leave: world.start, world.pause: world.resume}
         has_room = len(world.hosts) < self._most_nodes
-        fault = self._rng.choice([*mends, *([None] if has_room else [])])
+        fault = self._rng.choice([*repairs, *([None] if has_room else [])])
         if fault is None:
             world.start(max(world.hosts) + 1)
         else:
             fault(node)
-            self._undo.append((node, functools.partial(mends[fault], node)))
+            self._undo.append((node, functools.partial(repairs[fault], node)))
 
     def _link(self) -> None:
         node, source = self._listening(), self._listening()

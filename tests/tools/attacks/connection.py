@@ -1,4 +1,4 @@
-"""One TCP connection to a node, from an address of its own, that sends bytes as they are."""
+"""A raw TCP connection to a node, from a separate source address."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ _LIMITED = b'"code":"rate_limited"'
 _LENGTH = re.compile(rb"\r\nContent-Length: (\d+)\r\n", re.IGNORECASE)
 
 
-class Line:
-    """Asks by HTTP or, after `upgrade`, by WebSocket."""
+class RawConnection:
+    """Sends HTTP requests or, after `upgrade`, WebSocket frames."""
 
     def __init__(self, url: str, source: str) -> None:
         parts = urlsplit(url)
@@ -38,13 +38,13 @@ class Line:
         with contextlib.suppress(OSError):
             await self._writer.wait_closed()
 
-    async def ask(self, request: bytes) -> int:
-        """Send a request, drop the body of its answer as it comes, and return the status."""
+    async def request(self, request: bytes) -> int:
+        """Send a request, discard the response body, and return the status."""
         status, _ = await self._answer(request, keep=False)
         return status
 
     async def upgrade(self, person: Person) -> None:
-        """Become a WebSocket of ``zmqchat.v1``; the node is the only one."""
+        """Upgrade to a ``zmqchat.v1`` WebSocket. Assumes a single-node cluster."""
         request = get(f"/chatMsg/getWebSocketAddress/{person.user}", **person.headers)
         _, body = await self._answer(request, keep=True)
         address = urlsplit(json.loads(body)["data"])
@@ -68,7 +68,7 @@ class Line:
         await self._writer.drain()
 
     async def answered(self, by: bytes) -> bool:
-        """Drop what comes until that has come; return False if the event was too much."""
+        """Discard input up to the expected response; return False if the event hit a limit."""
         end = b""
         while by not in end:
             if _LIMITED in end:
@@ -118,7 +118,7 @@ def _request(method: str, path: str, headers: dict[str, str]) -> bytes:
 
 
 def frame(payload: bytes, first: int = 0x81) -> bytes:
-    """A client's frame, masked by zeros; by default a whole text."""
+    """A client frame with a zero mask; by default an unfragmented text frame."""
     size = len(payload)
     if size < 126:
         length = bytes([0x80 | size])
