@@ -42,7 +42,7 @@ def watch(times: LoopTimes) -> None:
         times.add(time.thread_time() - start)
 
     asyncio.Handle._run = timed  # type: ignore[method-assign, assignment]
-    sys.modules["uvloop"] = None  # type: ignore[assignment]  # it has handles of its own
+    sys.modules["uvloop"] = None  # type: ignore[assignment]  # it bypasses asyncio.Handle
 
 
 if __name__ == "__main__":

@@ -13,9 +13,10 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import NamedTuple
 
 from tests.tools.faults.checker import Verdict, check
-from tests.tools.faults.faults import FAULTS, Scene
+from tests.tools.faults.faults import FAULTS
 from tests.tools.faults.history import History
 from tests.tools.faults.people import Customer, Desk, Person
+from tests.tools.faults.scene import Scene
 from tests.tools.faults.site import Site, Taken
 
 READY_S = 30.0  # timeout for all clients to connect

@@ -13,7 +13,7 @@ from tests.tools.simulation.measure import Row
 def draw(rows: Sequence[Row], path: Path) -> None:
     """Draw visibility, detection and traffic over the number of nodes."""
     try:
-        import matplotlib as mpl  # noqa: PLC0415 - only who draws needs it
+        import matplotlib as mpl  # noqa: PLC0415 - an optional dependency
 
         mpl.use("Agg")
         from matplotlib import pyplot as plt  # noqa: PLC0415
