@@ -36,7 +36,7 @@ from zmqchat.store.batch import Batch
 from zmqchat.store.dialects import PASSWORD_VARIABLE, dialect_of, mysql, mysql_connections
 from zmqchat.store.dialects.base import Dialect, ErrorKind
 from zmqchat.store.migrate import SCRIPTS, inspect_database, migrate
-from zmqchat.store.models import Erasure, tables
+from zmqchat.store.models import ErasureTable, tables
 from zmqchat.store.queue import Append, Job, LogIn, Mark
 from zmqchat.store.records import AuditEntry, Side
 from zmqchat.store.transactions import open_database
@@ -488,7 +488,7 @@ async def test_a_batch_waits_for_an_erasure_that_is_under_way(place: ServerPlace
         with open_database(place.url) as transactions:
             with transactions.exclusive():
                 tombstone = {"name_hash": store.name_hash("u1"), "erased_at": 1}
-                Erasure.insert(tombstone).execute(transactions.database)
+                ErasureTable.insert(tombstone).execute(transactions.database)
                 for table in ("message", "conversation"):
                     transactions.database.execute_sql(f"DELETE FROM {table}")
                 waiting = send(store, draft("u1", "again"))

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from zmqchat.errors import StartError
-from zmqchat.store.dialects import dialect_of, sqlite
-from zmqchat.store.dialects.sqlite import network_file_system
+from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects.mounts import network_file_system
 from zmqchat.store.migrate import migrate
 
 MOUNTS = r"""
@@ -74,7 +74,7 @@ def test_a_file_on_a_network_is_refused(tmp_path: Path, monkeypatch: pytest.Monk
     (tmp_path / "link").symlink_to(far)
     mounts = tmp_path / "mounts"
     mounts.write_text(f"30 22 0:40 / {far.resolve()} rw - nfs4 server:/export rw\n")
-    monkeypatch.setattr(sqlite, "MOUNTS", mounts)
+    monkeypatch.setattr("zmqchat.store.dialects.mounts.MOUNTS", mounts)
     with pytest.raises(StartError, match=r"is on a network file system \(nfs4\).* a local disk"):
         migrate(dialect_of(f"sqlite:///{tmp_path}/link/chat.db"))
     assert list(far.iterdir()) == []

@@ -15,11 +15,12 @@ from tests.store.test_store_cost import WatchedCursor
 from tests.store.test_store_erasing import erase, exported, left
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import File, Role
-from zmqchat.store import accounts, conversations, files, models, purge
+from zmqchat.store import accounts, conversations, files, purge
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.files import MIN_BYTES
+from zmqchat.store.models import FileChunkTable, FileTable
 from zmqchat.store.queue import Append
 from zmqchat.store.records import Draft, Outcome, Stored
 from zmqchat.store.transactions import open_database
@@ -336,10 +337,10 @@ async def test_room_is_found_by_an_index(place: Place) -> None:
                 for n in range(4000)
             ]
             for some in range(0, len(rows), 1000):
-                models.File.insert_many(rows[some : some + 1000]).execute(database)
-            chunks = models.File.select(models.File.id, Value(0), Value(b"123456789"))
-            fields = [models.FileChunk.file, models.FileChunk.number, models.FileChunk.data]
-            models.FileChunk.insert_from(chunks, fields).execute(database)
+                FileTable.insert_many(rows[some : some + 1000]).execute(database)
+            chunks = FileTable.select(FileTable.id, Value(0), Value(b"123456789"))
+            fields = [FileChunkTable.file, FileChunkTable.number, FileChunkTable.data]
+            FileChunkTable.insert_from(chunks, fields).execute(database)
         begun = await store.write(files.begin, "c1", "c1")
         asked: list[tuple[str, Any]] = []
         database.query_hooks.append(lambda event: asked.append((event.sql, event.params or ())))

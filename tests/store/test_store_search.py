@@ -13,7 +13,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import paging, privacy, purge, search, search_index
 from zmqchat.store.database import Store
 from zmqchat.store.migrate import inspect_database
-from zmqchat.store.models import Conversation, Message
+from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.paging import PAGE_BYTES
 from zmqchat.store.transactions import open_database
 
@@ -364,13 +364,13 @@ async def test_a_node_of_the_previous_release_may_delete_messages(place: Place) 
         place.run("INSERT INTO indexed (conversation, seq) SELECT id, 2 FROM conversation")
         tables = ("message_tokens", "indexed", "search_text", "search_mark")
         with open_database(place.url) as transactions, transactions.write():
-            Message.delete().where(Message.seq == 1).execute(transactions.database)
+            MessageTable.delete().where(MessageTable.seq == 1).execute(transactions.database)
         counts = [place.run(f"SELECT COUNT(*) FROM {table}") for table in tables]
         assert counts == [[(1,)], [(1,)], [(1,)], [(1,)]]
         assert await texts(store, "hello") == ["hello two"]
         with open_database(place.url) as transactions, transactions.write():
-            Message.delete().execute(transactions.database)
-            Conversation.delete().execute(transactions.database)
+            MessageTable.delete().execute(transactions.database)
+            ConversationTable.delete().execute(transactions.database)
         counts = [place.run(f"SELECT COUNT(*) FROM {table}") for table in tables]
         assert counts == [[(0,)], [(0,)], [(0,)], [(0,)]]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from tests.store.stores import Place, opened
 from zmqchat.store import accounts
-from zmqchat.store.accounts import KEPT_MS
+from zmqchat.store.access_checks import KEPT_MS
 from zmqchat.store.database import Store
 from zmqchat.web.auth.authentication import COOKIE_S, RENEWAL_S
 

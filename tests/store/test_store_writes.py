@@ -357,7 +357,7 @@ async def test_ids_and_times_only_grow(place: Place) -> None:
 class StoppedClock(MessageIds):
     """Makes ids as if all were made in one millisecond."""
 
-    def take(self, now_ms: int, count: int) -> list[int]:  # noqa: ARG002, D102
+    def take(self, now_ms: int, count: int) -> list[int]:  # noqa: ARG002
         return super().take(EPOCH_MS + 1, count)
 
 

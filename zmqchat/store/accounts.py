@@ -1,4 +1,4 @@
-"""Accounts, and sign-ins that were revoked before their tokens expire.
+"""Accounts of agents, admins and customers, and their one-time sign-in links.
 
 Each change of an account raises ``changed_at``, by which nodes find it. A change by an operator or
 an admin is stored in one transaction with its entry in the audit log; ``by`` is the admin, None for
@@ -10,50 +10,25 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import secrets
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from typing import Any
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, read_name
-from zmqchat.store import audit_log
+from zmqchat.store import access_checks, audit_log
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import SignOut, User, rows_of
+from zmqchat.store.models import UserTable, rows_of
 from zmqchat.store.paging import parts_of
 from zmqchat.store.passwords import check_password, hash_password
-from zmqchat.store.records import Access, Account, AuditEntry, TokenStatus
+from zmqchat.store.records import Account, AuditEntry
+from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 LINK_BYTES = 24
 LINK_MINUTES = 15
 INVITATION_MINUTES = 24 * 60  # invitations are often read later
-KEPT_MS = 24 * 3600 * 1000  # for revoked sign-ins: longer than any cookie or renewal token is valid
-
 _NO_LINK = {"link_hash": None, "link_expires_at": None}
-_ACCOUNT = (
-    User.name,
-    User.role,
-    User.display_name,
-    User.password_hash,
-    User.password_version,
-    User.disabled_at,
-    User.changed_at,
-    User.is_bot,
-)
-# Nearly every request runs one of these. They are plain SQL, because peewee takes longer to build a
-# statement than SQLite to run it.
-_COLUMNS = ", ".join(f"user.{field.column_name}" for field in _ACCOUNT)
-_STANDING = (
-    f"SELECT {_COLUMNS},"  # nosec B608 # noqa: S608 - nothing but the names of columns
-    " EXISTS (SELECT 1 FROM erasure WHERE name_hash = ?),"
-    " EXISTS (SELECT 1 FROM sign_out WHERE sign_in = ?)"
-    " FROM (SELECT 1 AS one) AS sent LEFT JOIN user ON user.name = ?"
-)
-_ACCESS = (
-    "SELECT name, display_name, password_version, disabled_at IS NOT NULL"
-    " FROM user WHERE name IN (?)"
-    " UNION ALL SELECT name_hash, '', 0, 0 FROM erasure WHERE name_hash IN (?) AND erased_at > 0"
-)
 
 
 def add_user(
@@ -73,9 +48,9 @@ def add_user(
         check_is_free(database, name)
         make(transactions, now_ms, name, role, shown)
         version = 0 if known is None else 1
-        User.update(password_hash=known, password_version=version).where(User.name == name).execute(
-            database
-        )
+        UserTable.update(password_hash=known, password_version=version).where(
+            UserTable.name == name
+        ).execute(database)
         return get(database, name)
 
 
@@ -172,7 +147,7 @@ def _new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
         raise Refused(ErrorCode.DISABLED, repr(name))
     link = secrets.token_urlsafe(LINK_BYTES)
     values = {"link_hash": link_hash(link), "link_expires_at": now_ms + minutes * 60_000}
-    User.update(values).where(User.name == name).execute(database)
+    UserTable.update(values).where(UserTable.name == name).execute(database)
     return link
 
 
@@ -191,8 +166,8 @@ def _check_admins_left(database: Database, name: str, by: str | None) -> None:
     """
     if by is None:
         return
-    signs_in = User.disabled_at.is_null() & User.password_hash.is_null(False)
-    if [one.name for one in read(database, (User.role == Role.ADMIN) & signs_in)] == [name]:
+    signs_in = UserTable.disabled_at.is_null() & UserTable.password_hash.is_null(False)
+    if [one.name for one in read(database, (UserTable.role == Role.ADMIN) & signs_in)] == [name]:
         raise Refused(ErrorCode.LAST_ADMIN)
     if name == by:
         raise Refused(ErrorCode.FORBIDDEN, "only another admin can do this")
@@ -200,22 +175,22 @@ def _check_admins_left(database: Database, name: str, by: str | None) -> None:
 
 def list_users(transactions: Transactions, *, customers: bool = False) -> list[Account]:
     """List the accounts of agents and admins, with ``customers`` all accounts, by name."""
-    where = None if customers else User.role != Role.CUSTOMER
+    where = None if customers else UserTable.role != Role.CUSTOMER
     return sorted(read(transactions.database, where), key=lambda one: one.name)
 
 
 def agents(database: Database, *, disabled: bool = False) -> list[Account]:
     """List agents and admins by display name, with ``disabled`` also the disabled ones."""
     staff = _is_staff()
-    found = read(database, staff if disabled else staff & User.disabled_at.is_null())
+    found = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
     return sorted(found, key=lambda one: one.display_name.casefold())
 
 
 def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
     """Set whether an agent is away."""
     with transactions.write() as now_ms:
-        values = {User.away_at: now_ms if away else None}
-        User.update(values).where(User.name == name).execute(transactions.database)
+        values = {UserTable.away_at: now_ms if away else None}
+        UserTable.update(values).where(UserTable.name == name).execute(transactions.database)
 
 
 def absent(database: Database) -> dict[str, bool]:
@@ -223,7 +198,9 @@ def absent(database: Database) -> dict[str, bool]:
 
     The value is True for a bot.
     """
-    query = User.select(User.name, User.is_bot).where(User.away_at.is_null(False))
+    query = UserTable.select(UserTable.name, UserTable.is_bot).where(
+        UserTable.away_at.is_null(False)
+    )
     return {name: bool(is_bot) for name, is_bot in rows_of(database, query)}
 
 
@@ -257,7 +234,7 @@ def audited(
 
 
 def find(database: Database, name: str) -> Account | None:
-    accounts = read(database, User.name == name)
+    accounts = read(database, UserTable.name == name)
     return accounts[0] if accounts else None
 
 
@@ -284,32 +261,7 @@ def _alike(database: Database, name: str) -> list[Account]:
 
 
 def _is_staff() -> Any:
-    return User.role.in_([role for role in Role if role.is_agent])  # found by the index
-
-
-def token_status(database: Database, name: str, name_hash: str, sign_in: str) -> TokenStatus:
-    """Read what is needed to check a token, by its name and its sign-in."""
-    asked = _STANDING.replace("?", database.param)
-    row = database.execute_sql(asked, (name_hash, sign_in, name)).fetchone()
-    *account, is_erased, is_signed_out = row
-    known = None if account[0] is None else _account_of(tuple(account))
-    return TokenStatus(known, is_erased=bool(is_erased), is_signed_out=bool(is_signed_out))
-
-
-def customer_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
-    """Return which customers may connect; ``names`` maps hashes to names. Plain SQL as above."""
-    found = dict.fromkeys(names.values(), Access())
-    for hashes in parts_of(names):
-        places = ", ".join([database.param] * len(hashes))
-        asked = _ACCESS.replace("?", places)
-        rows = database.execute_sql(asked, [*(names[one] for one in hashes), *hashes]).fetchall()
-        for text, display_name, version, is_disabled in rows:
-            if text in names:
-                found[names[text]] = Access(refusal=ErrorCode.ERASED)
-            else:
-                refusal = ErrorCode.DISABLED if is_disabled else None
-                found[text] = Access(display_name, version, refusal)
-    return found
+    return UserTable.role.in_([role for role in Role if role.is_agent])  # found by the index
 
 
 def get(database: Database, name: str) -> Account:
@@ -320,11 +272,11 @@ def get(database: Database, name: str) -> Account:
 
 
 def read(database: Database, where: Any = None) -> list[Account]:
-    query = User.select(*_ACCOUNT).tuples()
+    query = UserTable.select(*ACCOUNT_ROW).tuples()
     if where is not None:
         query = query.where(where)
     rows: Any = query.bind(database)
-    return [_account_of(row) for row in rows]
+    return [account_from_row(row) for row in rows]
 
 
 def make(
@@ -338,13 +290,15 @@ def make(
         raise Refused(ErrorCode.ERASED, repr(name))
     values = {"name": name, "role": role, "display_name": display_name}
     times = {"changed_at": now_ms, "created_at": now_ms}
-    User.insert(values | times).on_conflict_ignore().execute(database)
+    UserTable.insert(values | times).on_conflict_ignore().execute(database)
     return get(database, name)
 
 
 def change(database: Database, now_ms: int, name: str, **values: Any) -> Account:
     changed_at = max(now_ms, get(database, name).changed_at_ms + 1)
-    User.update(values | {"changed_at": changed_at}).where(User.name == name).execute(database)
+    UserTable.update(values | {"changed_at": changed_at}).where(UserTable.name == name).execute(
+        database
+    )
     return get(database, name)
 
 
@@ -383,11 +337,15 @@ def use_link(transactions: Transactions, link: str) -> Account | None:
     known = link_hash(link)
     database = transactions.database
     with transactions.write() as now_ms:
-        accounts = read(database, (User.link_hash == known) & (User.link_expires_at > now_ms))
+        accounts = read(
+            database, (UserTable.link_hash == known) & (UserTable.link_expires_at > now_ms)
+        )
         if not accounts:
             return None
         # Two requests may have read the link: only one of them deletes it.
-        taken = User.update(link_hash=None, link_expires_at=None).where(User.link_hash == known)
+        taken = UserTable.update(link_hash=None, link_expires_at=None).where(
+            UserTable.link_hash == known
+        )
         return accounts[0] if taken.execute(database) else None
 
 
@@ -396,19 +354,15 @@ def link_hash(link: str) -> str:
     return hashlib.sha256(link.encode(errors="replace")).hexdigest()
 
 
-def _account_of(row: tuple[Any, ...]) -> Account:
-    name, role, display_name, password_hash, password_version, disabled_at, changed_at, is_bot = row
-    disabled = disabled_at is not None
-    known = (password_hash, password_version)
-    role = Role.BOT if is_bot else Role(role)
-    return Account(name, role, display_name, *known, disabled, changed_at)
-
-
 def display_names(database: Database, names: Collection[str]) -> dict[str, str]:
     """Return the display names of these accounts, where they differ from the account name."""
     shown: dict[str, str] = {}
     for some in parts_of(names):
-        rows: Any = User.select(User.name, User.display_name).where(User.name.in_(some)).tuples()
+        rows: Any = (
+            UserTable.select(UserTable.name, UserTable.display_name)
+            .where(UserTable.name.in_(some))
+            .tuples()
+        )
         shown.update((name, other) for name, other in rows.bind(database) if name != other)
     return shown
 
@@ -419,17 +373,13 @@ def changed_since(database: Database, since_ms: int) -> list[Account]:
     Times are those of `Store.time_ms`. A change becomes visible some time after its timestamp, so
     callers that poll must look back by `LOOK_BACK_MS`.
     """
-    return read(database, (User.changed_at >= since_ms) & (User.changed_at > User.created_at))
+    return read(
+        database, (UserTable.changed_at >= since_ms) & (UserTable.changed_at > UserTable.created_at)
+    )
 
 
-def sign_out(transactions: Transactions, sign_in: str) -> None:
-    database = transactions.database
-    with transactions.write() as now_ms:
-        SignOut.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)
-        SignOut.delete().where(SignOut.at < now_ms - KEPT_MS).execute(database)
-
-
-def signed_out_since(database: Database, since_ms: int) -> set[str]:
-    """Return the sign-ins that were revoked at ``since_ms`` or later; see `changed_since`."""
-    rows: Any = SignOut.select(SignOut.sign_in).where(SignOut.at >= since_ms).tuples()
-    return {sign_in for (sign_in,) in rows.bind(database)}
+# Aliases for callers that have not moved yet.
+token_status = access_checks.token_status
+customer_access = access_checks.customer_access
+sign_out = access_checks.sign_out
+signed_out_since = access_checks.signed_out_since

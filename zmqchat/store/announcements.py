@@ -7,16 +7,14 @@ from collections.abc import Collection
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Announcement, To, iso_time
 from zmqchat.protocol.names import is_blank
-from zmqchat.store import audit_log, models
+from zmqchat.store import audit_log
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import rows_of
+from zmqchat.store.models import AnnouncementTable, rows_of
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_BYTES = 2000
 REMEMBERED = 50  # ids: a transaction may commit after many that began later
-
-_row = models.Announcement
 
 
 def add(transactions: Transactions, text: str, to: To, *, by: str | None = None) -> Announcement:
@@ -27,7 +25,7 @@ def add(transactions: Transactions, text: str, to: To, *, by: str | None = None)
         raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes exceed {MAX_BYTES}")
     with transactions.write() as now_ms:
         values = {"msg": text, "audience": to, "create_time": now_ms}
-        row_id = _row.insert(values).execute(transactions.database)
+        row_id = AnnouncementTable.insert(values).execute(transactions.database)
         entry = AuditEntry("announced", by or OPERATOR, detail=f"to {to}: {text}")
         audit_log.add(transactions, now_ms, entry)
     return Announcement(row_id, text, iso_time(now_ms))
@@ -35,17 +33,28 @@ def add(transactions: Transactions, text: str, to: To, *, by: str | None = None)
 
 def newest(database: Database) -> list[int]:
     """Return the ids of the last `REMEMBERED` announcements, newest first."""
-    query = _row.select(_row.id).order_by(_row.id.desc()).limit(REMEMBERED)
+    query = (
+        AnnouncementTable.select(AnnouncementTable.id)
+        .order_by(AnnouncementTable.id.desc())
+        .limit(REMEMBERED)
+    )
     return [row_id for (row_id,) in rows_of(database, query)]
 
 
 def unknown(database: Database, known: Collection[int]) -> list[tuple[Announcement, To]]:
     """Return announcements newer than the ``known`` ids or missing in them, with their audience."""
-    new = _row.id.not_in(list(known))
+    new = AnnouncementTable.id.not_in(list(known))
     if len(known) >= REMEMBERED:
-        new &= _row.id > min(known)
-    query = _row.select(_row.id, _row.msg, _row.create_time, _row.audience).where(new)
+        new &= AnnouncementTable.id > min(known)
+    query = AnnouncementTable.select(
+        AnnouncementTable.id,
+        AnnouncementTable.msg,
+        AnnouncementTable.create_time,
+        AnnouncementTable.audience,
+    ).where(new)
     return [
         (Announcement(row_id, msg, iso_time(create_time)), To(audience))
-        for row_id, msg, create_time, audience in rows_of(database, query.order_by(_row.id))
+        for row_id, msg, create_time, audience in rows_of(
+            database, query.order_by(AnnouncementTable.id)
+        )
     ]

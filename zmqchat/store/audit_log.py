@@ -8,7 +8,7 @@ import msgspec
 
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import AuditNote, rows_of
+from zmqchat.store.models import AuditNoteTable, rows_of
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import Transactions
 
@@ -31,7 +31,7 @@ def add(transactions: Transactions, now_ms: int, entry: AuditEntry) -> None:
         "address": _cut(entry.address, 64),
         "detail": _cut(entry.detail, 255),
     }
-    AuditNote.insert(row).execute(transactions.database)
+    AuditNoteTable.insert(row).execute(transactions.database)
 
 
 def _person(transactions: Transactions, name: str) -> str:
@@ -48,9 +48,9 @@ def read(
     database: Database, *, user: str | None = None, limit: int | None = None
 ) -> list[AuditEntry]:
     """List entries, newest first; with ``user`` only those by or about that person."""
-    query = AuditNote.select(*_ENTRY).order_by(AuditNote.id.desc()).limit(limit)
+    query = AuditNoteTable.select(*_ENTRY).order_by(AuditNoteTable.id.desc()).limit(limit)
     if user is not None:
-        query = query.where((AuditNote.actor == user) | (AuditNote.subject == user))
+        query = query.where((AuditNoteTable.actor == user) | (AuditNoteTable.subject == user))
     return [AuditEntry(*row) for row in rows_of(database, query)]
 
 
@@ -60,11 +60,11 @@ def as_record(entry: AuditEntry) -> dict[str, Any]:
 
 
 _ENTRY = (
-    AuditNote.action,
-    AuditNote.actor,
-    AuditNote.subject,
-    AuditNote.address,
-    AuditNote.detail,
-    AuditNote.at,
-    AuditNote.node,
+    AuditNoteTable.action,
+    AuditNoteTable.actor,
+    AuditNoteTable.subject,
+    AuditNoteTable.address,
+    AuditNoteTable.detail,
+    AuditNoteTable.at,
+    AuditNoteTable.node,
 )

@@ -19,7 +19,6 @@ import tempfile
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
 import msgspec
 import peewee
@@ -35,26 +34,19 @@ from zmqchat.store.dialects.sqlite import SqliteDialect, copy_file
 from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.migrate import migrate
 from zmqchat.store.models import (
-    DetailsWord,
-    Erasure,
-    FileChunk,
-    Node,
-    SearchMark,
-    SearchText,
-    Setting,
-    SignOut,
-    Table,
-    UserWord,
+    ErasureTable,
+    NodeTable,
+    SettingTable,
+    SignOutTable,
     rows_of,
     tables,
 )
+from zmqchat.store.personal_data import columns_with_names
 from zmqchat.store.records import AuditEntry
+from zmqchat.store.table_copy import replace_rows
 from zmqchat.store.transactions import OPERATOR, Report, Transactions, open_database, unreported
 
-ROWS_AT_ONCE = 500
-CHUNKS_AT_ONCE = 4  # of files
 REPORTED_ROWS = 1000
-_MADE_BY_NODES = (SearchText, SearchMark, UserWord, DetailsWord)
 
 
 class TableSum(msgspec.Struct, frozen=True):
@@ -119,43 +111,8 @@ def _copy_rows_of(dialect: Dialect, file: Path, report: Report) -> None:
         # All reads from here on see the database as it is at this moment.
         source.execute_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         source.execute_sql("START TRANSACTION WITH CONSISTENT SNAPSHOT")
-        _replace_rows(source, writing, report)
+        replace_rows(source, writing, report)
         source.execute_sql("ROLLBACK")
-
-
-def _replace_rows(source: Database, target: Database, report: Report) -> None:
-    """Replace all rows of a database by those of another, in one transaction."""
-    with target.atomic():
-        for model in reversed(tables()):
-            model.delete().execute(target)
-        for model in tables():
-            if model not in _MADE_BY_NODES:
-                copied = 0
-                for rows in _read(source, model):
-                    target.cursor().executemany(_insert(model, target.param), rows)
-                    copied += len(rows)
-                    report(f"copied {copied:,} rows of {model._meta.table_name}")  # noqa: SLF001
-        of_indexes = Setting.key.in_(settings.INDEX_MARKS)
-        Setting.update(value="0").where(of_indexes).execute(target)
-
-
-def _insert(model: type[Table], mark: str) -> str:
-    """Build the INSERT of a table once; peewee would build it for every row."""
-    meta: Any = model._meta  # noqa: SLF001 - peewee's way to ask
-    columns = [f"`{field.column_name}`" for field in meta.sorted_fields]
-    marks = ", ".join([mark] * len(columns))
-    return f"INSERT INTO `{meta.table_name}` ({', '.join(columns)}) VALUES ({marks})"  # nosec B608 # noqa: S608 - our own names
-
-
-def _read(database: Database, model: type[Table]) -> Iterator[list[tuple[Any, ...]]]:
-    """Yield the rows of a table in batches, ordered by its key."""
-    key: Any = model._meta.primary_key  # noqa: SLF001 - peewee's way to ask
-    place = model._meta.sorted_fields.index(key)  # noqa: SLF001
-    most = CHUNKS_AT_ONCE if model is FileChunk else ROWS_AT_ONCE
-    last = -1
-    while rows := rows_of(database, model.select().where(key > last).order_by(key).limit(most)):
-        yield rows
-        last = rows[-1][place]
 
 
 def _seal(file: Path, made_at: str, report: Report) -> Contents:
@@ -301,15 +258,17 @@ def _replace_database(staged: SqliteDialect, dialect: Dialect, report: Report) -
     source = staged.database(for_writing=False)
     target = dialect.database(for_writing=True, patient=True)
     with source.connection_context(), target.connection_context():
-        _replace_rows(source, target, report)
+        replace_rows(source, target, report)
 
 
 def _read_since(dialect: Dialect) -> _Since:
     database = dialect.database(for_writing=True, patient=True)
     names = ErasedNames.load(database)
     with database.connection_context():
-        erased = dict(rows_of(database, Erasure.select(Erasure.name_hash, Erasure.erased_at)))
-        signed_out = rows_of(database, SignOut.select(SignOut.sign_in, SignOut.at))
+        erased = dict(
+            rows_of(database, ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at))
+        )
+        signed_out = rows_of(database, SignOutTable.select(SignOutTable.sign_in, SignOutTable.at))
     return _Since(names, erased, signed_out)
 
 
@@ -319,9 +278,9 @@ def _renew_epoch(transactions: Transactions) -> Contents:
     with database.connection_context():
         contents = _contents(database.connection())
         with database.atomic():
-            epoch = Setting.update(value=secrets.token_hex(8))
-            epoch.where(Setting.key == settings.DATABASE_EPOCH).execute(database)
-            Node.update(http="").execute(database)
+            epoch = SettingTable.update(value=secrets.token_hex(8))
+            epoch.where(SettingTable.key == settings.DATABASE_EPOCH).execute(database)
+            NodeTable.update(http="").execute(database)
             database.execute_sql("DROP TABLE backup")
     return contents
 
@@ -330,18 +289,21 @@ def _repeat_erasures(transactions: Transactions, since: _Since, desk: str) -> in
     """Repeat the erasures and sign-outs that are newer than the backup."""
     database, again = transactions.database, set()
     with database.connection_context():
-        known = {name_hash for (name_hash,) in rows_of(database, Erasure.select(Erasure.name_hash))}
+        known = {
+            name_hash
+            for (name_hash,) in rows_of(database, ErasureTable.select(ErasureTable.name_hash))
+        }
         if wanted := since.erased.keys() - known:
             again = {name for name in _names(database) if since.names.hash_of(name) in wanted}
     for name in sorted(again):
         privacy.erase(transactions, name, desk=desk)
     with database.connection_context(), database.atomic():
         for sign_in, at in since.signed_out:
-            SignOut.insert(sign_in=sign_in, at=at).on_conflict_ignore().execute(database)
+            SignOutTable.insert(sign_in=sign_in, at=at).on_conflict_ignore().execute(database)
         # Erasures of people who are newer than the backup are copied if the hash key is the same.
         if since.names.hash_of("") == transactions.names.hash_of(""):
             for name_hash, at in since.erased.items():
-                row = Erasure.insert(name_hash=name_hash, erased_at=at)
+                row = ErasureTable.insert(name_hash=name_hash, erased_at=at)
                 row.on_conflict_ignore().execute(database)
     return len(again)
 
@@ -350,7 +312,7 @@ def _names(database: Database) -> set[str]:
     """Find all names of people, in all tables."""
     found: set[str] = set()
     for model in tables():
-        for column in privacy.columns_with_names(model):
+        for column in columns_with_names(model):
             query: peewee.Query = model.select(column).distinct()
             found.update(name for (name,) in rows_of(database, query) if name is not None)
     return found

@@ -20,17 +20,23 @@ from zmqchat.store.dialects.base import (
     Head,
     HeadRise,
     Key,
-    Marks,
     NewRow,
     NewWait,
     Statements,
 )
+from zmqchat.store.drafts import (
+    build_head_update,
+    build_message,
+    build_row,
+    has_same_content,
+    may_attach,
+)
 from zmqchat.store.events import Events
-from zmqchat.store.ids import id_text
 from zmqchat.store.logins import newest_logins, take_epochs
-from zmqchat.store.models import KIND_FILE, KIND_TEXT, FileRow, encode_file
 from zmqchat.store.queue import Append, Job, LogIn, Mark
-from zmqchat.store.records import Draft, Login, Outcome, Side, Stored
+from zmqchat.store.read_marks import advance_marks
+from zmqchat.store.records import Draft, Login, Outcome, Stored
+from zmqchat.store.rows import FileRow
 
 Answer = Outcome | Login | int | None
 
@@ -107,7 +113,10 @@ class Batch:
             jobs = [job for _, job in self._fresh]
             self._events.add_messages(cursor, jobs, before, heads, now_ms)
         self._add_cases(heads, now_ms)
-        self._move_marks(cursor, statements, heads)
+        if self._marks:
+            seqs = advance_marks(cursor, statements, self._marks, heads, self._added)
+            for place, seq in seqs.items():
+                self.answers[place] = seq
         for place, job, key in self._copies:
             first = self.answers[self._first[key]]
             if isinstance(first, Refused) and key not in self._known:
@@ -130,7 +139,7 @@ class Batch:
             ):
                 continue
             message = row.to_message()
-            if _says(message, draft):
+            if has_same_content(message, draft):
                 self.answers[place] = Stored(message, duplicate=False)
                 self.stored += 1
         self._drop_answered()
@@ -242,7 +251,7 @@ class Batch:
             if draft.file is None:
                 continue
             row = found.get(draft.file)
-            if row is not None and _may_have(draft, row):
+            if row is not None and may_attach(draft, row):
                 self._files[place] = found.pop(draft.file)
             else:
                 self._refuse(place, draft, ErrorCode.NO_FILE, "unknown or already sent")
@@ -272,7 +281,7 @@ class Batch:
                 last = own.pop()
                 messages, assignee = last.messages + 1, last.assignee or assignee
             # Sides alternate: before the desk's first answer there is at most one rise.
-            own.append(_rise(draft, messages, assignee, now_ms, is_first=len(own) < 2))
+            own.append(build_head_update(draft, messages, assignee, now_ms, is_first=len(own) < 2))
         return [rise for customer in sorted(rises) for rise in rises[customer]]
 
     def _insert(
@@ -291,8 +300,8 @@ class Batch:
         for place, job in self._fresh:
             customer = job.draft.conversation
             file = self._files.get(place)
-            message = _message(job, next(seqs[customer]), create_time, file)
-            rows.append(_row(job, message, heads[customer].id, now_ms))
+            message = build_message(job, next(seqs[customer]), create_time, file)
+            rows.append(build_row(job, message, heads[customer].id, now_ms))
             if file is not None:
                 uses.append(FileUse(job.id, file.id))
             self.answers[place] = Stored(message, False)
@@ -333,34 +342,6 @@ class Batch:
                 stored = cast("Stored", self.answers[place])
                 self.answers[place] = Stored(stored.message, False, heads[customer].to_case())
 
-    def _move_marks(self, cursor: Cursor, statements: Statements, heads: dict[str, Head]) -> None:
-        moved: dict[str, Marks] = {}
-        for place, mark in self._marks:
-            head = heads.get(mark.conversation)
-            if head is None:
-                continue
-            marks = moved.get(head.customer) or Marks(
-                head.customer_read_seq, head.desk_read_seq, head.id
-            )
-            seq = self._reach(mark, head)
-            field = _FIELD_OF[mark.side]
-            if seq > getattr(marks, field):
-                moved[head.customer] = marks._replace(**{field: seq})
-                self.answers[place] = seq
-        if moved:
-            statements.set_marks(cursor, list(moved.values()))
-
-    def _reach(self, mark: Mark, head: Head) -> int:
-        """Limit a read mark to the head before this batch, which is all that its reader can know.
-
-        If the reader has read up to there and wrote all messages of this batch, those count as
-        read, too.
-        """
-        messages, by_desk = self._added.get(head.customer, (0, 0))
-        known_head = head.last_seq - messages
-        own = by_desk == (messages if mark.side is Side.DESK else 0)
-        return head.last_seq if own and mark.seq >= known_head else min(mark.seq, known_head)
-
     def _message_of(self, key: Key) -> Message:
         if key in self._known:
             return self._known[key]
@@ -369,76 +350,8 @@ class Batch:
 
     def _answer_again(self, place: int, draft: Draft, message: Message) -> None:
         """Answer a draft whose key is already that of a stored message."""
-        if _says(message, draft):
+        if has_same_content(message, draft):
             self.answers[place] = Stored(message, duplicate=True)
             self.duplicates += 1
         else:
             self._refuse(place, draft, ErrorCode.CLIENT_ID_REUSED, repr(draft.client_id))
-
-
-def _message(job: Append, seq: int, create_time: str, file: FileRow | None) -> Message:
-    """Build the message of a draft, as clients receive it."""
-    draft = job.draft
-    msg, kind, sent_file = draft.msg, KIND_TEXT, None
-    if file is not None:
-        kind, sent_file = KIND_FILE, file.to_file()
-        msg = msg or file.name  # shown by clients that don't support files
-    return Message(
-        id_text(job.id),
-        seq,
-        draft.conversation,
-        draft.sender,
-        draft.receiver,
-        draft.agent,
-        msg,
-        create_time,
-        draft.client_id,
-        kind,
-        sent_file,
-    )
-
-
-def _row(job: Append, message: Message, conversation: int, now_ms: int) -> NewRow:
-    draft = job.draft
-    return (
-        job.id,
-        conversation,
-        message.seq,
-        draft.author,
-        draft.client_id,
-        draft.sender,
-        draft.receiver,
-        draft.agent,
-        message.msg,
-        now_ms,
-        message.kind,
-        None if message.file is None else encode_file(message.file),
-    )
-
-
-def _rise(
-    draft: Draft, messages: int, assignee: str | None, now_ms: int, *, is_first: bool
-) -> HeadRise:
-    """Build the change of a conversation's head by messages of one side, such as ``draft``."""
-    customer = draft.conversation
-    if draft.by_desk:
-        waited = 0 if is_first else None
-        return HeadRise(customer, messages, 0, messages, now_ms, None, assignee, now_ms, waited)
-    return HeadRise(customer, messages, messages, 0, now_ms, now_ms, None, now_ms, None)
-
-
-def _says(message: Message, draft: Draft) -> bool:
-    """Whether a message has the content of a draft."""
-    if message.file is None:
-        return draft.file is None and message.msg == draft.msg
-    return message.file.id == draft.file and message.msg == (draft.msg or message.file.name)
-
-
-def _may_have(draft: Draft, file: FileRow) -> bool:
-    """Whether a draft may attach a file: its author's complete upload here, not sent yet."""
-    whose = (file.conversation, file.uploader)
-    unsent = file.message is None and file.bytes is not None
-    return unsent and whose == (draft.conversation, draft.author)
-
-
-_FIELD_OF = {Side.CUSTOMER: "customer_read_seq", Side.DESK: "desk_read_seq"}

@@ -15,15 +15,14 @@ from zmqchat.protocol.names import site_of
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
-    CASE_ROW,
-    CaseEntry,
-    Conversation,
-    EndedWait,
-    Message,
-    make_case,
+    CaseEntryTable,
+    ConversationTable,
+    EndedWaitTable,
+    MessageTable,
     rows_of,
 )
 from zmqchat.store.paging import parts_of
+from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
 _ASSIGNING = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
@@ -38,13 +37,13 @@ _BLOCKING = {Act.BLOCK, Act.UNBLOCK}
 _LEAVING_STATUS = {Act.UNBLOCK, Act.NOT_URGENT}
 
 _ENTRY_ROW = (
-    CaseEntry.id,
-    CaseEntry.kind,
-    CaseEntry.author,
-    CaseEntry.agent,
-    CaseEntry.given_to,
-    CaseEntry.msg,
-    CaseEntry.create_time,
+    CaseEntryTable.id,
+    CaseEntryTable.kind,
+    CaseEntryTable.author,
+    CaseEntryTable.agent,
+    CaseEntryTable.given_to,
+    CaseEntryTable.msg,
+    CaseEntryTable.create_time,
 )
 
 MAX_ENTRIES = 500  # the newest, of one case
@@ -72,11 +71,11 @@ def act(
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
         before = events.before(database.cursor(), [conversation])
-        where = Conversation.customer == conversation
+        where = ConversationTable.customer == conversation
         ends = act in (Act.DONE, Act.BLOCK)
-        values: dict[Any, Any] = {} if act in _LEAVING_STATUS else {Conversation.is_done: ends}
+        values: dict[Any, Any] = {} if act in _LEAVING_STATUS else {ConversationTable.is_done: ends}
         if ends or act in (Act.URGENT, Act.NOT_URGENT):
-            values[Conversation.is_urgent] = act is Act.URGENT
+            values[ConversationTable.is_urgent] = act is Act.URGENT
         if act in _BLOCKING:
             blocked = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=blocked)
@@ -85,21 +84,21 @@ def act(
             last = _last_wait(database, conversation)
             if not (act in _UNLESS_ANSWERED and _is_answered(database, last, act)):
                 since = None if last is None else last.since
-                waiting = fn.COALESCE(Conversation.waiting_since, since, now_ms)
-                values[Conversation.waiting_since] = waiting
+                waiting = fn.COALESCE(ConversationTable.waiting_since, since, now_ms)
+                values[ConversationTable.waiting_since] = waiting
                 resumed = None if last is None or last.has_asked_again else last.id
         if act in _ASSIGNING:
             if act is Act.GIVE:
                 _check_agent(database, to)
             assignee = {Act.TAKE: agent[0], Act.GIVE: to}.get(act)
             where &= _is(seen) | _is(assignee)  # already set if this is a retry
-            values[Conversation.assignee] = assignee
+            values[ConversationTable.assignee] = assignee
         if act is Act.DONE and seq is not None:
-            where &= (Conversation.last_seq <= seq) | Conversation.waiting_since.is_null()
+            where &= (ConversationTable.last_seq <= seq) | ConversationTable.waiting_since.is_null()
         if not _update(database, now_ms, where, values):
             raise _refusal(database, conversation, act)
         if resumed is not None:  # the wait continues, and must not count twice
-            EndedWait.delete().where(EndedWait.id == resumed).execute(database)
+            EndedWaitTable.delete().where(EndedWaitTable.id == resumed).execute(database)
         if ends:
             _end_wait(database, now_ms, conversation)
         given_to = to if act is Act.GIVE else None
@@ -110,14 +109,16 @@ def act(
 
 def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
     """End the wait of a customer without an answer; the conversation's row is already locked."""
-    query = Conversation.select(Conversation.id, Conversation.waiting_since)
-    found: Any = query.where(Conversation.customer == conversation).tuples().bind(database)
+    query = ConversationTable.select(ConversationTable.id, ConversationTable.waiting_since)
+    found: Any = query.where(ConversationTable.customer == conversation).tuples().bind(database)
     ((row_id, since),) = found
     if since is None:
         return
     wait = {"conversation": row_id, "site": site_of(conversation), "since": since}
-    EndedWait.insert(wait, ended_at=now_ms).execute(database)
-    Conversation.update(waiting_since=None).where(Conversation.id == row_id).execute(database)
+    EndedWaitTable.insert(wait, ended_at=now_ms).execute(database)
+    ConversationTable.update(waiting_since=None).where(ConversationTable.id == row_id).execute(
+        database
+    )
 
 
 def mark_waiting(transactions: Transactions) -> int:
@@ -126,22 +127,26 @@ def mark_waiting(transactions: Transactions) -> int:
     These are customers who wrote the last message, within a week and after the last change of their
     case. There may be many, so this takes several transactions.
     """
-    is_last = (Message.conversation == Conversation.id) & (Message.seq == Conversation.last_seq)
-    by_customer = Message.author == Conversation.customer
-    is_newer = Message.create_time > Conversation.case_version
-    wrote = Message.select().where(is_last & by_customer & is_newer)
-    forgotten = Conversation.waiting_since.is_null() & fn.EXISTS(wrote)
-    recent = Conversation.updated_at > transactions.now_ms() - WEEK_MS
-    query = Conversation.select(Conversation.id).where(recent & forgotten)
+    is_last = (MessageTable.conversation == ConversationTable.id) & (
+        MessageTable.seq == ConversationTable.last_seq
+    )
+    by_customer = MessageTable.author == ConversationTable.customer
+    is_newer = MessageTable.create_time > ConversationTable.case_version
+    wrote = MessageTable.select().where(is_last & by_customer & is_newer)
+    forgotten = ConversationTable.waiting_since.is_null() & fn.EXISTS(wrote)
+    recent = ConversationTable.updated_at > transactions.now_ms() - WEEK_MS
+    query = ConversationTable.select(ConversationTable.id).where(recent & forgotten)
     found = rows_of(transactions.reading, query)
     rows = 0
     for some in parts_of(row_id for (row_id,) in found):
         with transactions.write():
             values = {
-                Conversation.waiting_since: Conversation.updated_at,
-                Conversation.is_done: False,
+                ConversationTable.waiting_since: ConversationTable.updated_at,
+                ConversationTable.is_done: False,
             }
-            update = Conversation.update(values).where(Conversation.id.in_(some) & forgotten)
+            update = ConversationTable.update(values).where(
+                ConversationTable.id.in_(some) & forgotten
+            )
             rows += update.execute(transactions.database)
     return rows
 
@@ -156,10 +161,12 @@ class _LastWait(NamedTuple):
 
 
 def _last_wait(database: Database, conversation: str) -> _LastWait | None:
-    is_waiting = Conversation.waiting_since.is_null(False)
-    waits = EndedWait.select(EndedWait.id, EndedWait.since, EndedWait.agent, is_waiting)
-    own = waits.join(Conversation).where(Conversation.customer == conversation)
-    for row in rows_of(database, own.order_by(EndedWait.id.desc()).limit(1)):
+    is_waiting = ConversationTable.waiting_since.is_null(False)
+    waits = EndedWaitTable.select(
+        EndedWaitTable.id, EndedWaitTable.since, EndedWaitTable.agent, is_waiting
+    )
+    own = waits.join(ConversationTable).where(ConversationTable.customer == conversation)
+    for row in rows_of(database, own.order_by(EndedWaitTable.id.desc()).limit(1)):
         return _LastWait(*row)
     return None
 
@@ -175,7 +182,7 @@ def _is_answered(database: Database, last: _LastWait | None, act: Act) -> bool:
 
 
 def _is(assignee: str | None) -> Any:
-    column = Conversation.assignee
+    column = ConversationTable.assignee
     return column.is_null() if assignee is None else column == assignee
 
 
@@ -190,10 +197,10 @@ def note(
     with transactions.write() as now_ms:
         database = transactions.database
         if client_id is not None:
-            sent = (CaseEntry.author == agent[0]) & (CaseEntry.client_id == client_id)
+            sent = (CaseEntryTable.author == agent[0]) & (CaseEntryTable.client_id == client_id)
             if found := _entries(database, conversation, sent):
                 return _case(database, conversation), found[0]
-        if not _update(database, now_ms, Conversation.customer == conversation, {}):
+        if not _update(database, now_ms, ConversationTable.customer == conversation, {}):
             raise _refusal(database, conversation)
         return _add_entry(database, now_ms, conversation, NOTE, agent, msg=msg, client_id=client_id)
 
@@ -205,17 +212,22 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
     """
     with transactions.write() as now_ms:
         database = transactions.database
-        own = Conversation.customer == customer
-        if not _update(database, now_ms, own & Conversation.is_done, {}):
+        own = ConversationTable.customer == customer
+        if not _update(database, now_ms, own & ConversationTable.is_done, {}):
             raise Refused(ErrorCode.FORBIDDEN, "the conversation is not done")
         before = rating_of(database, customer)
         if before is not None:
-            values = {CaseEntry.kind: str(rating), CaseEntry.msg: msg}
-            CaseEntry.update(values).where(CaseEntry.id == before.id).execute(database)
+            values = {CaseEntryTable.kind: str(rating), CaseEntryTable.msg: msg}
+            CaseEntryTable.update(values).where(CaseEntryTable.id == before.id).execute(database)
             case = _case(database, customer)
             entry = msgspec.structs.replace(before, kind=str(rating), msg=msg)
         else:
-            assignee = Conversation.select(Conversation.assignee).where(own).bind(database).scalar()
+            assignee = (
+                ConversationTable.select(ConversationTable.assignee)
+                .where(own)
+                .bind(database)
+                .scalar()
+            )
             account = accounts.find(database, customer)
             who = (customer, customer if account is None else account.display_name)
             case, entry = _add_entry(database, now_ms, customer, rating, who, to=assignee, msg=msg)
@@ -226,13 +238,13 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
 def rating_of(database: Database, customer: str) -> Entry | None:
     """Return the rating since the case was last closed, if there is one."""
     rated = [*Rating, Act.DONE]
-    found = _entries(database, customer, CaseEntry.kind.in_([str(kind) for kind in rated]), 1)
+    found = _entries(database, customer, CaseEntryTable.kind.in_([str(kind) for kind in rated]), 1)
     return found[0] if found and found[0].kind != Act.DONE else None
 
 
 def entries(database: Database, conversation: str, after: int = 0) -> list[Entry]:
     """Return the entries of a case above an id, oldest first, at most the newest `MAX_ENTRIES`."""
-    return _entries(database, conversation, CaseEntry.id > after)
+    return _entries(database, conversation, CaseEntryTable.id > after)
 
 
 def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[str, Entry]]:
@@ -241,24 +253,24 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
     These are assignments to the agent by a colleague, and notes with any mention: the caller
     filters them by name. Entries that the agent has reacted to by a later one are left out.
     """
-    later = CaseEntry.alias()
+    later = CaseEntryTable.alias()
     reacted = later.select().where(
         (later.author == agent)
-        & (later.conversation == CaseEntry.conversation)
-        & (later.id > CaseEntry.id)
+        & (later.conversation == CaseEntryTable.conversation)
+        & (later.id > CaseEntryTable.id)
     )
-    assigned = (CaseEntry.kind == str(Act.GIVE)) & (CaseEntry.given_to == agent)
-    mentions = (CaseEntry.kind == NOTE) & (
-        CaseEntry.msg.contains("@") | CaseEntry.msg.contains("＠")
+    assigned = (CaseEntryTable.kind == str(Act.GIVE)) & (CaseEntryTable.given_to == agent)
+    mentions = (CaseEntryTable.kind == NOTE) & (
+        CaseEntryTable.msg.contains("@") | CaseEntryTable.msg.contains("＠")
     )
-    recent = (CaseEntry.create_time >= since_ms) & (CaseEntry.author != agent)
+    recent = (CaseEntryTable.create_time >= since_ms) & (CaseEntryTable.author != agent)
     found: list[tuple[str, Entry]] = []
     for kind in (assigned, mentions):  # each has an index of its own
         query = (
-            CaseEntry.select(Conversation.customer, *_ENTRY_ROW)
-            .join(Conversation)
+            CaseEntryTable.select(ConversationTable.customer, *_ENTRY_ROW)
+            .join(ConversationTable)
             .where(recent & kind & ~fn.EXISTS(reacted))
-            .order_by(CaseEntry.create_time.desc())
+            .order_by(CaseEntryTable.create_time.desc())
             .limit(MAX_ENTRIES)
         )
         found += [(customer, _entry(*row)) for customer, *row in rows_of(database, query)]
@@ -267,15 +279,15 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
 
 def _update(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
     """Change a case, count one more entry, and raise its version."""
-    version = Conversation.case_version
+    version = ConversationTable.case_version
     newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
-    updated_at = Conversation.updated_at
+    updated_at = ConversationTable.updated_at
     values |= {
-        Conversation.case_version: newer,
-        Conversation.entries: Conversation.entries + 1,
+        ConversationTable.case_version: newer,
+        ConversationTable.entries: ConversationTable.entries + 1,
         updated_at: peewee.Case(None, [(updated_at > now_ms, updated_at)], now_ms),
     }
-    return int(Conversation.update(values).where(where).execute(database))
+    return int(ConversationTable.update(values).where(where).execute(database))
 
 
 def _add_entry(
@@ -289,7 +301,9 @@ def _add_entry(
     msg: str = "",
     client_id: str | None = None,
 ) -> tuple[Case, Entry]:
-    row = Conversation.select(Conversation.id).where(Conversation.customer == conversation)
+    row = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.customer == conversation
+    )
     values = {
         "conversation": row.bind(database).scalar(),
         "kind": str(kind),
@@ -300,13 +314,13 @@ def _add_entry(
         "client_id": client_id,
         "create_time": now_ms,
     }
-    entry_id = int(CaseEntry.insert(values).execute(database))
+    entry_id = int(CaseEntryTable.insert(values).execute(database))
     entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms))
     return _case(database, conversation), entry
 
 
 def _case(database: Database, conversation: str) -> Case:
-    query = Conversation.select(*CASE_ROW).where(Conversation.customer == conversation)
+    query = ConversationTable.select(*CASE_ROW).where(ConversationTable.customer == conversation)
     (row,) = rows_of(database, query)
     return make_case(*row)
 
@@ -315,10 +329,10 @@ def _entries(
     database: Database, conversation: str, where: Any, limit: int = MAX_ENTRIES
 ) -> list[Entry]:
     query = (
-        CaseEntry.select(*_ENTRY_ROW)
-        .join(Conversation)
-        .where((Conversation.customer == conversation) & where)
-        .order_by(CaseEntry.id.desc())
+        CaseEntryTable.select(*_ENTRY_ROW)
+        .join(ConversationTable)
+        .where((ConversationTable.customer == conversation) & where)
+        .order_by(CaseEntryTable.id.desc())
         .limit(limit)
     )
     return [_entry(*row) for row in reversed(rows_of(database, query))]
@@ -337,7 +351,9 @@ def _check_agent(database: Database, name: str | None) -> None:
 
 def _refusal(database: Database, conversation: str, act: Act | None = None) -> Refused:
     """Return the reason why no row was changed."""
-    query = Conversation.select(Conversation.assignee).where(Conversation.customer == conversation)
+    query = ConversationTable.select(ConversationTable.assignee).where(
+        ConversationTable.customer == conversation
+    )
     found = rows_of(database, query)
     if not found:
         return Refused(ErrorCode.NOT_FOUND, f"there is no conversation of {conversation!r}")

@@ -13,17 +13,10 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import MAX_NUMBER, iso_time
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import (
-    CASE_ROW,
-    MESSAGE_ROW,
-    Conversation,
-    Message,
-    MessageRow,
-    make_case,
-    rows_of,
-)
+from zmqchat.store.models import ConversationTable, MessageTable, rows_of
 from zmqchat.store.paging import first_page, parts_of
 from zmqchat.store.records import ConversationHead, ConversationState, Page
+from zmqchat.store.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
 
 _ROWS_AT_ONCE = 50  # of which each may have 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
@@ -52,13 +45,13 @@ def _next_to(
     database: Database, conversation: str, before: int | None, after: int | None, at_once: int
 ) -> Iterator[client_events.Message]:
     """Yield messages from a bound on, read in small batches, since each may be large."""
-    order = Message.seq.desc() if after is None else Message.seq
+    order = MessageTable.seq.desc() if after is None else MessageTable.seq
     while True:
-        where = Conversation.customer == conversation
+        where = ConversationTable.customer == conversation
         if before is not None:
-            where &= Message.seq < _bounded(before)
+            where &= MessageTable.seq < _bounded(before)
         if after is not None:
-            where &= Message.seq > _bounded(after)
+            where &= MessageTable.seq > _bounded(after)
         found = message_rows(database, where, order, at_once)
         yield from (row.to_message() for row in found)
         if len(found) < at_once:
@@ -73,20 +66,22 @@ def between(
     database: Database, conversation: str, first: int, last: int
 ) -> list[client_events.Message]:
     """Return the messages ``first`` to ``last`` that exist, oldest first."""
-    meant = Message.seq.between(_bounded(first), _bounded(last))
-    where = (Conversation.customer == conversation) & meant
-    return [row.to_message() for row in message_rows(database, where, Message.seq)]
+    meant = MessageTable.seq.between(_bounded(first), _bounded(last))
+    where = (ConversationTable.customer == conversation) & meant
+    return [row.to_message() for row in message_rows(database, where, MessageTable.seq)]
 
 
 def by_id(database: Database, message_id: int) -> list[client_events.Message]:
     """Return the message with this id, if there is one."""
-    return [row.to_message() for row in message_rows(database, Message.id == message_id, None)]
+    return [row.to_message() for row in message_rows(database, MessageTable.id == message_id, None)]
 
 
 def message_rows(
     database: Database, where: Any, order_by: Any, limit: int | None = None
 ) -> list[MessageRow]:
-    query = Message.select(*MESSAGE_ROW).join(Conversation).where(where).order_by(order_by)
+    query = (
+        MessageTable.select(*MESSAGE_ROW).join(ConversationTable).where(where).order_by(order_by)
+    )
     return [MessageRow._make(row) for row in rows_of(database, query.limit(limit))]
 
 
@@ -94,22 +89,22 @@ def last_seq(database: Database, conversation: str, before_ms: int | None = None
     """Return the highest seq, 0 if there is none; with ``before_ms`` of messages before then."""
     if before_ms is not None:
         return _last_seq_before(database, conversation, _bounded(before_ms))
-    query = Conversation.select(Conversation.last_seq)
-    query = query.where(Conversation.customer == conversation)
+    query = ConversationTable.select(ConversationTable.last_seq)
+    query = query.where(ConversationTable.customer == conversation)
     return int(query.bind(database).scalar() or 0)
 
 
 def _last_seq_before(database: Database, conversation: str, before_ms: int) -> int:
-    here = Conversation.customer == conversation
-    seqs = Message.select(Message.seq).join(Conversation).where(here)
-    older = seqs.where(Message.create_time < before_ms).order_by(Message.seq.desc())
+    here = ConversationTable.customer == conversation
+    seqs = MessageTable.select(MessageTable.seq).join(ConversationTable).where(here)
+    older = seqs.where(MessageTable.create_time < before_ms).order_by(MessageTable.seq.desc())
     newest = older.limit(1).bind(database).scalar()
     if newest is not None:
         return int(newest)
     # Older messages may have been purged: then it is the seq before the oldest remaining one.
     # The head is read first: messages that arrive between the two reads are newer.
     head = last_seq(database, conversation)
-    oldest = seqs.order_by(Message.seq).limit(1).bind(database).scalar()
+    oldest = seqs.order_by(MessageTable.seq).limit(1).bind(database).scalar()
     return head if oldest is None else int(oldest) - 1
 
 
@@ -119,8 +114,10 @@ def changed(database: Database, since_ms: int, limit: int) -> list[ConversationS
     A change becomes visible some time after its timestamp, so callers that poll must look back by
     `LOOK_BACK_MS`.
     """
-    query = Conversation.select(*_STATE).where(Conversation.updated_at >= _bounded(since_ms))
-    query = query.order_by(Conversation.updated_at, Conversation.id).limit(limit)
+    query = ConversationTable.select(*_STATE).where(
+        ConversationTable.updated_at >= _bounded(since_ms)
+    )
+    query = query.order_by(ConversationTable.updated_at, ConversationTable.id).limit(limit)
     return _read_states(database, query)
 
 
@@ -140,15 +137,16 @@ def states(database: Database, conversations: Collection[str]) -> list[Conversat
 
 def customers(database: Database, limit: int = 1000) -> list[str]:
     """List customers who have written, the last change first; a ``limit`` of 0 returns all."""
-    wrote = Message.select(Message.id).where(
-        Message.conversation == Conversation.id, Message.author == Conversation.customer
+    wrote = MessageTable.select(MessageTable.id).where(
+        MessageTable.conversation == ConversationTable.id,
+        MessageTable.author == ConversationTable.customer,
     )
-    query = Conversation.select(Conversation.customer).where(fn.EXISTS(wrote))
+    query = ConversationTable.select(ConversationTable.customer).where(fn.EXISTS(wrote))
     if limit and isinstance(database, peewee.MySQLDatabase):
         # A server may prefer sorting all rows to reading the newest ones from the index.
         by_change = peewee.SQL("FORCE INDEX (conversation_updated_at)")
-        query = query.from_(peewee.NodeList((Conversation, by_change)))
-    query = query.order_by(Conversation.updated_at.desc(), Conversation.id.desc())
+        query = query.from_(peewee.NodeList((ConversationTable, by_change)))
+    query = query.order_by(ConversationTable.updated_at.desc(), ConversationTable.id.desc())
     return [name for (name,) in rows_of(database, query.limit(limit or None))]
 
 
@@ -159,33 +157,35 @@ def heads(
 
     With ``assignee`` only the open ones of this agent.
     """
-    changed = Conversation.updated_at
-    query = _heads().order_by(changed.desc(), Conversation.id.desc()).limit(limit)
+    changed = ConversationTable.updated_at
+    query = _heads().order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
-        query = query.where(Conversation.assignee == assignee, Conversation.is_done == 0)
+        query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
         updated_at, row_id = _read_cursor(before)
         # In two parts, so that the first one is a range of the index.
         query = query.where(
-            changed <= updated_at, (changed < updated_at) | (Conversation.id < row_id)
+            changed <= updated_at, (changed < updated_at) | (ConversationTable.id < row_id)
         )
     return _read_heads(database, query, changed)
 
 
 def waiting(database: Database, *, before: str | None, limit: int) -> list[ConversationHead]:
     """List conversations whose customers wait for an answer, the longest wait first."""
-    since = Conversation.waiting_since
-    query = _heads().where(since.is_null(False)).order_by(since, Conversation.id).limit(limit)
+    since = ConversationTable.waiting_since
+    query = _heads().where(since.is_null(False)).order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _read_cursor(before)
-        query = query.where(since >= from_ms, (since > from_ms) | (Conversation.id > row_id))
+        query = query.where(since >= from_ms, (since > from_ms) | (ConversationTable.id > row_id))
     return _read_heads(database, query, since)
 
 
 def _heads() -> Any:
-    newest = (Message.conversation == Conversation.id) & (Message.seq == Conversation.last_seq)
-    query = Conversation.select(Conversation.id, *_STATE, *MESSAGE_ROW)
-    return query.join(Message, peewee.JOIN.LEFT_OUTER, on=newest)
+    newest = (MessageTable.conversation == ConversationTable.id) & (
+        MessageTable.seq == ConversationTable.last_seq
+    )
+    query = ConversationTable.select(ConversationTable.id, *_STATE, *MESSAGE_ROW)
+    return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest)
 
 
 def _read_heads(database: Database, query: Any, ordered_by: Any) -> list[ConversationHead]:
@@ -217,11 +217,11 @@ def _read_cursor(cursor: str) -> tuple[int, int]:
 
 
 _STATE = (  # in the order of `ConversationState`
-    Conversation.customer,
-    Conversation.last_seq,
-    Conversation.customer_read_seq,
-    Conversation.desk_read_seq,
-    Conversation.updated_at,
+    ConversationTable.customer,
+    ConversationTable.last_seq,
+    ConversationTable.customer_read_seq,
+    ConversationTable.desk_read_seq,
+    ConversationTable.updated_at,
     *CASE_ROW,
 )
 _STATE_COLUMNS = ", ".join(column.column_name for column in _STATE)

@@ -11,7 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import Details
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import CustomerDetails
+from zmqchat.store.models import CustomerDetailsTable
 from zmqchat.store.transactions import Transactions
 
 _encode = msgspec.json.Encoder().encode
@@ -19,8 +19,8 @@ _decode = msgspec.json.Decoder(Details).decode
 
 
 def find(database: Database, customer: str) -> Details:
-    query = CustomerDetails.select(CustomerDetails.told)
-    told = query.where(CustomerDetails.customer == customer).bind(database).scalar()
+    query = CustomerDetailsTable.select(CustomerDetailsTable.told)
+    told = query.where(CustomerDetailsTable.customer == customer).bind(database).scalar()
     return Details() if told is None else _decode(told)
 
 
@@ -37,13 +37,13 @@ def keep(transactions: Transactions, customer: str, parts: dict[str, Any]) -> tu
         if transactions.names.is_erased(database, customer):
             raise Refused(ErrorCode.ERASED, repr(customer))
         row = {"customer": customer, "told": "{}", "changed_at": now_ms}
-        CustomerDetails.insert(row).on_conflict_ignore().execute(database)
-        own = CustomerDetails.customer == customer
+        CustomerDetailsTable.insert(row).on_conflict_ignore().execute(database)
+        own = CustomerDetailsTable.customer == customer
         # This locks the row before it is read, so that no concurrent change is lost.
-        CustomerDetails.update(changed_at=now_ms).where(own).execute(database)
+        CustomerDetailsTable.update(changed_at=now_ms).where(own).execute(database)
         details = msgspec.structs.replace(find(database, customer), **parts)
         told = _encode(details).decode()
-        CustomerDetails.update(told=told).where(own).execute(database)
+        CustomerDetailsTable.update(told=told).where(own).execute(database)
         return details, True
 
 

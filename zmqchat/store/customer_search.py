@@ -22,13 +22,13 @@ from zmqchat.store.bigrams import code_of
 from zmqchat.store.dialects.base import Clock, Database
 from zmqchat.store.index_writer import IndexWriter
 from zmqchat.store.models import (
-    Conversation,
-    CustomerDetails,
-    DetailsWord,
-    Setting,
+    ConversationTable,
+    CustomerDetailsTable,
+    DetailsWordTable,
+    SettingTable,
     Table,
-    User,
-    UserWord,
+    UserTable,
+    UserWordTable,
     rows_of,
 )
 from zmqchat.store.records import LOOK_BACK_MS, FoundCustomer
@@ -74,11 +74,11 @@ def find(database: Database, q: str) -> list[FoundCustomer]:
     names = {name for (name,) in _called(database, q.strip())}
     for one in SOURCES:
         names.update(one.customers(database, wanted))
-    query = Conversation.select(Conversation.customer, CustomerDetails.told)
-    own = CustomerDetails.customer == Conversation.customer
-    query = query.join(CustomerDetails, peewee.JOIN.LEFT_OUTER, on=own)
-    query = query.where(Conversation.customer.in_(sorted(names)))
-    rows = rows_of(database, query.order_by(Conversation.updated_at.desc()).limit(MAX_FOUND))
+    query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.told)
+    own = CustomerDetailsTable.customer == ConversationTable.customer
+    query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=own)
+    query = query.where(ConversationTable.customer.in_(sorted(names)))
+    rows = rows_of(database, query.order_by(ConversationTable.updated_at.desc()).limit(MAX_FOUND))
     return [FoundCustomer(name, _decode(told or "{}").any_email) for name, told in rows]
 
 
@@ -89,8 +89,8 @@ def _trimmed(part: str) -> str:
 
 def _called(database: Database, q: str) -> list[tuple[str]]:
     """Find customers by a prefix of their account name, case-sensitive."""
-    name = Conversation.customer
-    query = Conversation.select(name).where(name >= q, name < q + _LAST)
+    name = ConversationTable.customer
+    query = ConversationTable.select(name).where(name >= q, name < q + _LAST)
     return rows_of(database, query.order_by(name).limit(MAX_CANDIDATES))
 
 
@@ -136,19 +136,19 @@ def _begins(word: Any, beginning: str) -> Any:
 
 SOURCES = (
     Source(
-        User,
-        User.name,
-        (User.role, User.display_name),
+        UserTable,
+        UserTable.name,
+        (UserTable.role, UserTable.display_name),
         _words_of_user,
-        UserWord,
+        UserWordTable,
         settings.USER_WORDS_SINCE,
     ),
     Source(
-        CustomerDetails,
-        CustomerDetails.customer,
-        (CustomerDetails.told,),
+        CustomerDetailsTable,
+        CustomerDetailsTable.customer,
+        (CustomerDetailsTable.told,),
         _words_of_details,
-        DetailsWord,
+        DetailsWordTable,
         settings.DETAILS_WORDS_SINCE,
     ),
 )
@@ -199,7 +199,9 @@ class WordIndexer:
         database = self._transactions.database
 
         def store() -> bool:
-            mark = Setting.update(value=str(upto_ms)).where(Setting.key == self._source.since)
+            mark = SettingTable.update(value=str(upto_ms)).where(
+                SettingTable.key == self._source.since
+            )
             mark.execute(database)  # first: this locks out other nodes until the commit
             there = self._source.model.select(key).where(key.in_(list(wanted)))
             known = self._known(database, {row_id for (row_id,) in rows_of(database, there)})

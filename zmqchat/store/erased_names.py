@@ -9,9 +9,10 @@ from __future__ import annotations
 import hmac
 import secrets
 
-from zmqchat.store import records, settings
+from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import Erasure, rows_of
+from zmqchat.store.models import ErasureTable, rows_of
+from zmqchat.store.records import Erasure
 from zmqchat.store.settings import ERASE_KEY
 
 PSEUDONYM_CHARS = 8  # of the hash
@@ -37,12 +38,14 @@ class ErasedNames:
         return f"erased-{self.hash_of(name)[:PSEUDONYM_CHARS]}"
 
     def is_erased(self, database: Database, name: str) -> bool:
-        query = Erasure.select().where(Erasure.name_hash == self.hash_of(name))
+        query = ErasureTable.select().where(ErasureTable.name_hash == self.hash_of(name))
         return bool(query.bind(database).exists())
 
 
-def erased_since(database: Database, since_ms: int) -> list[records.Erasure]:
+def erased_since(database: Database, since_ms: int) -> list[Erasure]:
     """List erasures at ``since_ms`` or later, oldest first; see `accounts.changed_since`."""
-    query = Erasure.select(Erasure.name_hash, Erasure.erased_at).order_by(Erasure.erased_at)
-    recent = query.where(Erasure.erased_at >= since_ms)
-    return [records.Erasure(*row) for row in rows_of(database, recent)]
+    query = ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at).order_by(
+        ErasureTable.erased_at
+    )
+    recent = query.where(ErasureTable.erased_at >= since_ms)
+    return [Erasure(*row) for row in rows_of(database, recent)]

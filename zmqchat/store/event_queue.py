@@ -19,18 +19,17 @@ from zmqchat.protocol.webhooks import EventKind, Rated
 from zmqchat.store import audit_log, conversations, settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
-    CASE_ROW,
-    CaseEntry,
-    Conversation,
-    Event,
-    Message,
-    Setting,
-    User,
-    make_case,
+    CaseEntryTable,
+    ConversationTable,
+    EventTable,
+    MessageTable,
+    SettingTable,
+    UserTable,
     rows_of,
 )
 from zmqchat.store.paging import parts_of
 from zmqchat.store.records import AuditEntry
+from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
 LEASE_MS = 10_000
@@ -38,7 +37,7 @@ PATIENCE_MS = 24 * 3600 * 1000
 MAX_PAUSE_MS = 10 * 60 * 1000
 MAX_EVENTS_AT_ONCE = 20  # events of a conversation: messages may be long
 _NO_HOLDER = "- 0"
-_STATE = (Conversation.customer, *CASE_ROW)
+_STATE = (ConversationTable.customer, *CASE_ROW)
 _OF_MESSAGES = (EventKind.MESSAGE, EventKind.ANSWER)
 
 
@@ -66,32 +65,40 @@ def due(
 
     Those that are ``busy``, or pause after a failure, are left out.
     """
-    other = Event.alias()
+    other = EventTable.alias()
     pauses = other.select(other.id).where(
-        other.conversation == Event.conversation,
+        other.conversation == EventTable.conversation,
         other.receiver == receiver,
         other.due_at > now_ms,
         other.tries > 0,
     )
-    query = Event.select(Event.conversation).distinct()
-    query = query.where(Event.receiver == receiver, Event.due_at <= now_ms, ~fn.EXISTS(pauses))
-    query = query.where(Event.conversation.not_in(list(busy))).limit(limit)
+    query = EventTable.select(EventTable.conversation).distinct()
+    query = query.where(
+        EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(pauses)
+    )
+    query = query.where(EventTable.conversation.not_in(list(busy))).limit(limit)
     return [conversation for (conversation,) in rows_of(database, query)]
 
 
 def count(database: Database, receiver: str) -> int:
-    return int(Event.select().where(Event.receiver == receiver).bind(database).count())
+    return int(EventTable.select().where(EventTable.receiver == receiver).bind(database).count())
 
 
 def first_of(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
     """Return the oldest events of a conversation that wait for a receiver."""
-    customer = User.name == Conversation.customer
-    query = Event.select(
-        Event.id, Event.at, Event.tries, Event.kind, Event.about, User.display_name, *_STATE
+    customer = UserTable.name == ConversationTable.customer
+    query = EventTable.select(
+        EventTable.id,
+        EventTable.at,
+        EventTable.tries,
+        EventTable.kind,
+        EventTable.about,
+        UserTable.display_name,
+        *_STATE,
     )
-    query = query.join(Conversation).join(User, peewee.JOIN.LEFT_OUTER, on=customer)
-    query = query.where(Event.conversation == conversation, Event.receiver == receiver)
-    found = rows_of(database, query.order_by(Event.id).limit(MAX_EVENTS_AT_ONCE))
+    query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
+    query = query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
+    found = rows_of(database, query.order_by(EventTable.id).limit(MAX_EVENTS_AT_ONCE))
     messages = _messages(database, [row[4] for row in found if row[3] in _OF_MESSAGES])
     ratings = _ratings(database, [row[4] for row in found if row[3] == EventKind.RATED])
     waiting = []
@@ -116,15 +123,17 @@ def first_of(database: Database, receiver: str, conversation: int) -> list[Queue
 def _messages(database: Database, ids: Sequence[int]) -> dict[int, Any]:
     if not ids:
         return {}
-    rows = conversations.message_rows(database, Message.id.in_(ids), Message.id)
+    rows = conversations.message_rows(database, MessageTable.id.in_(ids), MessageTable.id)
     return {row.id: row.to_message() for row in rows}
 
 
 def _ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
     if not ids:
         return {}
-    query = CaseEntry.select(CaseEntry.id, CaseEntry.kind, CaseEntry.msg, CaseEntry.given_to)
-    found = rows_of(database, query.where(CaseEntry.id.in_(ids)))
+    query = CaseEntryTable.select(
+        CaseEntryTable.id, CaseEntryTable.kind, CaseEntryTable.msg, CaseEntryTable.given_to
+    )
+    found = rows_of(database, query.where(CaseEntryTable.id.in_(ids)))
     return {entry: Rated(rating, msg, agent) for entry, rating, msg, agent in found}
 
 
@@ -135,11 +144,11 @@ def settle(
     with transactions.write() as now_ms:
         database = transactions.database
         for some in parts_of(delivered):
-            Event.delete().where(Event.id.in_(some)).execute(database)
+            EventTable.delete().where(EventTable.id.in_(some)).execute(database)
         for conversation, row, tries in failures:
-            failed = peewee.Case(None, [(Event.id == row, tries)], Event.tries)
-            update = Event.update(due_at=now_ms + pause_ms(tries), tries=failed)
-            theirs = (Event.conversation == conversation) & (Event.receiver == receiver)
+            failed = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
+            update = EventTable.update(due_at=now_ms + pause_ms(tries), tries=failed)
+            theirs = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
             update.where(theirs).execute(database)
 
 
@@ -159,12 +168,12 @@ def give_up(transactions: Transactions, receiver: str, shown: str) -> int:
     """
     old = transactions.now_ms() - PATIENCE_MS
     # Each is tried at least once, unless it has waited for twice as long.
-    hopeless = (Event.tries > 0) | (Event.at < old - PATIENCE_MS)
-    where = (Event.receiver == receiver) & (Event.at < old) & hopeless
-    if not Event.select().where(where).bind(transactions.reading).exists():
+    hopeless = (EventTable.tries > 0) | (EventTable.at < old - PATIENCE_MS)
+    where = (EventTable.receiver == receiver) & (EventTable.at < old) & hopeless
+    if not EventTable.select().where(where).bind(transactions.reading).exists():
         return 0
     with transactions.write() as now_ms:
-        rows = int(Event.delete().where(where).execute(transactions.database))
+        rows = int(EventTable.delete().where(where).execute(transactions.database))
         detail = f"{rows} events that were rejected for a day"
         audit_log.add(transactions, now_ms, AuditEntry("events_given_up", shown, detail=detail))
         return rows
@@ -180,8 +189,8 @@ def hold(transactions: Transactions, receiver: str, owner: str) -> bool:
     if holder != owner and transactions.now_ms() < int(until):
         return False
     with transactions.write() as now_ms:
-        ours = Setting.update(value=f"{owner} {now_ms + LEASE_MS}")
-        ours = ours.where(Setting.key == key, Setting.value == found)
+        ours = SettingTable.update(value=f"{owner} {now_ms + LEASE_MS}")
+        ours = ours.where(SettingTable.key == key, SettingTable.value == found)
         return bool(ours.execute(transactions.database))
 
 
@@ -191,8 +200,8 @@ def release(transactions: Transactions, receiver: str, owner: str) -> None:
     found = settings.get(transactions.reading, key)
     if found is not None and found.startswith(f"{owner} "):
         with transactions.write():
-            ours = (Setting.key == key) & (Setting.value == found)
-            Setting.update(value=_NO_HOLDER).where(ours).execute(transactions.database)
+            ours = (SettingTable.key == key) & (SettingTable.value == found)
+            SettingTable.update(value=_NO_HOLDER).where(ours).execute(transactions.database)
 
 
 # For the export and the erasure of a person.
@@ -200,12 +209,16 @@ def release(transactions: Transactions, receiver: str, owner: str) -> None:
 
 def of_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the waiting events of a customer's conversation."""
-    query = Event.select(Event.kind, Event.at).join(Conversation).order_by(Event.id)
-    for kind, at in rows_of(database, query.where(Conversation.customer == name)):
+    query = (
+        EventTable.select(EventTable.kind, EventTable.at)
+        .join(ConversationTable)
+        .order_by(EventTable.id)
+    )
+    for kind, at in rows_of(database, query.where(ConversationTable.customer == name)):
         yield {"conversation": name, "type": kind, "createTime": iso_time(at)}
 
 
 def delete_of(database: Database, name: str) -> int:
-    found = Conversation.select(Conversation.id).where(Conversation.customer == name)
+    found = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
     rows = [row_id for (row_id,) in rows_of(database, found)]
-    return int(Event.delete().where(Event.conversation.in_(rows)).execute(database))
+    return int(EventTable.delete().where(EventTable.conversation.in_(rows)).execute(database))

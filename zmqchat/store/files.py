@@ -17,8 +17,9 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import FILE_ROW, File, FileChunk, FileRow, ScheduledMessage, rows_of
+from zmqchat.store.models import FileChunkTable, FileTable, ScheduledMessageTable, rows_of
 from zmqchat.store.records import StoredFile, Upload
+from zmqchat.store.rows import FILE_ROW, FileRow
 from zmqchat.store.transactions import Transactions
 
 log = logging.getLogger(__name__)
@@ -59,7 +60,7 @@ def begin(transactions: Transactions, conversation: str, uploader: str) -> Uploa
             raise Refused(ErrorCode.DISABLED, repr(uploader))
         row = {"key": key, "conversation": conversation, "uploader": uploader}
         empty = {"name": "", "type": "", "created_at": now_ms}
-        return Upload(File.insert(row | empty).execute(database), key)
+        return Upload(FileTable.insert(row | empty).execute(database), key)
 
 
 def add_chunk(
@@ -72,18 +73,18 @@ def add_chunk(
     """
     with transactions.write():
         database = transactions.database
-        found = File.select(File.conversation).where(_coming(upload)).bind(database)
+        found = FileTable.select(FileTable.conversation).where(_coming(upload)).bind(database)
         conversation: str | None = found.scalar()
         if conversation is None:
             raise _gone()
         room.check(database, conversation, len(data))
-        FileChunk.insert(file=upload.row, number=number, data=data).execute(database)
+        FileChunkTable.insert(file=upload.row, number=number, data=data).execute(database)
 
 
 def finish(transactions: Transactions, upload: Upload, file: client_events.File) -> None:
     """Complete an upload, so that a message may use it; raise `Refused` if it was deleted."""
     with transactions.write():
-        whole = File.update(name=file.name, type=file.type, bytes=file.bytes)
+        whole = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
         if not whole.where(_coming(upload)).execute(transactions.database):
             raise _gone()
 
@@ -95,17 +96,19 @@ def drop(transactions: Transactions, upload: Upload) -> None:
 
 def check_unsent(database: Database, key: str, conversation: str, uploader: str) -> None:
     """Raise `Refused` unless this is a complete, unsent upload of a person for a conversation."""
-    whose = (File.conversation == conversation) & (File.uploader == uploader)
-    waits = File.message.is_null() & File.bytes.is_null(False)
-    if not File.select().where((File.key == key) & whose & waits).bind(database).exists():
+    whose = (FileTable.conversation == conversation) & (FileTable.uploader == uploader)
+    waits = FileTable.message.is_null() & FileTable.bytes.is_null(False)
+    if not FileTable.select().where((FileTable.key == key) & whose & waits).bind(database).exists():
         raise Refused(ErrorCode.NO_FILE, "unknown or already sent")
 
 
 def _unsent(transactions: Transactions) -> Any:
     """Match uploads older than `UNSENT_MS` that belong to no message, not even a scheduled one."""
-    is_scheduled = fn.EXISTS(ScheduledMessage.select().where(ScheduledMessage.file == File.key))
-    old = File.created_at < transactions.now_ms() - UNSENT_MS
-    return File.message.is_null() & old & ~is_scheduled
+    is_scheduled = fn.EXISTS(
+        ScheduledMessageTable.select().where(ScheduledMessageTable.file == FileTable.key)
+    )
+    old = FileTable.created_at < transactions.now_ms() - UNSENT_MS
+    return FileTable.message.is_null() & old & ~is_scheduled
 
 
 def delete_unsent(transactions: Transactions) -> int:
@@ -123,27 +126,31 @@ def delete_unsent(transactions: Transactions) -> int:
 def count_unsent(transactions: Transactions) -> int:
     unsent = _unsent(transactions)
     with transactions.database.connection_context():
-        return int(File.select().where(unsent).bind(transactions.database).count())
+        return int(FileTable.select().where(unsent).bind(transactions.database).count())
 
 
 def delete_of_messages(database: Database, messages: Sequence[int]) -> int:
-    return _delete_all(database, File.message.in_(list(messages)))
+    return _delete_all(database, FileTable.message.in_(list(messages)))
 
 
 def delete_of_person(database: Database, name: str, pseudonym: str) -> int:
     """Delete the files of a person's conversation, and anonymize those sent elsewhere."""
-    rows = _delete_all(database, File.conversation == name)
-    rows += _delete_all(database, (File.uploader == name) & File.message.is_null())
-    unnamed = File.update(uploader=pseudonym).where(File.uploader == name)
+    rows = _delete_all(database, FileTable.conversation == name)
+    rows += _delete_all(database, (FileTable.uploader == name) & FileTable.message.is_null())
+    unnamed = FileTable.update(uploader=pseudonym).where(FileTable.uploader == name)
     return rows + int(unnamed.execute(database))
 
 
 def of_person(database: Database, name: str) -> Iterator[FileRow]:
     """Yield the files of a person's conversation, and those that the person uploaded elsewhere."""
     last = 0
-    where = ((File.conversation == name) | (File.uploader == name)) & File.bytes.is_null(False)
+    where = (
+        (FileTable.conversation == name) | (FileTable.uploader == name)
+    ) & FileTable.bytes.is_null(False)
     while True:
-        query = File.select(*FILE_ROW).where(where & (File.id > last)).order_by(File.id)
+        query = (
+            FileTable.select(*FILE_ROW).where(where & (FileTable.id > last)).order_by(FileTable.id)
+        )
         some = [FileRow._make(row) for row in rows_of(database, query.limit(ROWS_AT_ONCE))]
         if not some:
             return
@@ -153,21 +160,25 @@ def of_person(database: Database, name: str) -> Iterator[FileRow]:
 
 def _taken(database: Database, conversation: str) -> int:
     """Return the size of all files of a conversation, including chunks of running uploads."""
-    here = File.conversation == conversation
-    size = Case(None, [(File.bytes < MIN_BYTES, MIN_BYTES)], File.bytes)
-    whole = File.select(fn.SUM(size)).where(here & File.bytes.is_null(False))
-    parts = FileChunk.select(fn.COUNT(FileChunk.id)).join(File).where(here & File.bytes.is_null())
+    here = FileTable.conversation == conversation
+    size = Case(None, [(FileTable.bytes < MIN_BYTES, MIN_BYTES)], FileTable.bytes)
+    whole = FileTable.select(fn.SUM(size)).where(here & FileTable.bytes.is_null(False))
+    parts = (
+        FileChunkTable.select(fn.COUNT(FileChunkTable.id))
+        .join(FileTable)
+        .where(here & FileTable.bytes.is_null())
+    )
     coming = int(parts.bind(database).scalar()) * CHUNK_BYTES
     return int(whole.bind(database).scalar() or 0) + coming
 
 
 def _coming(upload: Upload) -> Any:
-    return _is(upload.row, upload.id) & File.bytes.is_null()
+    return _is(upload.row, upload.id) & FileTable.bytes.is_null()
 
 
 def _is(row: int, key: str) -> Any:
     """Match a file by id and key, because SQLite reuses the ids of deleted rows."""
-    return (File.id == row) & (File.key == key)
+    return (FileTable.id == row) & (FileTable.key == key)
 
 
 def _delete_all(database: Database, where: Any) -> int:
@@ -179,19 +190,19 @@ def _delete_all(database: Database, where: Any) -> int:
 
 def _delete(database: Database, where: Any) -> int:
     """Delete some files with their content."""
-    rows = rows_of(database, File.select(File.key).where(where).limit(ROWS_AT_ONCE))
+    rows = rows_of(database, FileTable.select(FileTable.key).where(where).limit(ROWS_AT_ONCE))
     # Locked in the order and by the index that batches use, to prevent deadlocks.
     held = (_held(database, key, where) for key in sorted(key for (key,) in rows))
     ids = [file_id for file_id in held if file_id is not None]
     if ids:
-        FileChunk.delete().where(FileChunk.file.in_(ids)).execute(database)
-        File.delete().where(File.id.in_(ids)).execute(database)
+        FileChunkTable.delete().where(FileChunkTable.file.in_(ids)).execute(database)
+        FileTable.delete().where(FileTable.id.in_(ids)).execute(database)
     return len(ids)
 
 
 def _held(database: Database, key: str, where: Any) -> int | None:
     """Lock a file if it still meets the condition: a message may have been sent with it."""
-    query = File.select(File.id).where((File.key == key) & where)
+    query = FileTable.select(FileTable.id).where((FileTable.key == key) & where)
     if database.for_update:
         query = query.for_update()
     found: int | None = query.bind(database).scalar()
@@ -203,15 +214,15 @@ def _gone() -> Refused:
 
 
 def find(database: Database, conversation: str, file_id: str) -> StoredFile | None:
-    whole = (File.conversation == conversation) & File.bytes.is_null(False)
-    query = File.select(*FILE_ROW).where((File.key == file_id) & whole)
+    whole = (FileTable.conversation == conversation) & FileTable.bytes.is_null(False)
+    query = FileTable.select(*FILE_ROW).where((FileTable.key == file_id) & whole)
     found = [FileRow._make(row) for row in rows_of(database, query)]
     return StoredFile(found[0].id, found[0].to_file()) if found else None
 
 
 def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | None:
     """Read a chunk of a file; None after the last one, or if the file was deleted."""
-    query = FileChunk.select(FileChunk.data).join(File)
-    query = query.where(_is(file.row, file.file.id) & (FileChunk.number == number))
+    query = FileChunkTable.select(FileChunkTable.data).join(FileTable)
+    query = query.where(_is(file.row, file.file.id) & (FileChunkTable.number == number))
     data = query.bind(database).scalar()
     return None if data is None else bytes(data)

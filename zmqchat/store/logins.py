@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
-from zmqchat.store import models
 from zmqchat.store.dialects.base import Cursor, Database, NewLogin, Statements
+from zmqchat.store.models import LoginTable, rows_of
 from zmqchat.store.paging import parts_of
 from zmqchat.store.queue import LogIn
 from zmqchat.store.records import Login
@@ -55,9 +55,9 @@ def newest(database: Database, users: Collection[str]) -> list[Login]:
     """Return the newest logins of these users, if they ever logged in with a single session."""
     found: list[Login] = []
     for some in parts_of(users):
-        query = models.Login.select(*_LOGIN).where(models.Login.user.in_(some))
-        found += [Login(*row) for row in models.rows_of(database, query)]
+        query = LoginTable.select(*_LOGIN).where(LoginTable.user.in_(some))
+        found += [Login(*row) for row in rows_of(database, query)]
     return found
 
 
-_LOGIN = (models.Login.user, models.Login.login_epoch, models.Login.session, models.Login.node)
+_LOGIN = (LoginTable.user, LoginTable.login_epoch, LoginTable.session, LoginTable.node)

@@ -21,7 +21,7 @@ from zmqchat.errors import StartError
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.dialects.base import Database, Dialect, start_errors
 from zmqchat.store.erased_names import ErasedNames
-from zmqchat.store.models import Conversation, Message, Node, SearchMark
+from zmqchat.store.models import ConversationTable, MessageTable, NodeTable, SearchMarkTable
 
 log = logging.getLogger(__name__)
 logging.getLogger("peewee.migrations").setLevel(logging.WARNING)  # it logs a line for each script
@@ -108,7 +108,7 @@ def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
     return SchemaState.CURRENT
 
 
-_COUNTED = {"nodes": Node, "conversations": Conversation, "messages": Message}
+_COUNTED = {"nodes": NodeTable, "conversations": ConversationTable, "messages": MessageTable}
 
 
 class Overview(msgspec.Struct, frozen=True):
@@ -145,7 +145,7 @@ def inspect_database(url: str) -> Overview:
 
 def _unindexed(database: Database) -> int:
     """Count the messages that are not indexed for search yet."""
-    own = SearchMark.conversation == Conversation.id
-    lacking = fn.SUM(Conversation.last_seq - fn.COALESCE(SearchMark.seq, 0))
-    query = Conversation.select(lacking).join(SearchMark, peewee.JOIN.LEFT_OUTER, on=own)
+    own = SearchMarkTable.conversation == ConversationTable.id
+    lacking = fn.SUM(ConversationTable.last_seq - fn.COALESCE(SearchMarkTable.seq, 0))
+    query = ConversationTable.select(lacking).join(SearchMarkTable, peewee.JOIN.LEFT_OUTER, on=own)
     return int(query.bind(database).scalar() or 0)

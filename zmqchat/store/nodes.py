@@ -16,7 +16,7 @@ from zmqchat.errors import StartError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import Message, Node, Setting, rows_of
+from zmqchat.store.models import MessageTable, NodeTable, SettingTable, rows_of
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
@@ -34,7 +34,7 @@ def register(
     with database.connection_context():
         while True:
             with database.atomic():
-                lives = list(Node.select().bind(database))
+                lives = list(NodeTable.select().bind(database))
                 number = next((one.number for one in lives if one.name == name), None)
                 number = number or _free_number(lives)
                 last = next((one for one in lives if one.number == number), None)
@@ -47,20 +47,22 @@ def register(
                     mesh=mesh,
                 )
                 written = _write(database, record, last)
-                highest = Message.select(peewee.fn.MAX(Message.id)).bind(database).scalar()
+                highest = (
+                    MessageTable.select(peewee.fn.MAX(MessageTable.id)).bind(database).scalar()
+                )
             if written:
                 return record, highest or 0
 
 
-def _write(database: Database, record: NodeRecord, last: Node | None) -> bool:
+def _write(database: Database, record: NodeRecord, last: NodeTable | None) -> bool:
     """Write a row unless another process has just taken its name or number."""
     values = msgspec.structs.asdict(record)
     try:
         if last is None:
-            Node.insert(values).execute(database)
+            NodeTable.insert(values).execute(database)
             return True
-        as_read = (Node.number == last.number) & (Node.incarnation == last.incarnation)
-        return bool(Node.update(values).where(as_read).execute(database))
+        as_read = (NodeTable.number == last.number) & (NodeTable.incarnation == last.incarnation)
+        return bool(NodeTable.update(values).where(as_read).execute(database))
     except peewee.IntegrityError:
         return False
 
@@ -70,9 +72,9 @@ def announce(
 ) -> None:
     """Store the addresses of this incarnation of a node, unless there is a newer one."""
     database = transactions.database
-    this_life = (Node.number == number) & (Node.incarnation == incarnation)
+    this_life = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
     with database.connection_context(), database.atomic():
-        Node.update(http=http, mesh=mesh).where(this_life).execute(database)
+        NodeTable.update(http=http, mesh=mesh).where(this_life).execute(database)
 
 
 def leave(transactions: Transactions, number: int, incarnation: int) -> None:
@@ -81,9 +83,9 @@ def leave(transactions: Transactions, number: int, incarnation: int) -> None:
     When all numbers are taken, those of stopped nodes are reused.
     """
     database = transactions.database
-    this_life = (Node.number == number) & (Node.incarnation == incarnation)
+    this_life = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
     with database.connection_context(), database.atomic():
-        Node.update(http="").where(this_life).execute(database)
+        NodeTable.update(http="").where(this_life).execute(database)
 
 
 class Replaced(msgspec.Struct, frozen=True):
@@ -100,7 +102,9 @@ def note_replaced(transactions: Transactions, record: NodeRecord, host: str) -> 
     key = _replaced_key(record.name)
     settings.set_default(transactions.database, key, value)
     with transactions.database.connection_context(), transactions.database.atomic():
-        Setting.update(value=value).where(Setting.key == key).execute(transactions.database)
+        SettingTable.update(value=value).where(SettingTable.key == key).execute(
+            transactions.database
+        )
 
 
 def last_replaced(database: Database, name: str) -> Replaced | None:
@@ -130,8 +134,15 @@ def _replaced_key(name: str) -> str:
 
 def registered(database: Database) -> list[NodeRecord]:
     """List all nodes that ever registered, by number."""
-    columns = (Node.number, Node.name, Node.incarnation, Node.http, Node.url, Node.mesh)
-    query = Node.select(*columns).order_by(Node.number)
+    columns = (
+        NodeTable.number,
+        NodeTable.name,
+        NodeTable.incarnation,
+        NodeTable.http,
+        NodeTable.url,
+        NodeTable.mesh,
+    )
+    query = NodeTable.select(*columns).order_by(NodeTable.number)
     return [NodeRecord(*row) for row in rows_of(database, query)]
 
 
@@ -150,7 +161,7 @@ def database_epoch(transactions: Transactions) -> str:
     )
 
 
-def _free_number(nodes: Collection[Node]) -> int:
+def _free_number(nodes: Collection[NodeTable]) -> int:
     """Find an unused number, or else that of the node that stopped the longest time ago."""
     taken = {node.number for node in nodes}
     for number in range(1, MAX_NODE + 1):

@@ -17,17 +17,17 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store import audit_log, files
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
-    Announcement,
-    AuditNote,
-    CaseEntry,
-    Conversation,
-    CustomerDetails,
-    EndedWait,
-    Event,
-    Message,
-    ScheduledMessage,
+    AnnouncementTable,
+    AuditNoteTable,
+    CaseEntryTable,
+    ConversationTable,
+    CustomerDetailsTable,
+    EndedWaitTable,
+    EventTable,
+    MessageTable,
+    ScheduledMessageTable,
     Table,
-    User,
+    UserTable,
     rows_of,
 )
 from zmqchat.store.records import AuditEntry
@@ -56,46 +56,50 @@ class Purge(NamedTuple):
 
 def _idle_customer(limit_ms: int) -> Any:
     """Match customers who never wrote; disabled accounts are kept, so that they stay disabled."""
-    wrote = Conversation.select(Conversation.id).where(Conversation.customer == User.name)
+    wrote = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.customer == UserTable.name
+    )
     never_wrote = ~fn.EXISTS(wrote)
-    idle = (User.changed_at < limit_ms) & User.disabled_at.is_null()
-    return (User.role == Role.CUSTOMER) & idle & never_wrote
+    idle = (UserTable.changed_at < limit_ms) & UserTable.disabled_at.is_null()
+    return (UserTable.role == Role.CUSTOMER) & idle & never_wrote
 
 
 def _old_details(limit_ms: int) -> Any:
     """Match details of customers without a visit or message since then."""
-    own = Conversation.customer == CustomerDetails.customer
-    newer = Conversation.select().where(own & (Conversation.updated_at >= limit_ms))
-    return (CustomerDetails.changed_at < limit_ms) & ~fn.EXISTS(newer)
+    own = ConversationTable.customer == CustomerDetailsTable.customer
+    newer = ConversationTable.select().where(own & (ConversationTable.updated_at >= limit_ms))
+    return (CustomerDetailsTable.changed_at < limit_ms) & ~fn.EXISTS(newer)
 
 
 def _old_announcement(limit_ms: int) -> Any:
     """Match all but the newest: SQLite would reuse its id, which nodes have already announced."""
-    other = Announcement.alias()
+    other = AnnouncementTable.alias()
     newest = other.select(fn.MAX(other.id).alias("id")).alias("newest")
     # MySQL can use the table in a subquery of DELETE only as a derived table.
     kept = Select([newest], [newest.c.id])
-    return (Announcement.create_time < limit_ms) & (Announcement.id < kept)
+    return (AnnouncementTable.create_time < limit_ms) & (AnnouncementTable.id < kept)
 
 
 PURGES = (
     Purge(
         "messages",
-        Message,
-        lambda limit_ms: Message.create_time < limit_ms,
+        MessageTable,
+        lambda limit_ms: MessageTable.create_time < limit_ms,
         files.delete_of_messages,
-        fn.LENGTH(Message.msg).coerce(False),  # otherwise peewee converts it to text
+        fn.LENGTH(MessageTable.msg).coerce(False),  # otherwise peewee converts it to text
     ),
     Purge(
-        "scheduled messages", ScheduledMessage, lambda limit_ms: ScheduledMessage.due_at < limit_ms
+        "scheduled messages",
+        ScheduledMessageTable,
+        lambda limit_ms: ScheduledMessageTable.due_at < limit_ms,
     ),
-    Purge("case entries", CaseEntry, lambda limit_ms: CaseEntry.create_time < limit_ms),
-    Purge("announcements", Announcement, _old_announcement),
-    Purge("waits", EndedWait, lambda limit_ms: EndedWait.ended_at < limit_ms),
-    Purge("events", Event, lambda limit_ms: Event.at < limit_ms),
-    Purge("audit entries", AuditNote, lambda limit_ms: AuditNote.at < limit_ms),
-    Purge("customer details", CustomerDetails, _old_details),
-    Purge("accounts", User, _idle_customer),
+    Purge("case entries", CaseEntryTable, lambda limit_ms: CaseEntryTable.create_time < limit_ms),
+    Purge("announcements", AnnouncementTable, _old_announcement),
+    Purge("waits", EndedWaitTable, lambda limit_ms: EndedWaitTable.ended_at < limit_ms),
+    Purge("events", EventTable, lambda limit_ms: EventTable.at < limit_ms),
+    Purge("audit entries", AuditNoteTable, lambda limit_ms: AuditNoteTable.at < limit_ms),
+    Purge("customer details", CustomerDetailsTable, _old_details),
+    Purge("accounts", UserTable, _idle_customer),
 )
 
 

@@ -6,7 +6,7 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import SavedReply, rows_of
+from zmqchat.store.models import SavedReplyTable, rows_of
 from zmqchat.store.transactions import Transactions
 
 MAX_REPLIES = 200  # pages load all of them
@@ -21,7 +21,7 @@ class Reply(msgspec.Struct, frozen=True):
 
 
 def read(database: Database) -> list[Reply]:
-    query = SavedReply.select(SavedReply.name, SavedReply.en, SavedReply.zh)
+    query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
     replies = (Reply(*row) for row in rows_of(database, query))
     return sorted(replies, key=lambda reply: reply.name.casefold())
 
@@ -31,12 +31,12 @@ def save(transactions: Transactions, reply: Reply, *, instead_of: str | None = N
     database = transactions.database
     with transactions.write():
         if not (reply.en or reply.zh):
-            SavedReply.delete().where(SavedReply.name == reply.name).execute(database)
+            SavedReplyTable.delete().where(SavedReplyTable.name == reply.name).execute(database)
             return
-        own = SavedReply.name == reply.name
-        if reply.name != instead_of and SavedReply.select().where(own).bind(database).exists():
+        own = SavedReplyTable.name == reply.name
+        if reply.name != instead_of and SavedReplyTable.select().where(own).bind(database).exists():
             raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {reply.name!r} already exists")
-        SavedReply.delete().where(SavedReply.name == instead_of).execute(database)
-        if SavedReply.select().bind(database).count() >= MAX_REPLIES:
+        SavedReplyTable.delete().where(SavedReplyTable.name == instead_of).execute(database)
+        if SavedReplyTable.select().bind(database).count() >= MAX_REPLIES:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"too many saved replies; at most {MAX_REPLIES}")
-        SavedReply.insert(msgspec.structs.asdict(reply)).execute(database)
+        SavedReplyTable.insert(msgspec.structs.asdict(reply)).execute(database)

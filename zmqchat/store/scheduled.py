@@ -18,17 +18,17 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.client_frames import Receipt, ToCome
-from zmqchat.store import conversations, files, models
+from zmqchat.store import conversations, files
 from zmqchat.store.dialects.base import Clock, Database
-from zmqchat.store.models import ScheduledMessage, rows_of
+from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, rows_of
 from zmqchat.store.records import Draft
 from zmqchat.store.transactions import Transactions
 
 LATE_MS = 500
 AT_ONCE = 500  # as many as one batch of writes
 
-_author, _client_id = ScheduledMessage.author, ScheduledMessage.client_id
-_due_at, _is_held = ScheduledMessage.due_at, ScheduledMessage.is_held
+_author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
+_due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 
 
 class Due(NamedTuple):
@@ -48,7 +48,7 @@ def add(
     """
     database = transactions.database
     with transactions.write():
-        same = ScheduledMessage.select().where(_of(draft.author, draft.client_id))
+        same = ScheduledMessageTable.select().where(_of(draft.author, draft.client_id))
         if same.bind(database).exists() or _delivered(
             database, draft.author, draft.client_id, draft.conversation
         ):
@@ -58,19 +58,19 @@ def add(
                 raise Refused(ErrorCode.ERASED, repr(name))
         if draft.file is not None:
             files.check_unsent(database, draft.file, draft.conversation, draft.author)
-        own = ScheduledMessage.select().where(_author == draft.author)
+        own = ScheduledMessageTable.select().where(_author == draft.author)
         if own.bind(database).count() >= most:
             raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {most}")
         row = {field: getattr(draft, field.name) for field in _DRAFT}
-        when = {_due_at: due_at, _is_held: is_held, ScheduledMessage.node: node}
-        ScheduledMessage.insert(row | when).execute(database)
+        when = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
+        ScheduledMessageTable.insert(row | when).execute(database)
     return Receipt(str(draft.client_id), **_when(due_at, is_held))
 
 
 def find(database: Database, draft: Draft) -> Receipt | None:
     """Find a waiting message; raise `Refused` if the client id belongs to another message."""
-    waits = _of(draft.author, draft.client_id) & ScheduledMessage.node.is_null(False)
-    query = ScheduledMessage.select(*_TO_COME).where(waits)
+    waits = _of(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(False)
+    query = ScheduledMessageTable.select(*_TO_COME).where(waits)
     for client_id, receiver, msg, file, due_at, is_held in rows_of(database, query):
         if (receiver, msg, file) != (draft.receiver, draft.msg, draft.file):
             raise Refused(ErrorCode.CLIENT_ID_REUSED, repr(client_id))
@@ -81,7 +81,7 @@ def find(database: Database, draft: Draft) -> Receipt | None:
 def of_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
     """List scheduled messages of an author by client id, after a given one."""
     own = (_author == author) & (_client_id > after)
-    query = ScheduledMessage.select(*_TO_COME).where(own).order_by(_client_id).limit(limit)
+    query = ScheduledMessageTable.select(*_TO_COME).where(own).order_by(_client_id).limit(limit)
     return [
         ToCome(*told, **_when(due_at, is_held))
         for *told, due_at, is_held in rows_of(database, query)
@@ -90,27 +90,27 @@ def of_author(database: Database, author: str, after: str, limit: int) -> list[T
 
 def of_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the scheduled messages by and to a person."""
-    query = ScheduledMessage.select(_author, *_TO_COME).where(_named(name))
+    query = ScheduledMessageTable.select(_author, *_TO_COME).where(_named(name))
     for author, client_id, receiver, msg, file, due_at, is_held in rows_of(database, query):
         told = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
         yield told | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
 
 
 def delete_of_person(database: Database, name: str) -> int:
-    return int(ScheduledMessage.delete().where(_named(name)).execute(database))
+    return int(ScheduledMessageTable.delete().where(_named(name)).execute(database))
 
 
 def _named(name: str) -> Any:
-    return (_author == name) | (ScheduledMessage.receiver == name)
+    return (_author == name) | (ScheduledMessageTable.receiver == name)
 
 
 def due_in_s(database: Database, node: int, clock: Clock) -> float:
     """Return the seconds until a node must deliver a message, infinite if there is none."""
-    query = ScheduledMessage.select(fn.MIN(_due_at))
+    query = ScheduledMessageTable.select(fn.MIN(_due_at))
     first = query.bind(database).scalar()
     if first is None:
         return math.inf
-    own = query.where(ScheduledMessage.node == node).bind(database).scalar()
+    own = query.where(ScheduledMessageTable.node == node).bind(database).scalar()
     due_at = first + LATE_MS if own is None else min(own, first + LATE_MS)
     return float(due_at - clock(database.cursor())) / 1000
 
@@ -125,14 +125,16 @@ def take(transactions: Transactions, node: int, delivered: Collection[Due]) -> l
         # SQLite may have given their ids to new rows.
         same = _author.in_([one.draft.author for one in delivered])
         same &= _client_id.in_([one.draft.client_id for one in delivered])
-        _delete(database, [one.row for one in delivered], same & ScheduledMessage.node.is_null())
+        _delete(
+            database, [one.row for one in delivered], same & ScheduledMessageTable.node.is_null()
+        )
         is_late = _due_at <= now_ms - LATE_MS
-        due = (_due_at <= now_ms) & ((ScheduledMessage.node == node) | is_late)
-        query = ScheduledMessage.select(ScheduledMessage.id).where(due)
-        query = query.order_by(_due_at, ScheduledMessage.id)
+        due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
+        query = ScheduledMessageTable.select(ScheduledMessageTable.id).where(due)
+        query = query.order_by(_due_at, ScheduledMessageTable.id)
         ids = [row_id for (row_id,) in rows_of(database, query.limit(AT_ONCE))]
         # Locked by their keys, or nodes that do this at the same time would wait for every row.
-        rows = _hold(database, ScheduledMessage.id.in_(ids) & due) if ids else []
+        rows = _hold(database, ScheduledMessageTable.id.in_(ids) & due) if ids else []
         _delete(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
         return _send_off(database, now_ms, [row for row in rows if not row[1]])
@@ -156,11 +158,11 @@ def cancel(transactions: Transactions, author: str, client_id: str) -> None:
     """Delete a scheduled message, if there is one; raise `Refused` once delivery has begun."""
     database, own = transactions.database, _of(author, client_id)
     with transactions.write():
-        waits = own & ScheduledMessage.node.is_null(False)
-        if ScheduledMessage.delete().where(waits).execute(database):
+        waits = own & ScheduledMessageTable.node.is_null(False)
+        if ScheduledMessageTable.delete().where(waits).execute(database):
             return
         # In this order: its row is deleted after it is stored.
-        is_on_its_way = ScheduledMessage.select().where(own).bind(database).exists()
+        is_on_its_way = ScheduledMessageTable.select().where(own).bind(database).exists()
         if is_on_its_way or _delivered(database, author, client_id):
             raise Refused(ErrorCode.DELIVERED, repr(client_id))
 
@@ -171,16 +173,18 @@ def _of(author: str, client_id: str | None) -> Any:
 
 def _hold(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
-    query = ScheduledMessage.select(ScheduledMessage.id, _is_held, *_DRAFT).where(where)
+    query = ScheduledMessageTable.select(ScheduledMessageTable.id, _is_held, *_DRAFT).where(where)
     return rows_of(database, query.for_update() if database.for_update else query)
 
 
 def _send_off(database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]) -> list[Due]:
     """Mark the beginning of delivery; if it fails, the rows soon count as late and are retried."""
-    values = {ScheduledMessage.node: None, _due_at: now_ms, _is_held: False}
+    values = {ScheduledMessageTable.node: None, _due_at: now_ms, _is_held: False}
     ids = [row[0] for row in rows]
     if ids:
-        ScheduledMessage.update(values).where(ScheduledMessage.id.in_(ids)).execute(database)
+        ScheduledMessageTable.update(values).where(ScheduledMessageTable.id.in_(ids)).execute(
+            database
+        )
     return [Due(row_id, _draft(*draft)) for row_id, _, *draft in rows]
 
 
@@ -201,18 +205,18 @@ def _draft(
 
 def _delete(database: Database, ids: Collection[int], where: Any) -> None:
     if ids:
-        rows = ScheduledMessage.id.in_(list(ids)) & where
-        ScheduledMessage.delete().where(rows).execute(database)
+        rows = ScheduledMessageTable.id.in_(list(ids)) & where
+        ScheduledMessageTable.delete().where(rows).execute(database)
 
 
 def _delivered(
     database: Database, author: str, client_id: str | None, conversation: str | None = None
 ) -> list[Message]:
     """Find the stored message with a client id, the newest if an agent has several."""
-    where = (models.Message.client_id == client_id) & (models.Message.author == author)
+    where = (MessageTable.client_id == client_id) & (MessageTable.author == author)
     if conversation is not None:
-        where &= models.Conversation.customer == conversation
-    newest = conversations.message_rows(database, where, models.Message.id.desc(), 1)
+        where &= ConversationTable.customer == conversation
+    newest = conversations.message_rows(database, where, MessageTable.id.desc(), 1)
     return [row.to_message() for row in newest]
 
 
@@ -223,17 +227,17 @@ def _when(due_at: int, is_held: int) -> dict[str, Any]:
 _DRAFT = (
     _author,
     _client_id,
-    ScheduledMessage.sender,
-    ScheduledMessage.receiver,
-    ScheduledMessage.agent,
-    ScheduledMessage.msg,
-    ScheduledMessage.file,
+    ScheduledMessageTable.sender,
+    ScheduledMessageTable.receiver,
+    ScheduledMessageTable.agent,
+    ScheduledMessageTable.msg,
+    ScheduledMessageTable.file,
 )
 _TO_COME = (
     _client_id,
-    ScheduledMessage.receiver,
-    ScheduledMessage.msg,
-    ScheduledMessage.file,
+    ScheduledMessageTable.receiver,
+    ScheduledMessageTable.msg,
+    ScheduledMessageTable.file,
     _due_at,
     _is_held,
 )

@@ -17,9 +17,10 @@ from zmqchat.store.bigrams import Wanted
 from zmqchat.store.conversations import message_rows
 from zmqchat.store.dialects.base import Database, SearchStatements
 from zmqchat.store.ids import id_text
-from zmqchat.store.models import Message, MessageRow, rows_of
+from zmqchat.store.models import MessageTable, rows_of
 from zmqchat.store.paging import first_page, parts_of
 from zmqchat.store.records import Hit, SearchPage
+from zmqchat.store.rows import MessageRow
 from zmqchat.store.search_index import changed_last, cut_to, indexed_since, within
 
 MAX_UNINDEXED = 5000  # messages that are scanned
@@ -83,7 +84,7 @@ class MessageSearch:
         """Yield the matches among the candidates, which are read lazily."""
         first = self._statements.scans_first
         if first:
-            newest = self._newest(Message.id < below, first)
+            newest = self._newest(MessageTable.id < below, first)
             yield from self._looked_through(wanted, newest)
             if len(newest) < first:
                 return
@@ -99,13 +100,20 @@ class MessageSearch:
         looked_at.last = below
 
     def _newest(self, where: Any, limit: int) -> list[int]:
-        query = Message.select(Message.id).where(where).order_by(Message.id.desc()).limit(limit)
+        query = (
+            MessageTable.select(MessageTable.id)
+            .where(where)
+            .order_by(MessageTable.id.desc())
+            .limit(limit)
+        )
         return [message_id for (message_id,) in rows_of(self._database, query)]
 
     def _looked_through(self, wanted: Wanted, ids: list[int]) -> Iterator[MessageRow]:
         """Yield the matches among these messages, read in small batches, since they may be long."""
         for some in parts_of(ids):
-            texts = Message.select(Message.id, Message.msg).where(Message.id.in_(some))
+            texts = MessageTable.select(MessageTable.id, MessageTable.msg).where(
+                MessageTable.id.in_(some)
+            )
             rows = rows_of(self._database, texts)
             matching = [message_id for message_id, msg in rows if wanted.is_in(msg)]
             if matching:
@@ -121,11 +129,13 @@ class MessageSearch:
         lacking = [span for span in changed if span.messages]
         spans = cut_to(MAX_UNINDEXED, lacking, newest=True)
         whole = spans == lacking and len(changed) < MAX_CONVERSATIONS
-        ids = self._newest(within(spans) & (Message.id < below), MAX_UNINDEXED) if spans else []
+        ids = (
+            self._newest(within(spans) & (MessageTable.id < below), MAX_UNINDEXED) if spans else []
+        )
         return _Tail(self._looked_through(wanted, ids), whole)
 
     def _rows(self, ids: list[int]) -> list[MessageRow]:
-        return message_rows(self._database, Message.id.in_(ids), Message.id.desc())
+        return message_rows(self._database, MessageTable.id.in_(ids), MessageTable.id.desc())
 
 
 class _Count:

@@ -29,7 +29,13 @@ from zmqchat.store.customer_search import SOURCES, WordIndexer
 from zmqchat.store.dialects.base import Clock, Database, SearchStatements, for_rows
 from zmqchat.store.ids import lowest_id
 from zmqchat.store.index_writer import IndexWriter
-from zmqchat.store.models import Conversation, Message, SearchMark, Setting, rows_of
+from zmqchat.store.models import (
+    ConversationTable,
+    MessageTable,
+    SearchMarkTable,
+    SettingTable,
+    rows_of,
+)
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
 
@@ -50,15 +56,22 @@ class Span(NamedTuple):
         return self.last - self.first + 1
 
 
-_DONE = fn.COALESCE(SearchMark.seq, 0)
+_DONE = fn.COALESCE(SearchMarkTable.seq, 0)
 
 
 def _spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
     query = (
-        Conversation.select(
-            Conversation.id, _DONE + 1, Conversation.last_seq, Conversation.updated_at
+        ConversationTable.select(
+            ConversationTable.id,
+            _DONE + 1,
+            ConversationTable.last_seq,
+            ConversationTable.updated_at,
         )
-        .join(SearchMark, peewee.JOIN.LEFT_OUTER, on=SearchMark.conversation == Conversation.id)
+        .join(
+            SearchMarkTable,
+            peewee.JOIN.LEFT_OUTER,
+            on=SearchMarkTable.conversation == ConversationTable.id,
+        )
         .where(where)
         .order_by(order_by)
         .limit(limit)
@@ -72,26 +85,28 @@ def indexed_since(database: Database) -> int:
 
 
 def newest_change(database: Database) -> int:
-    query = Conversation.select(Conversation.updated_at).order_by(Conversation.updated_at.desc())
+    query = ConversationTable.select(ConversationTable.updated_at).order_by(
+        ConversationTable.updated_at.desc()
+    )
     return query.limit(1).bind(database).scalar() or 0
 
 
 def changed_last(database: Database, since_ms: int, limit: int) -> list[Span]:
     """List the conversations that changed since a time, newest first, indexed or not."""
-    changed = Conversation.updated_at
+    changed = ConversationTable.updated_at
     return _spans(database, changed >= since_ms - LOOK_BACK_MS, changed.desc(), limit)
 
 
 def unindexed_since(database: Database, since_ms: int, limit: int) -> list[Span]:
     """List what is not indexed in conversations that changed since a time, oldest change first."""
-    changed = Conversation.updated_at
-    lacks = (changed >= since_ms - LOOK_BACK_MS) & (Conversation.last_seq > _DONE)
+    changed = ConversationTable.updated_at
+    lacks = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _DONE)
     return _spans(database, lacks, changed, limit)
 
 
 def before(database: Database, conversation: int, limit: int) -> list[Span]:
     """List the conversations that began before another one, newest first."""
-    return _spans(database, Conversation.id < conversation, Conversation.id.desc(), limit)
+    return _spans(database, ConversationTable.id < conversation, ConversationTable.id.desc(), limit)
 
 
 def cut_to(messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
@@ -111,7 +126,8 @@ def cut_to(messages: int, spans: Sequence[Span], *, newest: bool = False) -> lis
 def within(spans: Sequence[Span]) -> Any:
     """Build the condition that a message is in one of these spans, at least one."""
     parts = [
-        (Message.conversation == span.conversation) & Message.seq.between(span.first, span.last)
+        (MessageTable.conversation == span.conversation)
+        & MessageTable.seq.between(span.first, span.last)
         for span in spans
     ]
     return _any_of(parts)
@@ -180,8 +196,8 @@ class Indexer:
         return self._stored_lately(BUSY_MESSAGES, BUSY_MS)
 
     def _stored_lately(self, messages: int, within_ms: int) -> bool:
-        recent = Message.id >= lowest_id(time.time_ns() // 1_000_000 - within_ms)
-        query = Message.select(Message.id).where(recent).order_by(Message.id)
+        recent = MessageTable.id >= lowest_id(time.time_ns() // 1_000_000 - within_ms)
+        query = MessageTable.select(MessageTable.id).where(recent).order_by(MessageTable.id)
         nth = query.limit(1).offset(messages - 1).bind(self._transactions.reading)
         return nth.scalar() is not None
 
@@ -228,7 +244,9 @@ class Indexer:
         tokens = {message_id: tokens_of(msg) for message_id, msg in texts}
         turn = _made(database, self._search.held(_turn(), shared=False))
         marks = _made(database, _marks(some))
-        held = self._search.held(Message.select(Message.id).where(within(some)), shared=True)
+        held = self._search.held(
+            MessageTable.select(MessageTable.id).where(within(some)), shared=True
+        )
         messages = _made(database, held)
         changes = list(_changes(database, some, tokens))
 
@@ -252,7 +270,9 @@ class Indexer:
     def _note_since(self) -> None:
         database = self._transactions.database
         since_ms = max(indexed_since(database), self._since_ms)
-        note = Setting.update(value=str(since_ms)).where(Setting.key == settings.SEARCH_SINCE)
+        note = SettingTable.update(value=str(since_ms)).where(
+            SettingTable.key == settings.SEARCH_SINCE
+        )
         note.execute(database)
 
 
@@ -262,7 +282,7 @@ def _first(
     """Limit spans to the size of one step, and read the ids and texts of their messages."""
     while True:
         some = cut_to(messages, spans)
-        query = Message.select(Message.id, Message.msg).where(within(some))
+        query = MessageTable.select(MessageTable.id, MessageTable.msg).where(within(some))
         texts = [(message_id, msg) for message_id, msg in rows_of(database, query)]
         if messages == 1 or sum(len(msg) for _, msg in texts) <= CHARS_AT_ONCE:
             return some, texts
@@ -283,13 +303,13 @@ def _run(database: Database, made: _Made) -> list[tuple[Any, ...]]:
 
 
 def _turn() -> Any:
-    return Setting.select(Setting.value).where(Setting.key == settings.SEARCH_SINCE)
+    return SettingTable.select(SettingTable.value).where(SettingTable.key == settings.SEARCH_SINCE)
 
 
 def _marks(spans: list[Span]) -> Any:
     names = [span.conversation for span in spans]
-    query = SearchMark.select(SearchMark.conversation, SearchMark.seq)
-    return query.where(SearchMark.conversation.in_(names))
+    query = SearchMarkTable.select(SearchMarkTable.conversation, SearchMarkTable.seq)
+    return query.where(SearchMarkTable.conversation.in_(names))
 
 
 def _changes(database: Database, spans: list[Span], tokens: Mapping[int, str]) -> Iterator[_Made]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import Setting
+from zmqchat.store.models import SettingTable
 
 DATABASE_EPOCH = "database_epoch"
 SEARCH_SINCE = "search_since"  # conversations that changed before it have all their tokens
@@ -20,11 +20,11 @@ def set_default(database: Database, key: str, value: str) -> str:
         if (found := get(database, key)) is not None:
             return found
         with database.atomic():
-            Setting.insert(key=key, value=value).on_conflict_ignore().execute(database)
+            SettingTable.insert(key=key, value=value).on_conflict_ignore().execute(database)
         return get(database, key) or value
 
 
 def get(database: Database, key: str) -> str | None:
-    query = Setting.select(Setting.value).where(Setting.key == key)
+    query = SettingTable.select(SettingTable.value).where(SettingTable.key == key)
     value: str | None = query.bind(database).scalar()
     return value

@@ -21,7 +21,7 @@ from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import site_of
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import CaseEntry, Conversation, EndedWait
+from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable
 
 DAY_MS = 24 * 3600 * 1000
 
@@ -84,19 +84,25 @@ class _Rated(NamedTuple):
 
 def read(database: Database, days: Days, now_ms: int) -> Numbers:
     """Compute the statistics of these days, and of the customers who wait now."""
-    waits = Conversation.select(fn.COUNT(Conversation.id), fn.MIN(Conversation.waiting_since))
-    ((waiting, since),) = _rows(database, waits.where(Conversation.waiting_since.is_null(False)))
-    in_span = EndedWait.ended_at.between(days.borders[0], days.borders[-1] - 1)
-    answered = in_span & EndedWait.agent.is_null(False)
-    unanswered = EndedWait.select().where(in_span & EndedWait.agent.is_null()).bind(database)
+    waits = ConversationTable.select(
+        fn.COUNT(ConversationTable.id), fn.MIN(ConversationTable.waiting_since)
+    )
+    ((waiting, since),) = _rows(
+        database, waits.where(ConversationTable.waiting_since.is_null(False))
+    )
+    in_span = EndedWaitTable.ended_at.between(days.borders[0], days.borders[-1] - 1)
+    answered = in_span & EndedWaitTable.agent.is_null(False)
+    unanswered = (
+        EndedWaitTable.select().where(in_span & EndedWaitTable.agent.is_null()).bind(database)
+    )
     ratings = _ratings(database, days)
 
     def by(key: Any, key_of: Callable[[_Rated], Any]) -> dict[Any, Figures]:
         return _figures(database, answered, key, [(key_of(one), one.is_good) for one in ratings])
 
     total = by(peewee.Value(0), lambda _: 0).get(0, Figures(""))
-    agents = by(EndedWait.agent, lambda one: one.agent)
-    found = by(_day_of(database, EndedWait.ended_at, days), lambda one: one.day)
+    agents = by(EndedWaitTable.agent, lambda one: one.agent)
+    found = by(_day_of(database, EndedWaitTable.ended_at, days), lambda one: one.day)
     return Numbers(
         waiting=waiting,
         longest_ms=None if since is None else max(0, now_ms - since),
@@ -105,7 +111,7 @@ def read(database: Database, days: Days, now_ms: int) -> Numbers:
         unanswered=unanswered.count(),
         total=msgspec.structs.replace(total, name=""),
         agents=_busiest_first(agents),
-        sites=_busiest_first(by(EndedWait.site, lambda one: one.site)),
+        sites=_busiest_first(by(EndedWaitTable.site, lambda one: one.site)),
         days=[
             msgspec.structs.replace(found.get(begin, Figures("")), name=date)
             for begin, date in days.dates().items()
@@ -118,8 +124,8 @@ def _figures(
     database: Database, answered: Any, key: Any, ratings: list[tuple[Any, bool]]
 ) -> dict[Any, Figures]:
     """Group answers by a column, and add ``ratings``, each given with its key."""
-    conversations = fn.COUNT(EndedWait.conversation.distinct())
-    query = EndedWait.select(key.alias("name"), conversations, fn.COUNT(EndedWait.id))
+    conversations = fn.COUNT(EndedWaitTable.conversation.distinct())
+    query = EndedWaitTable.select(key.alias("name"), conversations, fn.COUNT(EndedWaitTable.id))
     rows = _rows(database, query.where(answered).group_by(peewee.SQL("name")))
     found = {name: Figures(str(name), *counts) for name, *counts in rows}
     for name, is_good in ratings:
@@ -135,9 +141,9 @@ def _busiest_first(figures: dict[Any, Figures]) -> list[Figures]:
 
 def _ranked(database: Database, answered: Any, answers: int, percent: int) -> int | None:
     """Return the time within which this percentage of customers was answered."""
-    waited = EndedWait.ended_at - EndedWait.since
+    waited = EndedWaitTable.ended_at - EndedWaitTable.since
     before = max(0, (answers * percent + 99) // 100 - 1)
-    query = EndedWait.select(waited).where(answered).order_by(waited).limit(1).offset(before)
+    query = EndedWaitTable.select(waited).where(answered).order_by(waited).limit(1).offset(before)
     found: int | None = query.bind(database).scalar()
     return found
 
@@ -163,9 +169,14 @@ def _day_of(database: Database, column: Any, days: Days) -> Any:
 
 def _ratings(database: Database, days: Days) -> list[_Rated]:
     """Read all ratings: there is at most one each time that a case is closed."""
-    columns = (CaseEntry.kind, CaseEntry.given_to, CaseEntry.author, CaseEntry.create_time)
-    in_span = CaseEntry.create_time.between(days.borders[0], days.borders[-1] - 1)
-    query = CaseEntry.select(*columns).where(CaseEntry.kind.in_(list(Rating)) & in_span)
+    columns = (
+        CaseEntryTable.kind,
+        CaseEntryTable.given_to,
+        CaseEntryTable.author,
+        CaseEntryTable.create_time,
+    )
+    in_span = CaseEntryTable.create_time.between(days.borders[0], days.borders[-1] - 1)
+    query = CaseEntryTable.select(*columns).where(CaseEntryTable.kind.in_(list(Rating)) & in_span)
     return [
         _Rated(kind == Rating.GOOD, agent, site_of(customer), days.begin_of(at))
         for kind, agent, customer, at in _rows(database, query)

@@ -14,8 +14,8 @@ from zmqchat.errors import StartError
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.store.bigrams import Wanted
-from zmqchat.store.models import FileRow, MessageRow, make_case
 from zmqchat.store.records import Login
+from zmqchat.store.rows import FileRow, MessageRow, make_case
 
 Cursor = Any  # a DB-API cursor
 Database = Any  # a peewee.Database, which is only partly typed

@@ -35,8 +35,8 @@ from zmqchat.store.dialects.base import (
     insert_waits,
     one_column,
 )
-from zmqchat.store.models import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 from zmqchat.store.records import Login
+from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 from zmqchat.store.settings import ERASE_KEY
 
 

@@ -13,7 +13,6 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import os
-import re
 import shutil
 import sqlite3
 import time
@@ -33,49 +32,8 @@ from zmqchat.store.dialects.base import (
     error_text,
     start_errors,
 )
+from zmqchat.store.dialects.mounts import network_file_system, read_mounts
 from zmqchat.store.dialects.sqlite_sql import SqliteSearch, SqliteStatements
-
-MOUNTS = Path("/proc/self/mountinfo")  # Linux only; elsewhere the check is skipped
-
-_NETWORK = re.compile(
-    r"9p|acfs|afs|beegfs|ceph|cifs|coda|davfs|gfs2|glusterfs|gpfs|lustre|ncpfs|nfs4?|ocfs2"
-    r"|orangefs|panfs|prl_fs|pvfs2|smb[23]|smbfs|vboxsf|vmhgfs"
-    # FUSE has hundreds, most of them remote; these are known to be local.
-    r"|fuse(?!\.(bindfs|encfs|exfat|ext[234]|fuse2fs|fuse-overlayfs|gocryptfs|mergerfs|ntfs|ntfs-3g"
-    r"|unionfs|unionfs-fuse|zfs-fuse)$)(\..*)?"
-)
-
-
-def network_file_system(path: Path, mounts: str) -> str | None:
-    """Return the type of the network file system that a path is on, None for a local one.
-
-    ``mounts`` has the format of /proc/self/mountinfo. Later mounts hide earlier ones.
-    """
-    longest, kind = -1, ""
-    for line in mounts.splitlines():
-        mount, found, end = line.partition(" - ")
-        words = mount.split(" ")
-        if not found or len(words) < 5:
-            continue
-        point = Path(_unescaped(words[4]))
-        if path.is_relative_to(point) and len(point.parts) >= longest:
-            longest, kind = len(point.parts), end.split(" ")[0]
-    return kind if _NETWORK.fullmatch(kind) else None
-
-
-def _unescaped(point: str) -> str:
-    r"""Decode a path in which the kernel has escaped spaces and the like as ``\040``."""
-    for code in (" ", "\t", "\n", "\\"):
-        point = point.replace(f"\\{ord(code):03o}", code)
-    return point
-
-
-def read_mounts() -> str:
-    try:
-        return MOUNTS.read_text(errors="surrogateescape")
-    except OSError:
-        return ""
-
 
 TURN_S = 0.0002  # between two attempts to get the write lock
 PATIENCE_S = 2.0  # timeout for the write lock; the writer retries afterwards, others give up

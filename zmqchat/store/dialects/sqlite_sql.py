@@ -39,8 +39,8 @@ from zmqchat.store.dialects.base import (
     insert_waits,
     one_column,
 )
-from zmqchat.store.models import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 from zmqchat.store.records import Login
+from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 
 _LARGEST = 256  # rows per statement: 3,072 of the 32,766 values that SQLite allows
 

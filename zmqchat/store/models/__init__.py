@@ -1,0 +1,78 @@
+"""The peewee models of all tables, one module per subject.
+
+Models are not bound to a database: every query binds its own, so that one process can have several
+stores. Times are milliseconds since 1970, UTC.
+
+To add a table:
+
+1. Create it in a new script in ``migrations``, with an integer primary key: backups page by it.
+2. Subclass `Table` in the module for its subject, and export it here. Backups then include it.
+3. Register personal data in `personal_data`, and rows that expire in `purge`.
+"""
+
+from zmqchat.store.models.accounts import (
+    AuditNoteTable,
+    ErasureTable,
+    LoginTable,
+    SignOutTable,
+    UserTable,
+)
+from zmqchat.store.models.base import Table, rows_of, tables
+from zmqchat.store.models.cluster import NodeTable, SettingTable
+from zmqchat.store.models.conversations import (
+    KIND_FILE,
+    KIND_TEXT,
+    ConversationTable,
+    FileChunkTable,
+    FileTable,
+    MessageTable,
+    ScheduledMessageTable,
+)
+from zmqchat.store.models.desk import (
+    AnnouncementTable,
+    CaseEntryTable,
+    CustomerDetailsTable,
+    EndedWaitTable,
+    SavedReplyTable,
+)
+from zmqchat.store.models.outbound import EventTable
+from zmqchat.store.models.search import (
+    DetailsWordTable,
+    SearchMarkTable,
+    SearchTextTable,
+    UserWordTable,
+)
+
+__all__ = [
+    "KIND_FILE",
+    "KIND_TEXT",
+    "AnnouncementTable",
+    "AuditNoteTable",
+    "CaseEntryTable",
+    "ConversationTable",
+    "CustomerDetailsTable",
+    "DetailsWordTable",
+    "EndedWaitTable",
+    "ErasureTable",
+    "EventTable",
+    "FileChunkTable",
+    "FileTable",
+    "LoginTable",
+    "MessageTable",
+    "NodeTable",
+    "SavedReplyTable",
+    "ScheduledMessageTable",
+    "SearchMarkTable",
+    "SearchTextTable",
+    "SettingTable",
+    "SignOutTable",
+    "Table",
+    "UserTable",
+    "UserWordTable",
+    "rows_of",
+    "tables",
+]
+
+# Aliases for callers that have not moved yet.
+Event = EventTable
+User = UserTable

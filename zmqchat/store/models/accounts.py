@@ -1,0 +1,68 @@
+"""Tables for accounts, logins, erasures and the audit log."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+
+
+class UserTable(Table):
+    """An account: a person or bot that signs in, or a customer with a display name."""
+
+    id = peewee.BigAutoField()
+    name = peewee.CharField(64, unique=True)
+    role = peewee.CharField(16, index=True)  # of `client_events.Role`; a bot's is an agent's
+    display_name = peewee.CharField(64)
+    password_hash = peewee.CharField(255, null=True)
+    password_version = peewee.BigIntegerField(default=0)  # raised by each new password
+    link_hash = peewee.CharField(64, null=True, index=True)  # of a one-time sign-in link
+    link_expires_at = peewee.BigIntegerField(null=True)
+    disabled_at = peewee.BigIntegerField(null=True)
+    away_at = peewee.BigIntegerField(null=True, index=True)  # since when an agent is away
+    is_bot = peewee.BooleanField(default=False)
+    changed_at = peewee.BigIntegerField(index=True)
+    created_at = peewee.BigIntegerField()
+
+
+class LoginTable(Table):
+    """The newest login of a user who may have one session."""
+
+    id = peewee.BigAutoField()
+    user = peewee.CharField(64, unique=True)
+    login_epoch = peewee.BigIntegerField()
+    session = peewee.CharField(128)
+    node = peewee.BigIntegerField()
+    incarnation = peewee.BigIntegerField()
+
+
+class AuditNoteTable(Table):
+    """An entry of the audit log: an action on an account, or an attempt."""
+
+    id = peewee.BigAutoField()
+    at = peewee.BigIntegerField(index=True)
+    node = peewee.CharField(64)  # "" for a command
+    action = peewee.CharField(32)
+    actor = peewee.CharField(64)
+    subject = peewee.CharField(64, null=True, index=True)
+    address = peewee.CharField(64, null=True)
+    detail = peewee.CharField(255, null=True)
+
+    class Meta:
+        table_name = "audit"
+
+
+class ErasureTable(Table):
+    """An erased person: only the hash of the name is stored, which keeps it from being reused."""
+
+    id = peewee.BigAutoField()
+    name_hash = peewee.CharField(64, unique=True)
+    erased_at = peewee.BigIntegerField(index=True)
+
+
+class SignOutTable(Table):
+    """A revoked sign-in whose tokens may not have expired yet."""
+
+    id = peewee.BigAutoField()
+    sign_in = peewee.CharField(64, unique=True)  # the id that all its tokens contain
+    at = peewee.BigIntegerField(index=True)

@@ -1,0 +1,102 @@
+"""Tables for conversations, their messages and their files."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+
+KIND_TEXT = "text"
+KIND_FILE = "file"
+
+
+class ConversationTable(Table):
+    """The conversation of a customer with the desk, with its head and two read marks."""
+
+    id = peewee.BigAutoField()
+    customer = peewee.CharField(64, unique=True)
+    last_seq = peewee.BigIntegerField()
+    customer_read_seq = peewee.BigIntegerField()
+    desk_read_seq = peewee.BigIntegerField()
+    updated_at = peewee.BigIntegerField(index=True)
+    is_done = peewee.BooleanField(default=False)  # this and what follows is its `cases.Case`
+    waiting_since = peewee.BigIntegerField(null=True, index=True)
+    assignee = peewee.CharField(64, null=True)
+    case_version = peewee.BigIntegerField(default=0)
+    entries = peewee.BigIntegerField(default=0)
+    is_urgent = peewee.BooleanField(default=False)
+    # Start of the wait that was answered last; 0 if there was none.
+    waited_since = peewee.BigIntegerField(null=True)
+
+    class Meta:
+        indexes = ((("assignee", "is_done", "updated_at"), False),)
+
+
+class MessageTable(Table):
+    """A stored message; ``audience`` is a number of `mesh_frames.Audience`."""
+
+    id = peewee.BigIntegerField(primary_key=True)
+    conversation = peewee.ForeignKeyField(ConversationTable, index=False)
+    seq = peewee.BigIntegerField()
+    author = peewee.CharField(64)
+    client_id = peewee.CharField(64, null=True)
+    kind = peewee.CharField(16)
+    audience = peewee.SmallIntegerField()
+    sender = peewee.CharField(64)
+    receiver = peewee.CharField(64)
+    agent = peewee.CharField(64, null=True)
+    msg = peewee.TextField()
+    create_time = peewee.BigIntegerField()
+    file = peewee.TextField(null=True)  # a `client_events.File` in JSON, as it never changes
+
+    class Meta:
+        indexes = (
+            (("conversation", "seq"), True),
+            (("client_id", "conversation", "author"), True),
+        )
+
+
+class ScheduledMessageTable(Table):
+    """A scheduled message; see `scheduled`."""
+
+    id = peewee.BigAutoField()
+    author = peewee.CharField(64)
+    client_id = peewee.CharField(64)
+    sender = peewee.CharField(64)
+    receiver = peewee.CharField(64)
+    agent = peewee.CharField(64, null=True)
+    msg = peewee.TextField()
+    file = peewee.CharField(32, null=True)  # its key
+    # When to deliver it or, while it is held, to discard it.
+    due_at = peewee.BigIntegerField(index=True)
+    is_held = peewee.BooleanField()
+    node = peewee.BigIntegerField(null=True)  # which delivers it; null: delivery has begun
+
+    class Meta:
+        indexes = ((("author", "client_id"), True), (("node", "due_at"), False))
+
+
+class FileTable(Table):
+    """An uploaded file; it belongs to a message once that is sent."""
+
+    id = peewee.BigAutoField()
+    key = peewee.CharField(32, unique=True)  # its public id
+    conversation = peewee.CharField(64, index=True)  # the customer's name: there may be no row yet
+    uploader = peewee.CharField(64, index=True)
+    name = peewee.CharField(255)
+    type = peewee.CharField(128)
+    bytes = peewee.BigIntegerField(null=True)  # null until the upload is complete
+    created_at = peewee.BigIntegerField()
+    message = peewee.BigIntegerField(null=True, index=True)
+
+
+class FileChunkTable(Table):
+    """A chunk of a file, small enough for a statement."""
+
+    id = peewee.BigAutoField()
+    file = peewee.ForeignKeyField(FileTable, index=False)
+    number = peewee.BigIntegerField()  # from 0
+    data = peewee.BlobField()
+
+    class Meta:
+        indexes = ((("file", "number"), True),)

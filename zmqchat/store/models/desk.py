@@ -1,0 +1,65 @@
+"""Tables for the support desk: case history, customer details, saved replies and announcements."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+from zmqchat.store.models.conversations import (
+    ConversationTable,
+)
+
+
+class EndedWaitTable(Table):
+    """A finished wait of a customer; without an agent the case was closed without an answer."""
+
+    id = peewee.BigAutoField()
+    conversation = peewee.ForeignKeyField(ConversationTable)
+    site = peewee.CharField(64)  # "" if none is known
+    since = peewee.BigIntegerField()
+    ended_at = peewee.BigIntegerField(index=True)
+    agent = peewee.CharField(64, null=True, index=True)
+
+
+class CaseEntryTable(Table):
+    """An entry of a case: an action of an agent, an internal note, or a customer's rating."""
+
+    id = peewee.BigAutoField()
+    conversation = peewee.ForeignKeyField(ConversationTable)
+    kind = peewee.CharField(16)
+    author = peewee.CharField(64, index=True)
+    agent = peewee.CharField(64)  # the author's display name
+    given_to = peewee.CharField(64, null=True, index=True)
+    msg = peewee.TextField()
+    client_id = peewee.CharField(64, null=True)
+    create_time = peewee.BigIntegerField()
+
+    class Meta:
+        indexes = ((("kind", "create_time"), False),)
+
+
+class CustomerDetailsTable(Table):
+    """Customer details: a `customer_profile.Details` in JSON."""
+
+    id = peewee.BigAutoField()
+    customer = peewee.CharField(64, unique=True)
+    told = peewee.TextField()
+    changed_at = peewee.BigIntegerField(index=True)
+
+
+class SavedReplyTable(Table):
+    """A saved reply of the agents, in the languages of the pages."""
+
+    id = peewee.BigAutoField()
+    name = peewee.CharField(64, unique=True)
+    en = peewee.TextField()
+    zh = peewee.TextField()
+
+
+class AnnouncementTable(Table):
+    """An announcement to connected users."""
+
+    id = peewee.BigAutoField()
+    msg = peewee.TextField()
+    audience = peewee.CharField(16)  # of `client_events.To`
+    create_time = peewee.BigIntegerField()

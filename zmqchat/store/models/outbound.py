@@ -1,0 +1,29 @@
+"""Tables for webhook and e-mail delivery."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+from zmqchat.store.models.conversations import (
+    ConversationTable,
+)
+
+
+class EventTable(Table):
+    """An event that waits for delivery to a webhook or by e-mail; deleted afterwards."""
+
+    id = peewee.BigAutoField()  # never reused
+    receiver = peewee.CharField(32)
+    conversation = peewee.ForeignKeyField(ConversationTable, index=False)
+    kind = peewee.CharField(16)
+    about = peewee.BigIntegerField(null=True)  # a message, or the entry of a rating
+    at = peewee.BigIntegerField()
+    due_at = peewee.BigIntegerField()  # when to deliver it
+    tries = peewee.BigIntegerField()  # failed attempts
+
+    class Meta:
+        indexes = (
+            (("conversation", "receiver", "due_at"), False),
+            (("receiver", "due_at", "conversation"), False),
+        )

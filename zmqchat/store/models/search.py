@@ -1,0 +1,49 @@
+"""Tables for the search indexes, which nodes can rebuild."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.accounts import (
+    UserTable,
+)
+from zmqchat.store.models.base import Table
+from zmqchat.store.models.desk import (
+    CustomerDetailsTable,
+)
+
+
+class SearchTextTable(Table):
+    """The search tokens of a message; see `bigrams`."""
+
+    message = peewee.BigIntegerField(primary_key=True)
+    tokens = peewee.TextField()
+
+
+class SearchMarkTable(Table):
+    """The seq up to which a conversation is indexed for search."""
+
+    conversation = peewee.BigIntegerField(primary_key=True)
+    seq = peewee.BigIntegerField()
+
+
+class UserWordTable(Table):
+    """A word of a customer's display name; see `customer_search`."""
+
+    id = peewee.BigAutoField()
+    owner = peewee.ForeignKeyField(UserTable, on_delete="CASCADE")
+    word = peewee.CharField(64)
+
+    class Meta:
+        indexes = ((("word", "owner"), False),)
+
+
+class DetailsWordTable(Table):
+    """A part of a customer's e-mail address; see `customer_search`."""
+
+    id = peewee.BigAutoField()
+    owner = peewee.ForeignKeyField(CustomerDetailsTable, on_delete="CASCADE")
+    word = peewee.CharField(64)
+
+    class Meta:
+        indexes = ((("word", "owner"), False),)

@@ -1,0 +1,336 @@
+"""The kinds of personal data, and how each is exported and erased.
+
+`PERSONAL_DATA` lists the kinds: every new kind of personal data must be added there. To verify an
+erasure, all columns that may contain a name are searched: those not listed in `NAMELESS`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+import msgspec
+import peewee
+
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.customer_profile import Details
+from zmqchat.store import (
+    accounts,
+    audit_log,
+    conversations,
+    customer_profile,
+    event_queue,
+    files,
+    logins,
+    scheduled,
+)
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.ids import id_text
+from zmqchat.store.models import (
+    AnnouncementTable,
+    AuditNoteTable,
+    CaseEntryTable,
+    ConversationTable,
+    CustomerDetailsTable,
+    DetailsWordTable,
+    EndedWaitTable,
+    ErasureTable,
+    EventTable,
+    FileTable,
+    LoginTable,
+    MessageTable,
+    NodeTable,
+    SavedReplyTable,
+    ScheduledMessageTable,
+    SearchTextTable,
+    SettingTable,
+    SignOutTable,
+    Table,
+    UserTable,
+    UserWordTable,
+    rows_of,
+)
+from zmqchat.store.paging import VALUES_AT_ONCE, parts_of
+from zmqchat.store.rows import MessageRow
+
+Record = dict[str, Any]  # a line of an export, to be written as JSON
+
+
+class Person(NamedTuple):
+    """A person who is being erased."""
+
+    name: str
+    pseudonym: str  # replaces the name in rows that must remain
+
+
+class PersonalData(NamedTuple):
+    """A kind of personal data."""
+
+    kind: str
+    export: Callable[[Database, str], Iterator[Record]]
+    erase: Callable[[Database, Person], int]  # inside a transaction; returns the number of rows
+
+
+def _account(database: Database, name: str) -> Iterator[Record]:
+    account = accounts.find(database, name)
+    if account is not None:
+        yield account.to_record() | {"changedAt": iso_time(account.changed_at_ms)}
+
+
+def _details(database: Database, name: str) -> Iterator[Record]:
+    told = customer_profile.find(database, name)
+    if told != Details():
+        yield msgspec.to_builtins(told)
+
+
+def _conversation(database: Database, name: str) -> Iterator[Record]:
+    for state in conversations.states(database, [name]):
+        yield {
+            "conversation": name,
+            "lastSeq": state.last_seq,
+            "customerReadSeq": state.customer_read_seq,
+            "deskReadSeq": state.desk_read_seq,
+            "updatedAt": iso_time(state.updated_at_ms),
+        }
+
+
+def _messages(database: Database, name: str) -> Iterator[Record]:
+    """Yield the person's conversation, then the person's messages in other conversations."""
+    last_seq = 0
+    own = ConversationTable.customer == name
+    while page := conversations.message_rows(
+        database, own & (MessageTable.seq > last_seq), MessageTable.seq, VALUES_AT_ONCE
+    ):
+        yield from map(_message_record, page)
+        last_seq = page[-1].seq
+    for some in parts_of(written_elsewhere(database, name)):
+        rows = conversations.message_rows(database, MessageTable.id.in_(some), MessageTable.id)
+        yield from map(_message_record, rows)
+
+
+def _message_record(row: MessageRow) -> Record:
+    message = row.to_message()
+    return {
+        "id": message.id,
+        "conversation": message.conversation,
+        "seq": message.seq,
+        "type": message.kind,
+        "sender": message.sender,
+        "receiver": message.receiver,
+        "agent": message.agent,
+        "msg": message.msg,
+        "createTime": message.create_time,
+        "clientId": message.client_id,
+        "file": None if message.file is None else message.file.id,
+    }
+
+
+def written_elsewhere(database: Database, name: str) -> list[int]:
+    """Find the messages of a person in other conversations; scans all messages."""
+    query = MessageTable.select(MessageTable.id).join(ConversationTable)
+    query = query.where(MessageTable.author == name, ConversationTable.customer != name)
+    return [message_id for (message_id,) in rows_of(database, query.order_by(MessageTable.id))]
+
+
+def _entries(database: Database, name: str) -> Iterator[Record]:
+    """Yield the entries of the person's case, and those by or for the person in other cases."""
+    query = CaseEntryTable.select(CaseEntryTable, ConversationTable.customer).join(
+        ConversationTable
+    )
+    named = (ConversationTable.customer == name) | (CaseEntryTable.author == name)
+    for row in query.where(named | (CaseEntryTable.given_to == name)).bind(database):
+        yield {
+            "conversation": row.conversation.customer,
+            "type": row.kind,
+            "agent": row.author,
+            "to": row.given_to,
+            "msg": row.msg,
+            "createTime": iso_time(row.create_time),
+        }
+
+
+def _own_conversation(database: Database, person: Person) -> list[int]:
+    """Find the row of a person's conversation, if there is one."""
+    query = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.customer == person.name
+    )
+    return [row_id for (row_id,) in rows_of(database, query)]
+
+
+def _erase_entries(database: Database, person: Person) -> int:
+    of_customer = CaseEntryTable.conversation.in_(_own_conversation(database, person))
+    rows: int = CaseEntryTable.delete().where(of_customer).execute(database)
+    unnamed = {CaseEntryTable.author: person.pseudonym, CaseEntryTable.agent: person.pseudonym}
+    rows += (
+        CaseEntryTable.update(unnamed).where(CaseEntryTable.author == person.name).execute(database)
+    )
+    given = CaseEntryTable.update(given_to=person.pseudonym).where(
+        CaseEntryTable.given_to == person.name
+    )
+    rows += given.execute(database)
+    ConversationTable.update(assignee=None).where(
+        ConversationTable.assignee == person.name
+    ).execute(database)
+    return rows
+
+
+def _waits(database: Database, name: str) -> Iterator[Record]:
+    """Yield the waits of the person, and those that the person answered."""
+    query = EndedWaitTable.select(EndedWaitTable, ConversationTable.customer).join(
+        ConversationTable
+    )
+    query = query.where((ConversationTable.customer == name) | (EndedWaitTable.agent == name))
+    for row in query.order_by(EndedWaitTable.id).bind(database):
+        yield {
+            "conversation": row.conversation.customer,
+            "site": row.site,
+            "since": iso_time(row.since),
+            "endedAt": iso_time(row.ended_at),
+            "agent": row.agent,
+        }
+
+
+def _erase_waits(database: Database, person: Person) -> int:
+    of_customer = EndedWaitTable.conversation.in_(_own_conversation(database, person))
+    rows: int = EndedWaitTable.delete().where(of_customer).execute(database)
+    unnamed = EndedWaitTable.update(agent=person.pseudonym).where(
+        EndedWaitTable.agent == person.name
+    )
+    return rows + int(unnamed.execute(database))
+
+
+def _erase_messages(database: Database, person: Person) -> int:
+    ids = _own_conversation(database, person)
+    return int(MessageTable.delete().where(MessageTable.conversation.in_(ids)).execute(database))
+
+
+def _files(database: Database, name: str) -> Iterator[Record]:
+    """Yield the metadata of the person's files, without their content."""
+    for row in files.of_person(database, name):
+        yield {
+            "id": row.key,
+            "conversation": row.conversation,
+            "name": row.name,
+            "type": row.type,
+            "bytes": row.bytes,
+            "createTime": iso_time(row.created_at),
+            "message": None if row.message is None else id_text(row.message),
+        }
+
+
+def _erase_files(database: Database, person: Person) -> int:
+    return files.delete_of_person(database, person.name, person.pseudonym)
+
+
+def _login(database: Database, name: str) -> Iterator[Record]:
+    for login in logins.newest(database, [name]):
+        yield {
+            "user": name,
+            "loginEpoch": login.epoch,
+            "session": login.session,
+            "node": login.node,
+        }
+
+
+def _audit(database: Database, name: str) -> Iterator[Record]:
+    for entry in audit_log.read(database, user=name):
+        yield audit_log.as_record(entry)
+
+
+def _erase_audit(database: Database, person: Person) -> int:
+    """Keep the entries, without name, address and details."""
+    rows = 0
+    for column in (AuditNoteTable.actor, AuditNoteTable.subject):
+        values = {
+            column: person.pseudonym,
+            AuditNoteTable.address: None,
+            AuditNoteTable.detail: None,
+        }
+        rows += AuditNoteTable.update(values).where(column == person.name).execute(database)
+    return rows
+
+
+def _delete_by(column: Any) -> Callable[[Database, Person], int]:
+    """Return a function that deletes the rows with the name in a column."""
+
+    def erase(database: Database, person: Person) -> int:
+        return int(column.model.delete().where(column == person.name).execute(database))
+
+    return erase
+
+
+# In the order of an export; erased from the end, because messages refer to their conversation.
+PERSONAL_DATA = (
+    PersonalData("account", _account, _delete_by(UserTable.name)),
+    PersonalData("details", _details, _delete_by(CustomerDetailsTable.customer)),
+    PersonalData("conversation", _conversation, _delete_by(ConversationTable.customer)),
+    PersonalData("case entry", _entries, _erase_entries),
+    PersonalData("wait", _waits, _erase_waits),
+    PersonalData(
+        "event", event_queue.of_person, lambda db, one: event_queue.delete_of(db, one.name)
+    ),
+    PersonalData("message", _messages, _erase_messages),
+    PersonalData(
+        "scheduled message",
+        scheduled.of_person,
+        lambda database, person: scheduled.delete_of_person(database, person.name),
+    ),
+    PersonalData("file", _files, _erase_files),
+    PersonalData("login", _login, _delete_by(LoginTable.user)),
+    PersonalData("audit", _audit, _erase_audit),
+)
+
+# Columns that don't contain account names, though a text may happen to be the same. Display names
+# and messages are not account names.
+NAMELESS = frozenset(
+    {
+        CaseEntryTable.kind,
+        CaseEntryTable.agent,
+        CaseEntryTable.msg,
+        CaseEntryTable.client_id,
+        EndedWaitTable.site,
+        EventTable.receiver,
+        EventTable.kind,
+        CustomerDetailsTable.told,
+        SavedReplyTable.name,
+        SavedReplyTable.en,
+        SavedReplyTable.zh,
+        MessageTable.client_id,
+        MessageTable.kind,
+        MessageTable.msg,
+        MessageTable.file,
+        SearchTextTable.tokens,
+        UserWordTable.word,
+        DetailsWordTable.word,
+        AnnouncementTable.msg,
+        AnnouncementTable.audience,
+        *(getattr(ScheduledMessageTable, name) for name in ("agent", "client_id", "msg", "file")),
+        FileTable.key,
+        FileTable.name,
+        FileTable.type,
+        NodeTable.name,
+        NodeTable.http,
+        NodeTable.url,
+        NodeTable.mesh,
+        LoginTable.session,
+        SettingTable.key,
+        SettingTable.value,
+        UserTable.role,
+        UserTable.display_name,
+        UserTable.password_hash,
+        UserTable.link_hash,
+        AuditNoteTable.node,
+        AuditNoteTable.action,
+        ErasureTable.name_hash,
+        SignOutTable.sign_in,
+    }
+)
+
+
+def columns_with_names(model: type[Table]) -> list[peewee.Field]:
+    """Return the columns of a table that may contain account names."""
+    return [
+        field
+        for field in model._meta.sorted_fields  # noqa: SLF001 - peewee's way to ask
+        if isinstance(field, peewee.CharField | peewee.TextField) and field not in NAMELESS
+    ]

@@ -1,0 +1,58 @@
+"""Advances read marks inside the transaction of a batch."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zmqchat.store.dialects.base import (
+    Cursor,
+    Head,
+    Marks,
+    Statements,
+)
+from zmqchat.store.queue import Mark
+from zmqchat.store.records import Side
+
+_FIELD_OF = {Side.CUSTOMER: "customer_read_seq", Side.DESK: "desk_read_seq"}
+
+
+def advance_marks(
+    cursor: Cursor,
+    statements: Statements,
+    jobs: Sequence[tuple[int, Mark]],
+    heads: dict[str, Head],
+    added: dict[str, list[int]],
+) -> dict[int, int]:
+    """Store the marks that advance; return their new seqs by the index of their job.
+
+    ``added`` counts the batch's messages by conversation: all of them, and those by the desk.
+    """
+    seqs: dict[int, int] = {}
+    moved: dict[str, Marks] = {}
+    for place, mark in jobs:
+        head = heads.get(mark.conversation)
+        if head is None:
+            continue
+        marks = moved.get(head.customer) or Marks(
+            head.customer_read_seq, head.desk_read_seq, head.id
+        )
+        seq = _clamp(mark, head, added)
+        field = _FIELD_OF[mark.side]
+        if seq > getattr(marks, field):
+            moved[head.customer] = marks._replace(**{field: seq})
+            seqs[place] = seq
+    if moved:
+        statements.set_marks(cursor, list(moved.values()))
+    return seqs
+
+
+def _clamp(mark: Mark, head: Head, added: dict[str, list[int]]) -> int:
+    """Limit a read mark to the head before this batch, which is all that its reader can know.
+
+    If the reader has read up to there and wrote all messages of this batch, those count as
+    read, too.
+    """
+    messages, by_desk = added.get(head.customer, (0, 0))
+    known_head = head.last_seq - messages
+    own = by_desk == (messages if mark.side is Side.DESK else 0)
+    return head.last_seq if own and mark.seq >= known_head else min(mark.seq, known_head)

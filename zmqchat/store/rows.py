@@ -1,0 +1,130 @@
+"""The columns that queries select, and the conversion of result rows to records."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import msgspec
+
+from zmqchat.protocol import client_events
+from zmqchat.protocol.cases import Case, Status
+from zmqchat.protocol.client_events import Role
+from zmqchat.store.ids import id_text
+from zmqchat.store.models import ConversationTable, FileTable, MessageTable, UserTable
+from zmqchat.store.records import Account
+
+_encode_json = msgspec.json.Encoder().encode
+decode_file = msgspec.json.Decoder(client_events.File).decode
+
+
+def encode_file(file: client_events.File) -> str:
+    return _encode_json(file).decode()
+
+
+def make_case(
+    is_done: int,
+    waiting_since: int | None,
+    assignee: str | None,
+    version: int,
+    entries: int,
+    is_urgent: int,
+) -> Case:
+    return Case(
+        Status.DONE if is_done else Status.OPEN,
+        None if waiting_since is None else client_events.iso_time(waiting_since),
+        assignee,
+        version,
+        entries,
+        bool(is_urgent),
+    )
+
+
+class MessageRow(NamedTuple):
+    """The columns of a message, in the order in which they are read."""
+
+    id: int
+    seq: int
+    conversation: str  # the customer's name, from the table conversation
+    author: str
+    client_id: str | None
+    kind: str
+    sender: str
+    receiver: str
+    agent: str | None
+    msg: str
+    create_time: int
+    file: str | None
+
+    def to_message(self) -> client_events.Message:
+        """Convert the row to the message that clients receive, without its author."""
+        return client_events.Message(
+            id=id_text(self.id),
+            seq=self.seq,
+            conversation=self.conversation,
+            sender=self.sender,
+            receiver=self.receiver,
+            agent=self.agent,
+            msg=self.msg,
+            create_time=client_events.iso_time(self.create_time),
+            client_id=self.client_id,
+            kind=self.kind,
+            file=None if self.file is None else decode_file(self.file),
+        )
+
+
+class FileRow(NamedTuple):
+    """The columns of a file without its content, in the order in which they are read."""
+
+    id: int
+    key: str
+    conversation: str
+    uploader: str
+    name: str
+    type: str
+    bytes: int | None
+    message: int | None
+    created_at: int
+
+    def to_file(self) -> client_events.File:
+        return client_events.File(self.key, self.name, self.type, self.bytes or 0)
+
+
+def _column(name: str) -> str:
+    return "c.customer" if name == "conversation" else f"m.{name}"
+
+
+# The columns of these rows, for peewee and in SQL, where m is the message and c its conversation.
+MESSAGE_ROW = tuple(
+    ConversationTable.customer if name == "conversation" else getattr(MessageTable, name)
+    for name in MessageRow._fields
+)
+CASE_ROW = (
+    ConversationTable.is_done,
+    ConversationTable.waiting_since,
+    ConversationTable.assignee,
+    ConversationTable.case_version,
+    ConversationTable.entries,
+    ConversationTable.is_urgent,
+)
+MESSAGE_COLUMNS = ", ".join(map(_column, MessageRow._fields))
+FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)
+FILE_COLUMNS = ", ".join(f"`{name}`" for name in FileRow._fields)
+
+ACCOUNT_ROW = (
+    UserTable.name,
+    UserTable.role,
+    UserTable.display_name,
+    UserTable.password_hash,
+    UserTable.password_version,
+    UserTable.disabled_at,
+    UserTable.changed_at,
+    UserTable.is_bot,
+)
+
+
+def account_from_row(row: tuple[Any, ...]) -> Account:
+    name, role, display_name, password_hash, password_version, disabled_at, changed_at, is_bot = row
+    disabled = disabled_at is not None
+    known = (password_hash, password_version)
+    role = Role.BOT if is_bot else Role(role)
+    return Account(name, role, display_name, *known, disabled, changed_at)
