@@ -249,9 +249,9 @@ class ServerPlace:
 def _numbers(count: int) -> str:
     """Spell a table ``n`` of the numbers ``i`` from 0 on, as MySQL and MariaDB both know it."""
     digits = " UNION ALL ".join(f"SELECT {digit} digit" for digit in range(10))
-    places = range(len(str(count)))
-    number = " + ".join(f"d{place}.digit * {10**place}" for place in places)
-    tables = ", ".join(f"({digits}) d{place}" for place in reversed(places))
+    powers = range(len(str(count)))
+    number = " + ".join(f"d{power}.digit * {10**power}" for power in powers)
+    tables = ", ".join(f"({digits}) d{power}" for power in reversed(powers))
     return f"(SELECT {number} i FROM {tables} HAVING i < {count}) n"
 
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import bigrams
-from zmqchat.store.bigrams import Wanted, bigrams_of, code_of, tokens_of
+from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of, tokens_of
 
 
 @pytest.mark.parametrize(
@@ -40,7 +40,7 @@ def test_tokens_are_plain_words(text: str, other: str) -> None:
     assert len(tokens) <= max(1, len(fold(text + other)))
 
 
-def found_by_tokens(wanted: Wanted, text: str) -> bool:
+def found_by_tokens(wanted: SearchQuery, text: str) -> bool:
     """Search as an index does that knows where its tokens are."""
     tokens = f" {tokens_of(text)} "
     for run in wanted.runs:
@@ -62,20 +62,20 @@ few = st.text(alphabet="ab上海A éE\N{COMBINING ACUTE ACCENT}😀.", max_size=
 def test_tokens_find_what_is_there(q: str, text: str) -> None:
     """Tokens side by side mean characters side by side, and nothing else does."""
     try:
-        wanted = Wanted.read(q)
+        wanted = SearchQuery.read(q)
     except Refused:
         return
-    assert found_by_tokens(wanted, text) == wanted.is_in(text)
+    assert found_by_tokens(wanted, text) == wanted.matches(text)
 
 
 @given(few.filter(str.strip), few, few)
 def test_a_part_of_a_text_finds_it(part: str, before: str, after: str) -> None:
     """Whatever stands around it."""
     try:
-        wanted = Wanted.read(part)
+        wanted = SearchQuery.read(part)
     except Refused:
         return
-    assert wanted.is_in(before + " " + part + " " + after)
+    assert wanted.matches(before + " " + part + " " + after)
 
 
 @pytest.mark.parametrize(
@@ -91,19 +91,19 @@ def test_a_part_of_a_text_finds_it(part: str, before: str, after: str) -> None:
 def test_what_cannot_be_searched_for(q: str, words: str) -> None:
     """It is said why."""
     with pytest.raises(Refused, match=words) as refused:
-        Wanted.read(q)
+        SearchQuery.read(q)
     assert refused.value.code is ErrorCode.BAD_ARGUMENT
 
 
 def test_an_index_is_asked_for_what_few_texts_have() -> None:
     """A letter of an alphabet is only compared."""
-    wanted = Wanted.read("a 海 to a TO")
+    wanted = SearchQuery.read("a 海 to a TO")
     assert (wanted.runs, wanted.selective_runs) == (("a", "海", "to"), ["海", "to"])
 
 
 def test_codes_are_not_kept_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
     """Somebody who sends every character there is does not fill the memory."""
-    monkeypatch.setattr(bigrams, "_KNOWN_CHARS", 50)
+    monkeypatch.setattr(bigrams, "_MAX_CACHED_CHARS", 50)
     for start in range(0x4E00, 0x4F00):
         assert tokens_of(chr(start)) == f"u{start:x}"
     assert len(bigrams._codes) <= 50

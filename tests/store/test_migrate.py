@@ -128,7 +128,7 @@ def test_the_lock_is_waited_for(dialect: Dialect, monkeypatch: pytest.MonkeyPatc
     """Who finds the lock taken migrates when it is free, or gives up after a while."""
     with dialect.migration_lock():
         with monkeypatch.context() as patch:
-            patch.setattr(sqlite, "MIGRATION_PATIENCE_S", 0.05)
+            patch.setattr(sqlite, "MIGRATION_LOCK_TIMEOUT_S", 0.05)
             with pytest.raises(StartError, match="for 0 s"):
                 migrate.migrate(dialect)
         done: list[list[str]] = []

@@ -69,8 +69,8 @@ def test_connections_are_all_alike(place: ServerPlace) -> None:
             "utf8mb4",
             "+00:00",
             "STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION",
-            mysql_connections.LOCK_PATIENCE_S,
-            mysql_connections.LOCK_PATIENCE_S,
+            mysql_connections.LOCK_TIMEOUT_S,
+            mysql_connections.LOCK_TIMEOUT_S,
             1,
         )
         # Its name differs between MySQL and MariaDB.
@@ -113,7 +113,7 @@ def test_a_server_that_does_not_fit_is_refused(
     """Too old, or with packets too small for a batch; one that may forget is complained of."""
     dialect = dialect_of(place.url)
     with monkeypatch.context() as patch:
-        patch.setattr(mysql, "OLDEST", dict.fromkeys(mysql.OLDEST, (99, 1)))
+        patch.setattr(mysql, "MIN_VERSIONS", dict.fromkeys(mysql.MIN_VERSIONS, (99, 1)))
         with pytest.raises(StartError, match=r"(MariaDB|MySQL) \d\S+; expected 99\.1 or later"):
             migrate(dialect)
     with monkeypatch.context() as patch:
@@ -147,7 +147,7 @@ def test_settings_that_may_lose_or_hide_messages_are_told(
 ) -> None:
     """What a server alone does not have, as clusters have it."""
     safe = {"innodb_flush_log_at_trx_commit": "1", "log_bin": "OFF"}
-    found = list(mysql._dangers(safe | variables))
+    found = list(mysql._unsafe_settings(safe | variables))
     assert len(found) == (warning is not None)
     assert (warning or "") in "".join(found)
 
@@ -232,9 +232,9 @@ def test_errors_are_told_apart(place: ServerPlace) -> None:
 
     with database.connection_context():
         database.execute_sql(add)
-        assert error_kind(add) == (ErrorKind.TAKEN, False)
+        assert error_kind(add) == (ErrorKind.DUPLICATE_KEY, False)
         assert error_kind("INSERT INTO node VALUES (2, 'n1', 1, '', '', '')") == (
-            ErrorKind.TAKEN,
+            ErrorKind.DUPLICATE_KEY,
             False,
         )
         assert error_kind("INSERT INTO node VALUES (2, NULL, 1, '', '', '')") == _REFUSED
@@ -243,17 +243,20 @@ def test_errors_are_told_apart(place: ServerPlace) -> None:
         with place.server.connection(place.name) as other:
             other.begin()
             other.cursor().execute("SELECT * FROM node FOR UPDATE")
-            assert error_kind("SELECT * FROM node FOR UPDATE NOWAIT") == (ErrorKind.PASSING, False)
+            assert error_kind("SELECT * FROM node FOR UPDATE NOWAIT") == (
+                ErrorKind.TRANSIENT,
+                False,
+            )
         with _global(place.server, "read_only", 1, otherwise=0):
-            assert error_kind("UPDATE node SET name = 'n2'") == (ErrorKind.PASSING, True)
+            assert error_kind("UPDATE node SET name = 'n2'") == (ErrorKind.TRANSIENT, True)
         (number,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
         place.server.run(f"KILL {number}")
         for _ in range(2):  # told by the server, then by the driver
-            assert error_kind("SELECT 1") == (ErrorKind.PASSING, True)
-    assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.REFUSED
+            assert error_kind("SELECT 1") == (ErrorKind.TRANSIENT, True)
+    assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.PERMANENT
 
 
-_REFUSED = (ErrorKind.REFUSED, False)
+_REFUSED = (ErrorKind.PERMANENT, False)
 
 
 @pytest.mark.parametrize(
@@ -273,7 +276,7 @@ def test_a_cluster_that_changes_its_leader_refuses_nothing(code: int, lost: bool
     """What a member says that may not write now passes; mostly on a new connection only."""
     dialect = mysql.MysqlDialect("mysql://zmqchat@127.0.0.1/zmqchat", "")
     error = pymysql.OperationalError(code, "as the server says it")
-    assert (dialect.error_kind(error), dialect.lost(error)) == (ErrorKind.PASSING, lost)
+    assert (dialect.error_kind(error), dialect.lost(error)) == (ErrorKind.TRANSIENT, lost)
 
 
 async def test_connections_that_the_server_ended_are_made_anew(place: ServerPlace) -> None:
@@ -317,7 +320,7 @@ def test_a_long_statement_ends_only_if_its_server_hangs(
 ) -> None:
     """A command may wait for hours, but not for a server that answers nobody."""
     monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.3)
-    monkeypatch.setattr(mysql_connections, "PROBE_EVERY_S", 0.05)
+    monkeypatch.setattr(mysql_connections, "PROBE_INTERVAL_S", 0.05)
     database = dialect_of(place.url).database(for_writing=False, patient=True)
 
     def sleep(seconds: float) -> object:
@@ -341,7 +344,7 @@ async def test_a_query_that_takes_too_long_is_ended_and_not_repeated(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Neither here nor by a page at the next node; nothing goes on at the server."""
-    monkeypatch.setattr(mysql, "QUERY_S", 0.2)
+    monkeypatch.setattr(mysql, "QUERY_TIMEOUT_S", 0.2)
     calls: list[str] = []
     columns = "information_schema.columns"
 
@@ -445,7 +448,7 @@ async def test_two_batches_never_wait_for_each_other_in_a_circle(place: ServerPl
         ]
         with database.connection_context(), database.atomic():
             cursor = MeetingCursor(database.cursor(), meeting)
-            Batch(jobs, str).write(cursor, dialect.statements, 1, tried_before=False)
+            Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
 
     async with opened(place) as store:
         for name in ("a", "b"):
@@ -467,7 +470,7 @@ async def test_an_erasure_waits_for_a_batch_that_knew_nothing_of_it(place: Serve
         with database.connection_context(), database.atomic():
             jobs: list[Job] = [Append(draft("u1", "hi"), print, 0, id=2**40)]
             batch = Batch(jobs, store.name_hash)
-            batch.write(database.cursor(), dialect.statements, 1, tried_before=False)
+            batch.write(database.cursor(), dialect.statements, 1, is_retry=False)
             erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, place, "u1"))
             await asyncio.wait([erasing_it], timeout=0.2)
             assert not erasing_it.done()
@@ -546,7 +549,7 @@ def test_the_lock_is_waited_for(place: ServerPlace, monkeypatch: pytest.MonkeyPa
     dialect: Dialect = dialect_of(place.url)
     with dialect.migration_lock():
         with monkeypatch.context() as patch:
-            patch.setattr(mysql, "MIGRATION_PATIENCE_S", 0)
+            patch.setattr(mysql, "MIGRATION_LOCK_TIMEOUT_S", 0)
             with pytest.raises(StartError, match="has held the lock"):
                 migrate(dialect)
         done: list[list[str]] = []

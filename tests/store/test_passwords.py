@@ -41,7 +41,7 @@ def test_where_nothing_is_known_the_work_is_done_all_the_same(
     hasher = passwords._hasher
     nobodys = passwords._dummy_hash()
     monkeypatch.setattr(passwords, "_hasher", Watched())
-    assert not verify_password(None, "nobody has this password")
+    assert not verify_password(None, "dummy password for timing")
     assert checked == [nobodys]
     assert not verify_password("no hash at all", "correct horse")
 

@@ -84,7 +84,7 @@ def test_an_sqlite_that_is_too_old_is_named(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Statements that it does not know would fail much later, and less clearly."""
-    monkeypatch.setattr(sqlite, "OLDEST_SQLITE", (99, 1))
+    monkeypatch.setattr(sqlite, "MIN_SQLITE_VERSION", (99, 1))
     with pytest.raises(StartError, match=r"expected 99\.1 or later"):
         migrate(SqliteDialect(str(tmp_path / "chat.db")))
 
@@ -123,16 +123,19 @@ def test_errors_are_told_apart(tmp_path: Path) -> None:
 
     with database.connection_context():
         database.execute_sql(add)
-        assert error_kind(add) is ErrorKind.TAKEN
-        assert error_kind("INSERT INTO node VALUES (2, 'n1', 1, '', '', '')") is ErrorKind.TAKEN
-        assert error_kind("INSERT INTO node VALUES (2, NULL, 1, '', '', '')") is ErrorKind.REFUSED
-        assert error_kind("SELECT nonsense") is ErrorKind.REFUSED
+        assert error_kind(add) is ErrorKind.DUPLICATE_KEY
+        assert (
+            error_kind("INSERT INTO node VALUES (2, 'n1', 1, '', '', '')")
+            is ErrorKind.DUPLICATE_KEY
+        )
+        assert error_kind("INSERT INTO node VALUES (2, NULL, 1, '', '', '')") is ErrorKind.PERMANENT
+        assert error_kind("SELECT nonsense") is ErrorKind.PERMANENT
         other = sqlite3.connect(dialect.path, isolation_level=None)
         other.execute("BEGIN IMMEDIATE")
         database.execute_sql("PRAGMA busy_timeout = 0")
-        assert error_kind(add.replace("1", "3")) is ErrorKind.PASSING
+        assert error_kind(add.replace("1", "3")) is ErrorKind.TRANSIENT
         other.close()
-    assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.REFUSED
+    assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.PERMANENT
 
 
 def test_another_copy_of_sqlite_is_not_used(tmp_path: Path) -> None:
@@ -153,7 +156,7 @@ def test_another_copy_of_sqlite_is_not_used(tmp_path: Path) -> None:
 
 def test_nobody_waits_for_ever(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A transaction that gets no turn gives up with the database's own error."""
-    monkeypatch.setattr(sqlite, "PATIENCE_S", 0.05)
+    monkeypatch.setattr(sqlite, "LOCK_TIMEOUT_S", 0.05)
     dialect = SqliteDialect(str(tmp_path / "chat.db"))
     migrate(dialect)
     holder, waiter = (dialect.database(for_writing=True) for _ in range(2))

@@ -62,7 +62,7 @@ async def test_a_batch_finds_everything_by_an_index(place: Place) -> None:
             for count in (3, 500):
                 database.begin()
                 cursor = WatchedCursor(database.cursor())
-                Batch(some_jobs(count), str).write(cursor, dialect.statements, 1, tried_before=True)
+                Batch(some_jobs(count), str).write(cursor, dialect.statements, 1, is_retry=True)
                 database.rollback()
                 assert {sql.split()[0] for sql, _ in cursor.asked} >= {"SELECT", "INSERT"}
                 scans = [place.scans(*asked, may_walk=False) for asked in cursor.asked]

@@ -101,7 +101,7 @@ async def test_messages_cost_one_more_statement(place: Place) -> None:
                 cursor = WatchedCursor(database.cursor())
                 events = Events(dialect.statements, receivers) if receivers else None
                 batch = Batch(some_jobs(64), str, events)
-                batch.write(cursor, dialect.statements, 1, tried_before=False)
+                batch.write(cursor, dialect.statements, 1, is_retry=False)
                 database.rollback()
                 asked.append(len(cursor.asked))
         assert asked[1] - asked[0] == 1

@@ -203,7 +203,7 @@ async def test_files_cost_a_batch_two_statements_and_texts_none(place: Place) ->
                 ]
                 database.begin()
                 cursor = WatchedCursor(database.cursor())
-                Batch(jobs, str).write(cursor, dialect.statements, 1, tried_before=False)
+                Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
                 database.rollback()
                 numbers.append(len(cursor.asked))
                 about_files = [sql for sql, _ in cursor.asked if " file " in sql]

@@ -14,7 +14,7 @@ from zmqchat.protocol.client_frames import Receipt
 from zmqchat.store import files, privacy, scheduled
 from zmqchat.store.database import Store
 from zmqchat.store.records import Draft
-from zmqchat.store.scheduled import LATE_MS, Due
+from zmqchat.store.scheduled import TAKEOVER_DELAY_MS, Due
 from zmqchat.store.transactions import open_database
 
 DUE_MS = 1_000_000
@@ -49,18 +49,18 @@ async def test_its_node_delivers_a_message_and_others_do_if_it_is_late(place: Pl
         await add(store)
         await add(store, ANSWER, node=2)
         assert await store.scheduled_in_s(1) == 2
-        assert await store.scheduled_in_s(3) == 2 + LATE_MS / 1000
+        assert await store.scheduled_in_s(3) == 2 + TAKEOVER_DELAY_MS / 1000
         now_ms = DUE_MS - 1
         assert await store.write(scheduled.take, 1, []) == []
         now_ms = DUE_MS
         assert took(await store.write(scheduled.take, 1, [])) == [LATER]
         for node in (1, 3):
             assert await store.write(scheduled.take, node, []) == []
-        now_ms += LATE_MS
+        now_ms += TAKEOVER_DELAY_MS
         both = await store.write(scheduled.take, 3, [])
         assert sorted(took(both), key=lambda one: one.by_desk) == [LATER, ANSWER]
         assert await store.write(scheduled.take, 2, []) == []
-        now_ms += LATE_MS
+        now_ms += TAKEOVER_DELAY_MS
         assert await store.write(scheduled.take, 2, both) == []
     assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
@@ -87,13 +87,13 @@ async def test_who_deletes_what_was_delivered_deletes_nothing_new(place: Place) 
         (answer,) = await store.write(scheduled.take, 1, [])
         assert await store.write(scheduled.take, 2, [due]) == []
         assert answer.draft == ANSWER
-        now_ms += LATE_MS
+        now_ms += TAKEOVER_DELAY_MS
         assert took(await store.write(scheduled.take, 1, [])) == [ANSWER]
 
 
 async def test_nodes_that_look_at_the_same_time_share_what_is_due(place: Place) -> None:
     """Each message is taken by one of them."""
-    now_ms = DUE_MS + LATE_MS
+    now_ms = DUE_MS + TAKEOVER_DELAY_MS
     async with (
         opened(place, clock=lambda: now_ms) as one,
         opened(place, "n2", clock=lambda: now_ms) as two,
@@ -176,7 +176,7 @@ async def test_a_file_waits_with_its_message(place: Place) -> None:
         message = with_file(LATER, sent)
         assert await refusal(store, with_file(ANSWER, sent)) is ErrorCode.NO_FILE
         await add(store, message)
-        now_ms = 2 * files.UNSENT_MS
+        now_ms = 2 * files.UNSENT_RETENTION_MS
         assert await store.write(files.delete_unsent) == 0
         assert took(await store.write(scheduled.take, 1, [])) == [message]
 

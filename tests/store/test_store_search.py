@@ -177,7 +177,7 @@ async def test_what_has_no_tokens_is_looked_through_piece_by_piece(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Whoever writes long messages faster than they are indexed does not fill the memory."""
-    monkeypatch.setattr(paging, "VALUES_AT_ONCE", 4)
+    monkeypatch.setattr(paging, "MAX_PARAMETERS", 4)
     async with opened(place) as store:
         for _ in range(40):
             await store_it(store, draft("u1", "hello " + "x" * 60_000))
@@ -194,7 +194,7 @@ async def test_a_page_that_compares_much_goes_on_where_it_stopped(
 ) -> None:
     """Where candidates do not match, pages are empty, and the last one still comes."""
     monkeypatch.setattr(search, "MAX_CANDIDATES", 4)
-    monkeypatch.setattr(search, "CANDIDATES_AT_ONCE", 2)
+    monkeypatch.setattr(search, "BATCH_CANDIDATES", 2)
     async with opened(place) as store:
         monkeypatch.setattr(store._search._statements, "scans_first", 0)
         await store_it(store, draft("u1", "one hello"))
@@ -252,8 +252,8 @@ async def test_messages_from_before_are_indexed_step_by_step(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Many in one conversation, and one in each of many, by two nodes in turn."""
-    monkeypatch.setattr(search_index, "MESSAGES_AT_ONCE", 7)
-    monkeypatch.setattr(search_index, "CONVERSATIONS_SWEPT", 5)
+    monkeypatch.setattr(search_index, "BATCH_MESSAGES", 7)
+    monkeypatch.setattr(search_index, "SWEEP_CONVERSATIONS", 5)
     async with opened(place) as one, opened(place, "n2") as two:
         place.fill(10, 100)
         for _ in range(4):
@@ -380,7 +380,7 @@ async def test_a_search_is_quick_among_many_messages(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Two characters among 200,000 messages, rare or frequent: nothing reads them all."""
-    monkeypatch.setattr(search_index, "MESSAGES_AT_ONCE", 5000)
+    monkeypatch.setattr(search_index, "BATCH_MESSAGES", 5000)
     async with opened(place) as store:
         place.fill(500, MANY)
         place.run("UPDATE message SET msg = '我在上海工作' WHERE id = 1234")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from tests.store.stores import Place, opened
 from zmqchat.store import accounts
-from zmqchat.store.access_checks import KEPT_MS
+from zmqchat.store.access_checks import SIGN_OUT_RETENTION_MS
 from zmqchat.store.database import Store
 from zmqchat.web.auth.authentication import COOKIE_S, RENEWAL_S
 
@@ -28,11 +28,11 @@ async def test_a_sign_in_is_ended_for_all_nodes(place: Place) -> None:
 
 async def test_a_sign_out_is_kept_until_all_tokens_have_ended(place: Place) -> None:
     """The next one takes away what is not needed any more."""
-    assert 1000 * (max(COOKIE_S, RENEWAL_S) + 60) < KEPT_MS
-    now_ms = KEPT_MS
+    assert 1000 * (max(COOKIE_S, RENEWAL_S) + 60) < SIGN_OUT_RETENTION_MS
+    now_ms = SIGN_OUT_RETENTION_MS
     async with opened(place, clock=lambda: now_ms) as store:
         await store.write(accounts.sign_out, "a")
-        now_ms += KEPT_MS
+        now_ms += SIGN_OUT_RETENTION_MS
         await store.write(accounts.sign_out, "b")
         assert await ended(store, "a") == ["a"]
         now_ms += 1

@@ -8,24 +8,24 @@ from typing import Any
 from zmqchat.errors import ErrorCode
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import SignOutTable
-from zmqchat.store.paging import parts_of
+from zmqchat.store.paging import batched
 from zmqchat.store.records import Access, TokenStatus
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.transactions import Transactions
 
-KEPT_MS = 24 * 3600 * 1000  # for revoked sign-ins: longer than any cookie or renewal token is valid
+SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than any cookie or renewal token is valid
 
 
 # Nearly every request runs one of these. They are plain SQL, because peewee takes longer to build a
 # statement than SQLite to run it.
 _COLUMNS = ", ".join(f"user.{field.column_name}" for field in ACCOUNT_ROW)
-_STANDING = (
+_TOKEN_STATUS_SQL = (
     f"SELECT {_COLUMNS},"  # nosec B608 # noqa: S608 - nothing but the names of columns
     " EXISTS (SELECT 1 FROM erasure WHERE name_hash = ?),"
     " EXISTS (SELECT 1 FROM sign_out WHERE sign_in = ?)"
     " FROM (SELECT 1 AS one) AS sent LEFT JOIN user ON user.name = ?"
 )
-_ACCESS = (
+_CUSTOMER_ACCESS_SQL = (
     "SELECT name, display_name, password_version, disabled_at IS NOT NULL"
     " FROM user WHERE name IN (?)"
     " UNION ALL SELECT name_hash, '', 0, 0 FROM erasure WHERE name_hash IN (?) AND erased_at > 0"
@@ -33,21 +33,21 @@ _ACCESS = (
 
 
 def token_status(database: Database, name: str, name_hash: str, sign_in: str) -> TokenStatus:
-    """Read what is needed to check a token, by its name and its sign-in."""
-    asked = _STANDING.replace("?", database.param)
-    row = database.execute_sql(asked, (name_hash, sign_in, name)).fetchone()
+    """Read the data needed to check a token, by its name and its sign-in."""
+    sql = _TOKEN_STATUS_SQL.replace("?", database.param)
+    row = database.execute_sql(sql, (name_hash, sign_in, name)).fetchone()
     *account, is_erased, is_signed_out = row
-    known = None if account[0] is None else account_from_row(tuple(account))
-    return TokenStatus(known, is_erased=bool(is_erased), is_signed_out=bool(is_signed_out))
+    record = None if account[0] is None else account_from_row(tuple(account))
+    return TokenStatus(record, is_erased=bool(is_erased), is_signed_out=bool(is_signed_out))
 
 
 def customer_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
     """Return which customers may connect; ``names`` maps hashes to names. Plain SQL as above."""
     found = dict.fromkeys(names.values(), Access())
-    for hashes in parts_of(names):
-        places = ", ".join([database.param] * len(hashes))
-        asked = _ACCESS.replace("?", places)
-        rows = database.execute_sql(asked, [*(names[one] for one in hashes), *hashes]).fetchall()
+    for hashes in batched(names):
+        placeholders = ", ".join([database.param] * len(hashes))
+        sql = _CUSTOMER_ACCESS_SQL.replace("?", placeholders)
+        rows = database.execute_sql(sql, [*(names[key] for key in hashes), *hashes]).fetchall()
         for text, display_name, version, is_disabled in rows:
             if text in names:
                 found[names[text]] = Access(refusal=ErrorCode.ERASED)
@@ -61,7 +61,9 @@ def sign_out(transactions: Transactions, sign_in: str) -> None:
     database = transactions.database
     with transactions.write() as now_ms:
         SignOutTable.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)
-        SignOutTable.delete().where(SignOutTable.at < now_ms - KEPT_MS).execute(database)
+        SignOutTable.delete().where(SignOutTable.at < now_ms - SIGN_OUT_RETENTION_MS).execute(
+            database
+        )
 
 
 def signed_out_since(database: Database, since_ms: int) -> set[str]:

@@ -1,6 +1,6 @@
 """Accounts of agents, admins and customers, and their one-time sign-in links.
 
-Each change of an account raises ``changed_at``, by which nodes find it. A change by an operator or
+Each change of an account advances ``changed_at``, which all nodes poll. A change by an operator or
 an admin is stored in one transaction with its entry in the audit log; ``by`` is the admin, None for
 a command. Passwords are passed in as typed; only their hashes are stored.
 """
@@ -18,8 +18,8 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, read_name
 from zmqchat.store import access_checks, audit_log
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import UserTable, rows_of
-from zmqchat.store.paging import parts_of
+from zmqchat.store.models import UserTable, fetch_rows
+from zmqchat.store.paging import batched
 from zmqchat.store.passwords import check_password, hash_password
 from zmqchat.store.records import Account, AuditEntry
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
@@ -41,14 +41,14 @@ def add_user(
     by: str | None = None,
 ) -> Account:
     """Create an account; raise `Refused` if it exists, or if the name was erased."""
-    known = None if password is None else hash_password(check_password(password, name))
-    shown = read_name(display_name or name, "display name")
+    hashed = None if password is None else hash_password(check_password(password, name))
+    display_name = read_name(display_name or name, "display name")
     with audited(transactions, "user_added", name, f"role {role}", by=by, exclusive=True) as now_ms:
         database = transactions.database
-        check_is_free(database, name)
-        make(transactions, now_ms, name, role, shown)
-        version = 0 if known is None else 1
-        UserTable.update(password_hash=known, password_version=version).where(
+        check_name_available(database, name)
+        get_or_create(transactions, now_ms, name, role, display_name)
+        version = 0 if hashed is None else 1
+        UserTable.update(password_hash=hashed, password_version=version).where(
             UserTable.name == name
         ).execute(database)
         return get(database, name)
@@ -56,21 +56,21 @@ def add_user(
 
 def set_password(transactions: Transactions, name: str, password: str) -> Account:
     """Change the password of an account, which ends all its sign-ins."""
-    known = hash_password(check_password(password, name))
+    hashed = hash_password(check_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
-        version = _person(transactions.database, name).password_version + 1
+        version = _get_person(transactions.database, name).password_version + 1
         return change(
             transactions.database,
             now_ms,
             name,
-            password_hash=known,
+            password_hash=hashed,
             password_version=version,
             **_NO_LINK,
         )
 
 
 def set_first_password(
-    transactions: Transactions, name: str, known: str, display_name: str
+    transactions: Transactions, name: str, hashed: str, display_name: str
 ) -> Account:
     """Store the hash of an account's first password, and its display name.
 
@@ -84,7 +84,7 @@ def set_first_password(
             transactions.database,
             now_ms,
             name,
-            password_hash=known,
+            password_hash=hashed,
             password_version=account.password_version + 1,
             display_name=display_name,
             **_NO_LINK,
@@ -94,7 +94,7 @@ def set_first_password(
 def disable_user(transactions: Transactions, name: str, *, by: str | None = None) -> Account:
     """Disable an account; once this returns, no more of its messages are stored."""
     with audited(transactions, "user_disabled", name, by=by, exclusive=True) as now_ms:
-        _check_admins_left(transactions.database, name, by)
+        _check_no_lockout(transactions.database, name, by)
         return change(transactions.database, now_ms, name, disabled_at=now_ms, **_NO_LINK)
 
 
@@ -106,18 +106,18 @@ def enable_user(transactions: Transactions, name: str, *, by: str | None = None)
 def rename_user(
     transactions: Transactions, name: str, display_name: str, *, by: str | None = None
 ) -> Account:
-    shown = read_name(display_name, "display name")
+    display_name = read_name(display_name, "display name")
     with audited(transactions, "user_renamed", name, by=by) as now_ms:
-        return change(transactions.database, now_ms, name, display_name=shown)
+        return change(transactions.database, now_ms, name, display_name=display_name)
 
 
 def set_role(
     transactions: Transactions, name: str, role: Role, *, by: str | None = None
 ) -> Account:
     with audited(transactions, "role_set", name, f"role {role}", by=by, exclusive=True) as now_ms:
-        _person(transactions.database, name)
+        _get_person(transactions.database, name)
         if role is not Role.ADMIN:
-            _check_admins_left(transactions.database, name, by)
+            _check_no_lockout(transactions.database, name, by)
         return change(transactions.database, now_ms, name, role=role)
 
 
@@ -134,16 +134,16 @@ def invite(transactions: Transactions, name: str, *, by: str) -> str:
     """
     with audited(transactions, "link_made", name, by=by, exclusive=True) as now_ms:
         database = transactions.database
-        account = _person(database, name)
+        account = _get_person(database, name)
         if account.password_hash is not None:
-            _check_admins_left(database, name, by)
+            _check_no_lockout(database, name, by)
             version = account.password_version + 1
             change(database, now_ms, name, password_hash=None, password_version=version)
         return _new_link(database, now_ms, name, INVITATION_MINUTES)
 
 
 def _new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
-    if _person(database, name).disabled:
+    if _get_person(database, name).disabled:
         raise Refused(ErrorCode.DISABLED, repr(name))
     link = secrets.token_urlsafe(LINK_BYTES)
     values = {"link_hash": link_hash(link), "link_expires_at": now_ms + minutes * 60_000}
@@ -151,7 +151,7 @@ def _new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
     return link
 
 
-def _person(database: Database, name: str) -> Account:
+def _get_person(database: Database, name: str) -> Account:
     """Return the account of a person; raise `Refused` if there is none, or for a bot."""
     account = get(database, name)
     if account.role is Role.BOT:
@@ -159,15 +159,17 @@ def _person(database: Database, name: str) -> Account:
     return account
 
 
-def _check_admins_left(database: Database, name: str, by: str | None) -> None:
+def _check_no_lockout(database: Database, name: str, by: str | None) -> None:
     """Raise `Refused` if an admin would lock out themselves, or the last admin with a password.
 
     Commands may do both: an operator can undo it with another command.
     """
     if by is None:
         return
-    signs_in = UserTable.disabled_at.is_null() & UserTable.password_hash.is_null(False)
-    if [one.name for one in read(database, (UserTable.role == Role.ADMIN) & signs_in)] == [name]:
+    can_sign_in = UserTable.disabled_at.is_null() & UserTable.password_hash.is_null(False)
+    if [user.name for user in read(database, (UserTable.role == Role.ADMIN) & can_sign_in)] == [
+        name
+    ]:
         raise Refused(ErrorCode.LAST_ADMIN)
     if name == by:
         raise Refused(ErrorCode.FORBIDDEN, "only another admin can do this")
@@ -176,14 +178,14 @@ def _check_admins_left(database: Database, name: str, by: str | None) -> None:
 def list_users(transactions: Transactions, *, customers: bool = False) -> list[Account]:
     """List the accounts of agents and admins, with ``customers`` all accounts, by name."""
     where = None if customers else UserTable.role != Role.CUSTOMER
-    return sorted(read(transactions.database, where), key=lambda one: one.name)
+    return sorted(read(transactions.database, where), key=lambda user: user.name)
 
 
 def agents(database: Database, *, disabled: bool = False) -> list[Account]:
     """List agents and admins by display name, with ``disabled`` also the disabled ones."""
     staff = _is_staff()
     found = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
-    return sorted(found, key=lambda one: one.display_name.casefold())
+    return sorted(found, key=lambda user: user.display_name.casefold())
 
 
 def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
@@ -201,14 +203,14 @@ def absent(database: Database) -> dict[str, bool]:
     query = UserTable.select(UserTable.name, UserTable.is_bot).where(
         UserTable.away_at.is_null(False)
     )
-    return {name: bool(is_bot) for name, is_bot in rows_of(database, query)}
+    return {name: bool(is_bot) for name, is_bot in fetch_rows(database, query)}
 
 
 def set_blocked(
     transactions: Transactions, now_ms: int, name: str, agent: str, *, blocked: bool
 ) -> None:
     """Block or unblock a customer for an agent, in an `exclusive` transaction."""
-    account = make(transactions, now_ms, name, Role.CUSTOMER, name)
+    account = get_or_create(transactions, now_ms, name, Role.CUSTOMER, name)
     if account.role is not Role.CUSTOMER:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is not a customer")
     change(transactions.database, now_ms, name, disabled_at=now_ms if blocked else None)
@@ -244,20 +246,20 @@ def find_to_sign_in(database: Database, name: str) -> Account | None:
     If several names differ only in that, the exact name is required. The time this takes does not
     reveal which accounts exist.
     """
-    exact, alike = find(database, name), _alike(database, name)
-    return exact or (alike[0] if len(alike) == 1 else None)
+    exact, similar = find(database, name), _similar_staff(database, name)
+    return exact or (similar[0] if len(similar) == 1 else None)
 
 
-def check_is_free(database: Database, name: str) -> None:
-    """Raise `Refused` if the account exists, or an agent's whose `name_key` is the same."""
-    taken = find(database, name) or next(iter(_alike(database, name)), None)
+def check_name_available(database: Database, name: str) -> None:
+    """Raise `Refused` if the account exists, or if an agent has the same `name_key`."""
+    taken = find(database, name) or next(iter(_similar_staff(database, name)), None)
     if taken is not None:
         raise Refused(ErrorCode.NAME_IN_USE, f"account {taken.name!r} already exists")
 
 
-def _alike(database: Database, name: str) -> list[Account]:
+def _similar_staff(database: Database, name: str) -> list[Account]:
     key = name_key(name)
-    return [one for one in read(database, _is_staff()) if name_key(one.name) == key]
+    return [user for user in read(database, _is_staff()) if name_key(user.name) == key]
 
 
 def _is_staff() -> Any:
@@ -279,7 +281,7 @@ def read(database: Database, where: Any = None) -> list[Account]:
     return [account_from_row(row) for row in rows]
 
 
-def make(
+def get_or_create(
     transactions: Transactions, now_ms: int, name: str, role: Role, display_name: str
 ) -> Account:
     """Create an account inside a transaction, unless it exists; raise `Refused` if erased."""
@@ -308,12 +310,12 @@ def save_customer(transactions: Transactions, name: str, display_name: str) -> A
     Raise `Refused` with ``erased`` or ``disabled``, and with ``forbidden`` if the account is an
     agent's.
     """
-    known = find(transactions.reading, name)
+    existing = find(transactions.reading, name)
     wanted = (Role.CUSTOMER, display_name, False)
-    if known and (known.role, known.display_name, known.disabled) == wanted:
-        return known  # the usual case, without a write transaction
+    if existing and (existing.role, existing.display_name, existing.disabled) == wanted:
+        return existing  # the usual case, without a write transaction
     with transactions.write() as now_ms:
-        account = make(transactions, now_ms, name, Role.CUSTOMER, display_name)
+        account = get_or_create(transactions, now_ms, name, Role.CUSTOMER, display_name)
         if account.disabled:
             raise Refused(ErrorCode.DISABLED, repr(name))
         if account.role is not Role.CUSTOMER:
@@ -324,9 +326,9 @@ def save_customer(transactions: Transactions, name: str, display_name: str) -> A
 
 
 def make_desk(transactions: Transactions, name: str, display_name: str) -> Account:
-    """Return the desk's own account, an admin's; create it if it does not exist."""
+    """Return the desk's own admin account; create it if it does not exist."""
     with transactions.write() as now_ms:
-        account = make(transactions, now_ms, name, Role.ADMIN, display_name)
+        account = get_or_create(transactions, now_ms, name, Role.ADMIN, display_name)
         if account.role is Role.ADMIN:
             return account
         return change(transactions.database, now_ms, name, role=Role.ADMIN)
@@ -334,17 +336,17 @@ def make_desk(transactions: Transactions, name: str, display_name: str) -> Accou
 
 def use_link(transactions: Transactions, link: str) -> Account | None:
     """Use a one-time link; return its account, None if the link is used, expired or unknown."""
-    known = link_hash(link)
+    hashed = link_hash(link)
     database = transactions.database
     with transactions.write() as now_ms:
         accounts = read(
-            database, (UserTable.link_hash == known) & (UserTable.link_expires_at > now_ms)
+            database, (UserTable.link_hash == hashed) & (UserTable.link_expires_at > now_ms)
         )
         if not accounts:
             return None
         # Two requests may have read the link: only one of them deletes it.
         taken = UserTable.update(link_hash=None, link_expires_at=None).where(
-            UserTable.link_hash == known
+            UserTable.link_hash == hashed
         )
         return accounts[0] if taken.execute(database) else None
 
@@ -356,19 +358,19 @@ def link_hash(link: str) -> str:
 
 def display_names(database: Database, names: Collection[str]) -> dict[str, str]:
     """Return the display names of these accounts, where they differ from the account name."""
-    shown: dict[str, str] = {}
-    for some in parts_of(names):
+    found: dict[str, str] = {}
+    for batch in batched(names):
         rows: Any = (
             UserTable.select(UserTable.name, UserTable.display_name)
-            .where(UserTable.name.in_(some))
+            .where(UserTable.name.in_(batch))
             .tuples()
         )
-        shown.update((name, other) for name, other in rows.bind(database) if name != other)
-    return shown
+        found.update((name, other) for name, other in rows.bind(database) if name != other)
+    return found
 
 
 def changed_since(database: Database, since_ms: int) -> list[Account]:
-    """List accounts that were changed at ``since_ms`` or later, without new ones.
+    """List accounts that were changed at ``since_ms`` or later, excluding new ones.
 
     Times are those of `Store.time_ms`. A change becomes visible some time after its timestamp, so
     callers that poll must look back by `LOOK_BACK_MS`.

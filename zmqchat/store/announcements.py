@@ -9,7 +9,7 @@ from zmqchat.protocol.client_events import Announcement, To, iso_time
 from zmqchat.protocol.names import is_blank
 from zmqchat.store import audit_log
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import AnnouncementTable, rows_of
+from zmqchat.store.models import AnnouncementTable, fetch_rows
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import OPERATOR, Transactions
 
@@ -38,7 +38,7 @@ def newest(database: Database) -> list[int]:
         .order_by(AnnouncementTable.id.desc())
         .limit(REMEMBERED)
     )
-    return [row_id for (row_id,) in rows_of(database, query)]
+    return [row_id for (row_id,) in fetch_rows(database, query)]
 
 
 def unknown(database: Database, known: Collection[int]) -> list[tuple[Announcement, To]]:
@@ -54,7 +54,7 @@ def unknown(database: Database, known: Collection[int]) -> list[tuple[Announceme
     ).where(new)
     return [
         (Announcement(row_id, msg, iso_time(create_time)), To(audience))
-        for row_id, msg, create_time, audience in rows_of(
+        for row_id, msg, create_time, audience in fetch_rows(
             database, query.order_by(AnnouncementTable.id)
         )
     ]

@@ -8,38 +8,38 @@ import msgspec
 
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import AuditNoteTable, rows_of
+from zmqchat.store.models import AuditTable, fetch_rows
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import Transactions
 
 
 def note(transactions: Transactions, entry: AuditEntry) -> None:
-    """Write an entry, in a transaction of its own."""
+    """Write an entry in a separate transaction."""
     with transactions.write() as now_ms:
         add(transactions, now_ms, entry)
 
 
 def add(transactions: Transactions, now_ms: int, entry: AuditEntry) -> None:
     """Write an entry inside a transaction; erased people appear under a pseudonym."""
-    subject = None if entry.subject is None else _person(transactions, entry.subject)
+    subject = None if entry.subject is None else _name_or_pseudonym(transactions, entry.subject)
     row = {
         "at": now_ms,
         "node": transactions.node,
-        "action": _cut(entry.action, 32),
-        "actor": _cut(_person(transactions, entry.actor), 64),
-        "subject": _cut(subject, 64),
-        "address": _cut(entry.address, 64),
-        "detail": _cut(entry.detail, 255),
+        "action": _truncate(entry.action, 32),
+        "actor": _truncate(_name_or_pseudonym(transactions, entry.actor), 64),
+        "subject": _truncate(subject, 64),
+        "address": _truncate(entry.address, 64),
+        "detail": _truncate(entry.detail, 255),
     }
-    AuditNoteTable.insert(row).execute(transactions.database)
+    AuditTable.insert(row).execute(transactions.database)
 
 
-def _person(transactions: Transactions, name: str) -> str:
+def _name_or_pseudonym(transactions: Transactions, name: str) -> str:
     names = transactions.names
     return names.pseudonym(name) if names.is_erased(transactions.database, name) else name
 
 
-def _cut(text: str | None, length: int) -> str | None:
+def _truncate(text: str | None, length: int) -> str | None:
     # The name of a failed sign-in may be any text, even one that databases reject.
     return None if text is None else text[:length].encode(errors="replace").decode()
 
@@ -48,10 +48,10 @@ def read(
     database: Database, *, user: str | None = None, limit: int | None = None
 ) -> list[AuditEntry]:
     """List entries, newest first; with ``user`` only those by or about that person."""
-    query = AuditNoteTable.select(*_ENTRY).order_by(AuditNoteTable.id.desc()).limit(limit)
+    query = AuditTable.select(*_ENTRY).order_by(AuditTable.id.desc()).limit(limit)
     if user is not None:
-        query = query.where((AuditNoteTable.actor == user) | (AuditNoteTable.subject == user))
-    return [AuditEntry(*row) for row in rows_of(database, query)]
+        query = query.where((AuditTable.actor == user) | (AuditTable.subject == user))
+    return [AuditEntry(*row) for row in fetch_rows(database, query)]
 
 
 def as_record(entry: AuditEntry) -> dict[str, Any]:
@@ -60,11 +60,11 @@ def as_record(entry: AuditEntry) -> dict[str, Any]:
 
 
 _ENTRY = (
-    AuditNoteTable.action,
-    AuditNoteTable.actor,
-    AuditNoteTable.subject,
-    AuditNoteTable.address,
-    AuditNoteTable.detail,
-    AuditNoteTable.at,
-    AuditNoteTable.node,
+    AuditTable.action,
+    AuditTable.actor,
+    AuditTable.subject,
+    AuditTable.address,
+    AuditTable.detail,
+    AuditTable.at,
+    AuditTable.node,
 )

@@ -38,30 +38,36 @@ from zmqchat.store.models import (
     NodeTable,
     SettingTable,
     SignOutTable,
-    rows_of,
+    fetch_rows,
     tables,
 )
 from zmqchat.store.personal_data import columns_with_names
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.table_copy import replace_rows
-from zmqchat.store.transactions import OPERATOR, Report, Transactions, open_database, unreported
+from zmqchat.store.transactions import (
+    OPERATOR,
+    Report,
+    Transactions,
+    ignore_progress,
+    open_database,
+)
 
-REPORTED_ROWS = 1000
+PROGRESS_INTERVAL_ROWS = 1000
 
 
-class TableSum(msgspec.Struct, frozen=True):
+class TableChecksum(msgspec.Struct, frozen=True):
     """The number of rows of a table, and their hash."""
 
     rows: int
     sha256: str
 
 
-class Contents(msgspec.Struct, frozen=True, rename="camel"):
-    """The table of contents of a backup."""
+class Manifest(msgspec.Struct, frozen=True, rename="camel"):
+    """The manifest of a backup."""
 
     version: str  # of the program that made it
     made_at: str
-    tables: dict[str, TableSum]
+    tables: dict[str, TableChecksum]
 
     def __str__(self) -> str:
         counts = [f"{name}s {self.tables[name].rows:,}" for name in ("conversation", "message")]
@@ -71,7 +77,7 @@ class Contents(msgspec.Struct, frozen=True, rename="camel"):
 # -- back up ------------------------------------------------------------------------------------
 
 
-def save(url: str, file: Path, report: Report = unreported) -> Contents:
+def save(url: str, file: Path, report: Report = ignore_progress) -> Manifest:
     """Write a backup, which appears under its name once it is complete; blocks.
 
     Raises `StartError` if the file exists, or the database cannot be read.
@@ -88,21 +94,21 @@ def save(url: str, file: Path, report: Report = unreported) -> Contents:
             if isinstance(dialect, SqliteDialect):
                 copy_file(dialect.path, part)
             else:
-                _copy_rows_of(dialect, part, report)
-            contents = _seal(part, made_at, report)
+                _copy_from_server(dialect, part, report)
+            manifest = _add_manifest(part, made_at, report)
             part.rename(file)
         except (OSError, sqlite3.Error) as error:
             cause = reason(error) if isinstance(error, OSError) else error
             raise StartError(f"{part}: {cause}") from error
         finally:
             part.unlink(missing_ok=True)
-            _lock_of(part).unlink(missing_ok=True)
-        entry = AuditEntry("backup", OPERATOR, detail=str(contents))
+            _lock_path(part).unlink(missing_ok=True)
+        entry = AuditEntry("backup", OPERATOR, detail=str(manifest))
         audit_log.note(transactions, entry)
-    return contents
+    return manifest
 
 
-def _copy_rows_of(dialect: Dialect, file: Path, report: Report) -> None:
+def _copy_from_server(dialect: Dialect, file: Path, report: Report) -> None:
     target = SqliteDialect(str(file))
     migrate(target)
     source = dialect.database(for_writing=False, patient=True)
@@ -115,27 +121,27 @@ def _copy_rows_of(dialect: Dialect, file: Path, report: Report) -> None:
         source.execute_sql("ROLLBACK")
 
 
-def _seal(file: Path, made_at: str, report: Report) -> Contents:
-    """Add the table of contents to a backup, and make it a single file."""
+def _add_manifest(file: Path, made_at: str, report: Report) -> Manifest:
+    """Add the manifest to a backup, and make it a single file."""
     with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as connection:
         names = [str(model._meta.table_name) for model in tables()]  # noqa: SLF001 - as above
-        sums = {name: _sum(connection, name, report) for name in names}
-        contents = Contents(__version__, made_at, sums)
+        sums = {name: _checksum(connection, name, report) for name in names}
+        manifest = Manifest(__version__, made_at, sums)
         connection.execute("PRAGMA journal_mode = DELETE")
         connection.execute("CREATE TABLE backup (contents TEXT NOT NULL)")
-        text = msgspec.json.encode(contents).decode()
+        text = msgspec.json.encode(manifest).decode()
         connection.execute("INSERT INTO backup VALUES (?)", (text,))
-    return contents
+    return manifest
 
 
-def _sum(connection: sqlite3.Connection, table: str, report: Report) -> TableSum:
+def _checksum(connection: sqlite3.Connection, table: str, report: Report) -> TableChecksum:
     rows, found = 0, hashlib.sha256()
     for row in connection.execute(f'SELECT * FROM "{table}" ORDER BY rowid'):  # nosec B608 # noqa: S608 - our own names
         found.update(msgspec.msgpack.encode(row))
         rows += 1
-        if rows % REPORTED_ROWS == 0:
+        if rows % PROGRESS_INTERVAL_ROWS == 0:
             report(f"read {rows:,} rows of {table}")
-    return TableSum(rows, found.hexdigest())
+    return TableChecksum(rows, found.hexdigest())
 
 
 # -- verify -------------------------------------------------------------------------------------
@@ -148,8 +154,8 @@ HAVING MAX(m.seq) <> c.last_seq OR MAX(m.seq) - MIN(m.seq) + 1 <> COUNT(*)
 """
 
 
-def verify(file: Path, report: Report = unreported) -> tuple[Contents, list[str]]:
-    """Verify a backup; return its table of contents, and every problem found.
+def verify(file: Path, report: Report = ignore_progress) -> tuple[Manifest, list[str]]:
+    """Verify a backup; return its manifest, and every problem found.
 
     Raises `StartError` if the file is not a backup.
     """
@@ -160,49 +166,49 @@ def verify(file: Path, report: Report = unreported) -> tuple[Contents, list[str]
     except OSError as error:  # SQLite would not report the reason
         raise StartError(f"{file}: cannot be read: {reason(error)}") from error
     try:
-        with _opened(file) as connection, ThreadPoolExecutor(1) as pool:
-            contents = _contents(connection)
+        with _open_read_only(file) as connection, ThreadPoolExecutor(1) as pool:
+            manifest = _read_manifest(connection)
             # SQLite checks its own structures in parallel, which takes about as long.
             structure = pool.submit(_structure_problems, file)
-            wrong = list(_table_problems(connection, contents, report))
-            return contents, structure.result() + wrong
+            problems = list(_table_problems(connection, manifest, report))
+            return manifest, structure.result() + problems
     except (sqlite3.Error, msgspec.DecodeError) as error:
         with file.open("rb") as content:
-            packed = content.read(2) == b"\x1f\x8b"
-        advice = "is a gzip file; decompress it first" if packed else f"is not a backup: {error}"
+            is_gzip = content.read(2) == b"\x1f\x8b"
+        advice = "is a gzip file; decompress it first" if is_gzip else f"is not a backup: {error}"
         raise StartError(f"{file}: {advice}") from error
 
 
-def _opened(file: Path) -> contextlib.closing[sqlite3.Connection]:
-    # With immutable SQLite creates no files beside it, so a read-only folder works, too.
+def _open_read_only(file: Path) -> contextlib.closing[sqlite3.Connection]:
+    # With immutable SQLite creates no extra files, so a read-only folder works, too.
     address = f"{file.resolve().as_uri()}?immutable=1"
     return contextlib.closing(sqlite3.connect(address, uri=True))
 
 
-def _contents(connection: sqlite3.Connection) -> Contents:
+def _read_manifest(connection: sqlite3.Connection) -> Manifest:
     (text,) = connection.execute("SELECT contents FROM backup").fetchone()
-    return msgspec.json.decode(text, type=Contents)
+    return msgspec.json.decode(text, type=Manifest)
 
 
 def _structure_problems(file: Path) -> list[str]:
-    with _opened(file) as connection:
+    with _open_read_only(file) as connection:
         found = [str(text) for (text,) in connection.execute("PRAGMA integrity_check")]
-        wrong = [text for text in found if text != "ok"]
+        problems = [text for text in found if text != "ok"]
         for table, row, other, _ in connection.execute("PRAGMA foreign_key_check"):
-            wrong.append(f"row {row} of {table} refers to a row of {other} that does not exist")
+            problems.append(f"row {row} of {table} refers to a row of {other} that does not exist")
         for customer, count, first, last, head in connection.execute(_GAPS):
-            wrong.append(
+            problems.append(
                 f"conversation of {customer!r}: messages are missing; found {count}, numbered"
                 f" {first} to {last}, expected up to {head}"
             )
-    return wrong
+    return problems
 
 
 def _table_problems(
-    connection: sqlite3.Connection, contents: Contents, report: Report
+    connection: sqlite3.Connection, manifest: Manifest, report: Report
 ) -> Iterator[str]:
-    for table, expected in contents.tables.items():
-        found = _sum(connection, table, report)
+    for table, expected in manifest.tables.items():
+        found = _checksum(connection, table, report)
         if found.rows != expected.rows:
             yield f"table {table}: {found.rows:,} rows; expected {expected.rows:,}"
         elif found != expected:
@@ -212,15 +218,15 @@ def _table_problems(
 # -- restore ------------------------------------------------------------------------------------
 
 
-class _Since(msgspec.Struct):
-    """Erasures and revoked sign-ins of the replaced database, which must stay in force."""
+class _Revocations(msgspec.Struct):
+    """Erasures and revoked sign-ins of the replaced database, which must remain effective."""
 
     names: ErasedNames
     erased: dict[str, int]  # hashes of their names, and when
     signed_out: list[tuple[str, int]]
 
 
-def restore(url: str, file: Path, *, desk: str, report: Report = unreported) -> int:
+def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress) -> int:
     """Replace a database by a verified backup; blocks.
 
     Returns how many people were erased again. Raises `StartError` if the database is in use. Until
@@ -228,20 +234,20 @@ def restore(url: str, file: Path, *, desk: str, report: Report = unreported) -> 
     """
     dialect = dialect_of(url)
     migrate(dialect)
-    beside = dialect.path.resolve().parent if isinstance(dialect, SqliteDialect) else None
+    parent = dialect.path.resolve().parent if isinstance(dialect, SqliteDialect) else None
     try:
         with (
-            tempfile.TemporaryDirectory(prefix="zmqchat-", dir=beside) as folder,
+            tempfile.TemporaryDirectory(prefix="zmqchat-", dir=parent) as folder,
             dialect.exclusive(),
         ):
             staged = SqliteDialect(str(Path(folder) / "restored.db"))
             shutil.copyfile(file, staged.path)
             migrate(staged)
-            since = _read_since(dialect)
+            revocations = _read_revocations(dialect)
             with open_database(f"sqlite:///{staged.path}") as transactions:
-                contents = _renew_epoch(transactions)
-                erased = _repeat_erasures(transactions, since, desk)
-                entry = AuditEntry("restore", OPERATOR, detail=str(contents))
+                manifest = _renew_epoch(transactions)
+                erased = _repeat_erasures(transactions, revocations, desk)
+                entry = AuditEntry("restore", OPERATOR, detail=str(manifest))
                 audit_log.note(transactions, entry)
             _replace_database(staged, dialect, report)
     except (OSError, sqlite3.Error) as error:
@@ -261,51 +267,57 @@ def _replace_database(staged: SqliteDialect, dialect: Dialect, report: Report) -
         replace_rows(source, target, report)
 
 
-def _read_since(dialect: Dialect) -> _Since:
+def _read_revocations(dialect: Dialect) -> _Revocations:
     database = dialect.database(for_writing=True, patient=True)
     names = ErasedNames.load(database)
     with database.connection_context():
         erased = dict(
-            rows_of(database, ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at))
+            fetch_rows(
+                database, ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at)
+            )
         )
-        signed_out = rows_of(database, SignOutTable.select(SignOutTable.sign_in, SignOutTable.at))
-    return _Since(names, erased, signed_out)
+        signed_out = fetch_rows(
+            database, SignOutTable.select(SignOutTable.sign_in, SignOutTable.at)
+        )
+    return _Revocations(names, erased, signed_out)
 
 
-def _renew_epoch(transactions: Transactions) -> Contents:
+def _renew_epoch(transactions: Transactions) -> Manifest:
     """Give a restored backup a new epoch, and mark all its nodes as stopped."""
     database = transactions.database
     with database.connection_context():
-        contents = _contents(database.connection())
+        manifest = _read_manifest(database.connection())
         with database.atomic():
             epoch = SettingTable.update(value=secrets.token_hex(8))
             epoch.where(SettingTable.key == settings.DATABASE_EPOCH).execute(database)
             NodeTable.update(http="").execute(database)
             database.execute_sql("DROP TABLE backup")
-    return contents
+    return manifest
 
 
-def _repeat_erasures(transactions: Transactions, since: _Since, desk: str) -> int:
+def _repeat_erasures(transactions: Transactions, revocations: _Revocations, desk: str) -> int:
     """Repeat the erasures and sign-outs that are newer than the backup."""
-    database, again = transactions.database, set()
+    database, to_erase = transactions.database, set()
     with database.connection_context():
         known = {
             name_hash
-            for (name_hash,) in rows_of(database, ErasureTable.select(ErasureTable.name_hash))
+            for (name_hash,) in fetch_rows(database, ErasureTable.select(ErasureTable.name_hash))
         }
-        if wanted := since.erased.keys() - known:
-            again = {name for name in _names(database) if since.names.hash_of(name) in wanted}
-    for name in sorted(again):
+        if missing := revocations.erased.keys() - known:
+            to_erase = {
+                name for name in _names(database) if revocations.names.hash_of(name) in missing
+            }
+    for name in sorted(to_erase):
         privacy.erase(transactions, name, desk=desk)
     with database.connection_context(), database.atomic():
-        for sign_in, at in since.signed_out:
+        for sign_in, at in revocations.signed_out:
             SignOutTable.insert(sign_in=sign_in, at=at).on_conflict_ignore().execute(database)
         # Erasures of people who are newer than the backup are copied if the hash key is the same.
-        if since.names.hash_of("") == transactions.names.hash_of(""):
-            for name_hash, at in since.erased.items():
+        if revocations.names.hash_of("") == transactions.names.hash_of(""):
+            for name_hash, at in revocations.erased.items():
                 row = ErasureTable.insert(name_hash=name_hash, erased_at=at)
                 row.on_conflict_ignore().execute(database)
-    return len(again)
+    return len(to_erase)
 
 
 def _names(database: Database) -> set[str]:
@@ -314,9 +326,9 @@ def _names(database: Database) -> set[str]:
     for model in tables():
         for column in columns_with_names(model):
             query: peewee.Query = model.select(column).distinct()
-            found.update(name for (name,) in rows_of(database, query) if name is not None)
+            found.update(name for (name,) in fetch_rows(database, query) if name is not None)
     return found
 
 
-def _lock_of(file: Path) -> Path:
+def _lock_path(file: Path) -> Path:
     return file.with_name(f"{file.name}.migrate")

@@ -19,9 +19,9 @@ from typing import NamedTuple
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold, fold_letters
 
-MAX_CHARS = 100  # of what is searched for
+MAX_CHARS = 100  # per query
 
-_KNOWN_CHARS = 65_536
+_MAX_CACHED_CHARS = 65_536
 
 
 class _Codes(dict[str, str]):
@@ -29,10 +29,10 @@ class _Codes(dict[str, str]):
 
     def __missing__(self, char: str) -> str:
         category = unicodedata.category(char)
-        counts = category[0] in "LMN" or category == "So"
-        if len(self) >= _KNOWN_CHARS:
+        is_searchable = category[0] in "LMN" or category == "So"
+        if len(self) >= _MAX_CACHED_CHARS:
             self.clear()
-        code = self[char] = f"u{ord(char):x}" if counts else ""
+        code = self[char] = f"u{ord(char):x}" if is_searchable else ""
         return code
 
 
@@ -50,13 +50,13 @@ def tokens_of(text: str) -> str:
     return " ".join([code + following for code, following in itertools.pairwise(codes) if code])
 
 
-class Wanted(NamedTuple):
+class SearchQuery(NamedTuple):
     """A search query: all of these runs of characters, in any order."""
 
     runs: tuple[str, ...]
 
     @classmethod
-    def read(cls, text: str) -> Wanted:
+    def read(cls, text: str) -> SearchQuery:
         """Parse a query as typed; raise `Refused` if it cannot be searched for."""
         if len(text) > MAX_CHARS:
             raise _refusal(f"{len(text)} characters; expected at most {MAX_CHARS}")
@@ -73,7 +73,7 @@ class Wanted(NamedTuple):
         """The runs to look up in the index, at least one."""
         return [run for run in self.runs if _is_selective(run)]
 
-    def is_in(self, text: str) -> bool:
+    def matches(self, text: str) -> bool:
         """Whether a text contains all runs."""
         folded = fold(text)
         return all(run in folded for run in self.runs)

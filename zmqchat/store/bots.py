@@ -23,12 +23,12 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
         display_name = read_name(display_name, "display name")
     with accounts.audited(transactions, "token_made", name) as now_ms:
         database = transactions.database
-        known = accounts.find(database, name)
-        if known is not None and known.role is not Role.BOT:
+        existing = accounts.find(database, name)
+        if existing is not None and existing.role is not Role.BOT:
             raise Refused(ErrorCode.NAME_IN_USE, f"{name!r} is not a bot")
-        if known is None:
-            accounts.check_is_free(database, name)
-        account = known or accounts.make(transactions, now_ms, name, Role.AGENT, name)
+        if existing is None:
+            accounts.check_name_available(database, name)
+        account = existing or accounts.get_or_create(transactions, now_ms, name, Role.AGENT, name)
         return accounts.change(
             database,
             now_ms,

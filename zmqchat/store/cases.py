@@ -19,22 +19,18 @@ from zmqchat.store.models import (
     ConversationTable,
     EndedWaitTable,
     MessageTable,
-    rows_of,
+    fetch_rows,
 )
-from zmqchat.store.paging import parts_of
+from zmqchat.store.paging import batched
 from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
 _ASSIGNING = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
-_WAITING = {
-    Act.GIVE,
-    Act.REOPEN,
-    Act.WAIT,
-    Act.URGENT,
-}  # afterwards the customer waits for an answer
+# After these actions the customer waits for an answer.
+_WAITING = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
 _UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
 _BLOCKING = {Act.BLOCK, Act.UNBLOCK}
-_LEAVING_STATUS = {Act.UNBLOCK, Act.NOT_URGENT}
+_KEEPING_STATUS = {Act.UNBLOCK, Act.NOT_URGENT}
 
 _ENTRY_ROW = (
     CaseEntryTable.id,
@@ -46,7 +42,7 @@ _ENTRY_ROW = (
     CaseEntryTable.create_time,
 )
 
-MAX_ENTRIES = 500  # the newest, of one case
+MAX_ENTRIES = 500  # per case; the newest are returned
 WEEK_MS = 7 * 24 * 3600 * 1000
 
 
@@ -73,7 +69,7 @@ def act(
         before = events.before(database.cursor(), [conversation])
         where = ConversationTable.customer == conversation
         ends = act in (Act.DONE, Act.BLOCK)
-        values: dict[Any, Any] = {} if act in _LEAVING_STATUS else {ConversationTable.is_done: ends}
+        values: dict[Any, Any] = {} if act in _KEEPING_STATUS else {ConversationTable.is_done: ends}
         if ends or act in (Act.URGENT, Act.NOT_URGENT):
             values[ConversationTable.is_urgent] = act is Act.URGENT
         if act in _BLOCKING:
@@ -91,7 +87,7 @@ def act(
             if act is Act.GIVE:
                 _check_agent(database, to)
             assignee = {Act.TAKE: agent[0], Act.GIVE: to}.get(act)
-            where &= _is(seen) | _is(assignee)  # already set if this is a retry
+            where &= _assigned_to(seen) | _assigned_to(assignee)  # already set if this is a retry
             values[ConversationTable.assignee] = assignee
         if act is Act.DONE and seq is not None:
             where &= (ConversationTable.last_seq <= seq) | ConversationTable.waiting_since.is_null()
@@ -122,7 +118,7 @@ def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
 
 
 def mark_waiting(transactions: Transactions) -> int:
-    """Mark customers as waiting whose messages nodes without cases have stored; count them.
+    """Mark customers as waiting if a node without case support stored their message; count them.
 
     These are customers who wrote the last message, within a week and after the last change of their
     case. There may be many, so this takes several transactions.
@@ -133,19 +129,19 @@ def mark_waiting(transactions: Transactions) -> int:
     by_customer = MessageTable.author == ConversationTable.customer
     is_newer = MessageTable.create_time > ConversationTable.case_version
     wrote = MessageTable.select().where(is_last & by_customer & is_newer)
-    forgotten = ConversationTable.waiting_since.is_null() & fn.EXISTS(wrote)
+    unmarked = ConversationTable.waiting_since.is_null() & fn.EXISTS(wrote)
     recent = ConversationTable.updated_at > transactions.now_ms() - WEEK_MS
-    query = ConversationTable.select(ConversationTable.id).where(recent & forgotten)
-    found = rows_of(transactions.reading, query)
+    query = ConversationTable.select(ConversationTable.id).where(recent & unmarked)
+    found = fetch_rows(transactions.reading, query)
     rows = 0
-    for some in parts_of(row_id for (row_id,) in found):
+    for batch in batched(row_id for (row_id,) in found):
         with transactions.write():
             values = {
                 ConversationTable.waiting_since: ConversationTable.updated_at,
                 ConversationTable.is_done: False,
             }
             update = ConversationTable.update(values).where(
-                ConversationTable.id.in_(some) & forgotten
+                ConversationTable.id.in_(batch) & unmarked
             )
             rows += update.execute(transactions.database)
     return rows
@@ -166,7 +162,7 @@ def _last_wait(database: Database, conversation: str) -> _LastWait | None:
         EndedWaitTable.id, EndedWaitTable.since, EndedWaitTable.agent, is_waiting
     )
     own = waits.join(ConversationTable).where(ConversationTable.customer == conversation)
-    for row in rows_of(database, own.order_by(EndedWaitTable.id.desc()).limit(1)):
+    for row in fetch_rows(database, own.order_by(EndedWaitTable.id.desc()).limit(1)):
         return _LastWait(*row)
     return None
 
@@ -181,7 +177,7 @@ def _is_answered(database: Database, last: _LastWait | None, act: Act) -> bool:
     return account is None or account.role is not Role.BOT
 
 
-def _is(assignee: str | None) -> Any:
+def _assigned_to(assignee: str | None) -> Any:
     column = ConversationTable.assignee
     return column.is_null() if assignee is None else column == assignee
 
@@ -229,8 +225,10 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
                 .scalar()
             )
             account = accounts.find(database, customer)
-            who = (customer, customer if account is None else account.display_name)
-            case, entry = _add_entry(database, now_ms, customer, rating, who, to=assignee, msg=msg)
+            author = (customer, customer if account is None else account.display_name)
+            case, entry = _add_entry(
+                database, now_ms, customer, rating, author, to=assignee, msg=msg
+            )
         transactions.events.add_rating(database.cursor(), customer, entry.id, now_ms)
         return case, entry
 
@@ -265,7 +263,7 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
     )
     recent = (CaseEntryTable.create_time >= since_ms) & (CaseEntryTable.author != agent)
     found: list[tuple[str, Entry]] = []
-    for kind in (assigned, mentions):  # each has an index of its own
+    for kind in (assigned, mentions):  # each uses a different index
         query = (
             CaseEntryTable.select(ConversationTable.customer, *_ENTRY_ROW)
             .join(ConversationTable)
@@ -273,12 +271,12 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
             .order_by(CaseEntryTable.create_time.desc())
             .limit(MAX_ENTRIES)
         )
-        found += [(customer, _entry(*row)) for customer, *row in rows_of(database, query)]
-    return sorted(found, key=lambda one: one[1].id)
+        found += [(customer, _entry(*row)) for customer, *row in fetch_rows(database, query)]
+    return sorted(found, key=lambda pair: pair[1].id)
 
 
 def _update(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
-    """Change a case, count one more entry, and raise its version."""
+    """Change a case, count one more entry, and increase its version."""
     version = ConversationTable.case_version
     newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
     updated_at = ConversationTable.updated_at
@@ -321,7 +319,7 @@ def _add_entry(
 
 def _case(database: Database, conversation: str) -> Case:
     query = ConversationTable.select(*CASE_ROW).where(ConversationTable.customer == conversation)
-    (row,) = rows_of(database, query)
+    (row,) = fetch_rows(database, query)
     return make_case(*row)
 
 
@@ -335,7 +333,7 @@ def _entries(
         .order_by(CaseEntryTable.id.desc())
         .limit(limit)
     )
-    return [_entry(*row) for row in reversed(rows_of(database, query))]
+    return [_entry(*row) for row in reversed(fetch_rows(database, query))]
 
 
 def _entry(*row: Any) -> Entry:
@@ -354,7 +352,7 @@ def _refusal(database: Database, conversation: str, act: Act | None = None) -> R
     query = ConversationTable.select(ConversationTable.assignee).where(
         ConversationTable.customer == conversation
     )
-    found = rows_of(database, query)
+    found = fetch_rows(database, query)
     if not found:
         return Refused(ErrorCode.NOT_FOUND, f"there is no conversation of {conversation!r}")
     if act is Act.DONE:

@@ -13,12 +13,12 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import MAX_NUMBER, iso_time
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import ConversationTable, MessageTable, rows_of
-from zmqchat.store.paging import first_page, parts_of
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import ConversationHead, ConversationState, Page
 from zmqchat.store.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
 
-_ROWS_AT_ONCE = 50  # of which each may have 64 KiB of text
+_BATCH_ROWS = 50  # each may have 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
 
 
@@ -36,25 +36,25 @@ def page(
     """
     if limit < 1:
         raise ValueError(f"limit {limit}; expected at least 1")
-    found = _next_to(database, conversation, before, after, min(limit + 1, _ROWS_AT_ONCE))
+    found = _iter_messages(database, conversation, before, after, min(limit + 1, _BATCH_ROWS))
     messages, has_more = first_page(found, limit)
     return Page(messages if after is not None else messages[::-1], has_more)
 
 
-def _next_to(
-    database: Database, conversation: str, before: int | None, after: int | None, at_once: int
+def _iter_messages(
+    database: Database, conversation: str, before: int | None, after: int | None, batch_size: int
 ) -> Iterator[client_events.Message]:
     """Yield messages from a bound on, read in small batches, since each may be large."""
     order = MessageTable.seq.desc() if after is None else MessageTable.seq
     while True:
         where = ConversationTable.customer == conversation
         if before is not None:
-            where &= MessageTable.seq < _bounded(before)
+            where &= MessageTable.seq < _clamp(before)
         if after is not None:
-            where &= MessageTable.seq > _bounded(after)
-        found = message_rows(database, where, order, at_once)
+            where &= MessageTable.seq > _clamp(after)
+        found = message_rows(database, where, order, batch_size)
         yield from (row.to_message() for row in found)
-        if len(found) < at_once:
+        if len(found) < batch_size:
             return
         if after is None:
             before = found[-1].seq
@@ -66,8 +66,8 @@ def between(
     database: Database, conversation: str, first: int, last: int
 ) -> list[client_events.Message]:
     """Return the messages ``first`` to ``last`` that exist, oldest first."""
-    meant = MessageTable.seq.between(_bounded(first), _bounded(last))
-    where = (ConversationTable.customer == conversation) & meant
+    in_range = MessageTable.seq.between(_clamp(first), _clamp(last))
+    where = (ConversationTable.customer == conversation) & in_range
     return [row.to_message() for row in message_rows(database, where, MessageTable.seq)]
 
 
@@ -82,21 +82,21 @@ def message_rows(
     query = (
         MessageTable.select(*MESSAGE_ROW).join(ConversationTable).where(where).order_by(order_by)
     )
-    return [MessageRow._make(row) for row in rows_of(database, query.limit(limit))]
+    return [MessageRow._make(row) for row in fetch_rows(database, query.limit(limit))]
 
 
 def last_seq(database: Database, conversation: str, before_ms: int | None = None) -> int:
     """Return the highest seq, 0 if there is none; with ``before_ms`` of messages before then."""
     if before_ms is not None:
-        return _last_seq_before(database, conversation, _bounded(before_ms))
+        return _last_seq_before(database, conversation, _clamp(before_ms))
     query = ConversationTable.select(ConversationTable.last_seq)
     query = query.where(ConversationTable.customer == conversation)
     return int(query.bind(database).scalar() or 0)
 
 
 def _last_seq_before(database: Database, conversation: str, before_ms: int) -> int:
-    here = ConversationTable.customer == conversation
-    seqs = MessageTable.select(MessageTable.seq).join(ConversationTable).where(here)
+    in_conversation = ConversationTable.customer == conversation
+    seqs = MessageTable.select(MessageTable.seq).join(ConversationTable).where(in_conversation)
     older = seqs.where(MessageTable.create_time < before_ms).order_by(MessageTable.seq.desc())
     newest = older.limit(1).bind(database).scalar()
     if newest is not None:
@@ -115,28 +115,28 @@ def changed(database: Database, since_ms: int, limit: int) -> list[ConversationS
     `LOOK_BACK_MS`.
     """
     query = ConversationTable.select(*_STATE).where(
-        ConversationTable.updated_at >= _bounded(since_ms)
+        ConversationTable.updated_at >= _clamp(since_ms)
     )
     query = query.order_by(ConversationTable.updated_at, ConversationTable.id).limit(limit)
     return _read_states(database, query)
 
 
 def states(database: Database, conversations: Collection[str]) -> list[ConversationState]:
-    """Return the states of those of these conversations that exist.
+    """Return the states of these conversations, skipping unknown ones.
 
     This runs for each customer who connects. It is plain SQL, because peewee takes longer to build
     a statement than SQLite to run it.
     """
     found: list[ConversationState] = []
-    for some in parts_of(conversations):
-        names = ", ".join([database.param] * len(some))
-        asked = f"SELECT {_STATE_COLUMNS} FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - only places for names
-        found += map(_state_of, database.execute_sql(asked, some).fetchall())
+    for batch in batched(conversations):
+        names = ", ".join([database.param] * len(batch))
+        sql = f"SELECT {_STATE_COLUMNS} FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
+        found += map(_state_from_row, database.execute_sql(sql, batch).fetchall())
     return found
 
 
 def customers(database: Database, limit: int = 1000) -> list[str]:
-    """List customers who have written, the last change first; a ``limit`` of 0 returns all."""
+    """List customers who have written, most recent first; a ``limit`` of 0 returns all."""
     wrote = MessageTable.select(MessageTable.id).where(
         MessageTable.conversation == ConversationTable.id,
         MessageTable.author == ConversationTable.customer,
@@ -147,13 +147,13 @@ def customers(database: Database, limit: int = 1000) -> list[str]:
         by_change = peewee.SQL("FORCE INDEX (conversation_updated_at)")
         query = query.from_(peewee.NodeList((ConversationTable, by_change)))
     query = query.order_by(ConversationTable.updated_at.desc(), ConversationTable.id.desc())
-    return [name for (name,) in rows_of(database, query.limit(limit or None))]
+    return [name for (name,) in fetch_rows(database, query.limit(limit or None))]
 
 
 def heads(
     database: Database, *, before: str | None, limit: int, assignee: str | None = None
 ) -> list[ConversationHead]:
-    """List conversations, the last change first; ``before`` is the cursor of a row.
+    """List conversations, most recent first; ``before`` is the cursor of a row.
 
     With ``assignee`` only the open ones of this agent.
     """
@@ -162,7 +162,7 @@ def heads(
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
-        updated_at, row_id = _read_cursor(before)
+        updated_at, row_id = _parse_cursor(before)
         # In two parts, so that the first one is a range of the index.
         query = query.where(
             changed <= updated_at, (changed < updated_at) | (ConversationTable.id < row_id)
@@ -175,7 +175,7 @@ def waiting(database: Database, *, before: str | None, limit: int) -> list[Conve
     since = ConversationTable.waiting_since
     query = _heads().where(since.is_null(False)).order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
-        from_ms, row_id = _read_cursor(before)
+        from_ms, row_id = _parse_cursor(before)
         query = query.where(since >= from_ms, (since > from_ms) | (ConversationTable.id > row_id))
     return _read_heads(database, query, since)
 
@@ -190,11 +190,11 @@ def _heads() -> Any:
 
 def _read_heads(database: Database, query: Any, ordered_by: Any) -> list[ConversationHead]:
     by = 1 + [column.name for column in _STATE].index(ordered_by.name)
-    return [_head_of(row, row[by]) for row in rows_of(database, query)]
+    return [_head_from_row(row, row[by]) for row in fetch_rows(database, query)]
 
 
-def _head_of(row: tuple[Any, ...], ordered_by: int) -> ConversationHead:
-    row_id, state = row[0], _state_of(row[1 : 1 + len(_STATE)])
+def _head_from_row(row: tuple[Any, ...], ordered_by: int) -> ConversationHead:
+    row_id, state = row[0], _state_from_row(row[1 : 1 + len(_STATE)])
     newest = MessageRow._make(row[1 + len(_STATE) :])
     return ConversationHead(
         conversation=state.conversation,
@@ -209,7 +209,7 @@ def _head_of(row: tuple[Any, ...], ordered_by: int) -> ConversationHead:
     )
 
 
-def _read_cursor(cursor: str) -> tuple[int, int]:
+def _parse_cursor(cursor: str) -> tuple[int, int]:
     found = _CURSOR.fullmatch(cursor)
     if found is None:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"before: invalid cursor {cursor!r}")
@@ -228,15 +228,15 @@ _STATE_COLUMNS = ", ".join(column.column_name for column in _STATE)
 
 
 def _read_states(database: Database, query: Any) -> list[ConversationState]:
-    return [_state_of(row) for row in rows_of(database, query)]
+    return [_state_from_row(row) for row in fetch_rows(database, query)]
 
 
-def _state_of(row: tuple[Any, ...]) -> ConversationState:
+def _state_from_row(row: tuple[Any, ...]) -> ConversationState:
     customer, last_seq, customer_read_seq, desk_read_seq, updated_at, *case = row
     read = (customer_read_seq, desk_read_seq)
     return ConversationState(customer, last_seq, *read, updated_at, make_case(*case))
 
 
-def _bounded(number: int) -> int:
+def _clamp(number: int) -> int:
     """Clamp a number from a client to the range that the database can compare."""
     return max(0, min(number, MAX_NUMBER))

@@ -20,8 +20,8 @@ _decode = msgspec.json.Decoder(Details).decode
 
 def find(database: Database, customer: str) -> Details:
     query = CustomerDetailsTable.select(CustomerDetailsTable.told)
-    told = query.where(CustomerDetailsTable.customer == customer).bind(database).scalar()
-    return Details() if told is None else _decode(told)
+    encoded = query.where(CustomerDetailsTable.customer == customer).bind(database).scalar()
+    return Details() if encoded is None else _decode(encoded)
 
 
 def keep(transactions: Transactions, customer: str, parts: dict[str, Any]) -> tuple[Details, bool]:
@@ -42,8 +42,8 @@ def keep(transactions: Transactions, customer: str, parts: dict[str, Any]) -> tu
         # This locks the row before it is read, so that no concurrent change is lost.
         CustomerDetailsTable.update(changed_at=now_ms).where(own).execute(database)
         details = msgspec.structs.replace(find(database, customer), **parts)
-        told = _encode(details).decode()
-        CustomerDetailsTable.update(told=told).where(own).execute(database)
+        encoded = _encode(details).decode()
+        CustomerDetailsTable.update(told=encoded).where(own).execute(database)
         return details, True
 
 

@@ -29,18 +29,18 @@ from zmqchat.store.models import (
     Table,
     UserTable,
     UserWordTable,
-    rows_of,
+    fetch_rows,
 )
 from zmqchat.store.records import LOOK_BACK_MS, FoundCustomer
 from zmqchat.store.transactions import Transactions
 
-WORD_CHARS = 64  # longer words are truncated
+MAX_WORD_CHARS = 64  # longer words are truncated
 MAX_WORDS = 100  # per customer
-MAX_FOUND = 20
+MAX_RESULTS = 20
 MAX_CANDIDATES = 200
 MAX_FIRST_MATCHES = 10_000  # matches of the first word that are checked for the others
-ROWS_AT_ONCE = 100
-_LAST = "\U0010ffff"  # sorts after any continuation of a prefix
+BATCH_ROWS = 100
+_MAX_CHAR = "\U0010ffff"  # sorts after any continuation of a prefix
 
 _decode = msgspec.json.Decoder(Details).decode
 
@@ -54,11 +54,11 @@ def words_of(text: str) -> set[str]:
     ['a.com', 'com', 'meier@a.com', 't.meier@a.com', 'zoe']
     """
     parts = fold(text).split()
-    found = [part[at:][:WORD_CHARS] for part in parts for at in _beginnings(part)]
+    found = [part[at:][:MAX_WORD_CHARS] for part in parts for at in _word_starts(part)]
     return set(found[:MAX_WORDS])
 
 
-def _beginnings(part: str) -> Iterator[int]:
+def _word_starts(part: str) -> Iterator[int]:
     inside = False
     for at, char in enumerate(part):
         if unicodedata.category(char) == "Lo" or (code_of(char) and not inside):
@@ -71,35 +71,37 @@ def find(database: Database, q: str) -> list[FoundCustomer]:
     wanted = sorted(set(map(_trimmed, fold(q).split())) - {""}, key=len, reverse=True)
     if not wanted or (len(wanted[0]) < 2 and wanted[0].isascii()):
         return []  # would match nearly every customer
-    names = {name for (name,) in _called(database, q.strip())}
-    for one in SOURCES:
-        names.update(one.customers(database, wanted))
+    names = {name for (name,) in _by_account_name(database, q.strip())}
+    for source in SOURCES:
+        names.update(source.customers(database, wanted))
     query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.told)
     own = CustomerDetailsTable.customer == ConversationTable.customer
     query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=own)
     query = query.where(ConversationTable.customer.in_(sorted(names)))
-    rows = rows_of(database, query.order_by(ConversationTable.updated_at.desc()).limit(MAX_FOUND))
-    return [FoundCustomer(name, _decode(told or "{}").any_email) for name, told in rows]
+    rows = fetch_rows(
+        database, query.order_by(ConversationTable.updated_at.desc()).limit(MAX_RESULTS)
+    )
+    return [FoundCustomer(name, _decode(details or "{}").any_email) for name, details in rows]
 
 
 def _trimmed(part: str) -> str:
     """Strip separators from both ends."""
-    return part.strip("".join(char for char in part if not code_of(char)))[:WORD_CHARS]
+    return part.strip("".join(char for char in part if not code_of(char)))[:MAX_WORD_CHARS]
 
 
-def _called(database: Database, q: str) -> list[tuple[str]]:
+def _by_account_name(database: Database, q: str) -> list[tuple[str]]:
     """Find customers by a prefix of their account name, case-sensitive."""
     name = ConversationTable.customer
-    query = ConversationTable.select(name).where(name >= q, name < q + _LAST)
-    return rows_of(database, query.order_by(name).limit(MAX_CANDIDATES))
+    query = ConversationTable.select(name).where(name >= q, name < q + _MAX_CHAR)
+    return fetch_rows(database, query.order_by(name).limit(MAX_CANDIDATES))
 
 
-def _words_of_user(row: tuple[Any, ...]) -> set[str]:
+def _user_words(row: tuple[Any, ...]) -> set[str]:
     role, display_name = row
     return words_of(display_name) if role == Role.CUSTOMER else set()
 
 
-def _words_of_details(row: tuple[Any, ...]) -> set[str]:
+def _details_words(row: tuple[Any, ...]) -> set[str]:
     known = _decode(row[0])
     return words_of(f"{known.email} {known.proven.email} {known.said.email}")
 
@@ -109,7 +111,7 @@ class Source(NamedTuple):
 
     model: type[Table]
     customer: Any
-    read: tuple[Any, ...]
+    columns: tuple[Any, ...]
     words_of: Callable[[tuple[Any, ...]], set[str]]
     word: type[Table]
     since: str  # the setting with the time up to which words are stored
@@ -118,20 +120,24 @@ class Source(NamedTuple):
         """Find customers by prefixes of words, all of which must match."""
         first, *others = wanted  # the longest is the rarest
         word: Any = self.word
-        of_first = word.select(word.owner).where(_begins(word, first))
-        of_first = of_first.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")
+        first_matches = word.select(word.owner).where(_has_prefix(word, first))
+        first_matches = (
+            first_matches.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")
+        )
         model: Any = self.model
-        query = model.select(self.customer).join(of_first, on=of_first.c.owner_id == model.id)
-        for beginning in others:
+        query = model.select(self.customer).join(
+            first_matches, on=first_matches.c.owner_id == model.id
+        )
+        for prefix in others:
             other: Any = word.alias()
-            same = (other.owner == model.id) & _begins(other, beginning)
+            same = (other.owner == model.id) & _has_prefix(other, prefix)
             # COUNT, because a server would turn EXISTS into a join, and sort all matches of either.
             query = query.where(other.select(fn.COUNT(other.id)).where(same) > 0)
-        return [name for (name,) in rows_of(database, query.limit(MAX_CANDIDATES))]
+        return [name for (name,) in fetch_rows(database, query.limit(MAX_CANDIDATES))]
 
 
-def _begins(word: Any, beginning: str) -> Any:
-    return (word.word >= beginning) & (word.word < beginning + _LAST)
+def _has_prefix(word: Any, prefix: str) -> Any:
+    return (word.word >= prefix) & (word.word < prefix + _MAX_CHAR)
 
 
 SOURCES = (
@@ -139,7 +145,7 @@ SOURCES = (
         UserTable,
         UserTable.name,
         (UserTable.role, UserTable.display_name),
-        _words_of_user,
+        _user_words,
         UserWordTable,
         settings.USER_WORDS_SINCE,
     ),
@@ -147,7 +153,7 @@ SOURCES = (
         CustomerDetailsTable,
         CustomerDetailsTable.customer,
         (CustomerDetailsTable.told,),
-        _words_of_details,
+        _details_words,
         DetailsWordTable,
         settings.DETAILS_WORDS_SINCE,
     ),
@@ -167,31 +173,31 @@ class WordIndexer:
         self._writer = writer
         self._clock = clock
         self._source = source
-        self._place: tuple[int, int] | None = None  # time and id of the last row that was read
+        self._position: tuple[int, int] | None = None  # time and id of the last row that was read
 
     def step(self) -> bool:
         """Index some rows, the oldest change first; return whether there may be more."""
         reading, model = self._transactions.reading, self._source.model
         changed, key = _column(model, "changed_at"), _column(model, "id")
-        if self._place is None:
-            kept = int(settings.get(reading, self._source.since) or 0)
-            self._place = (max(0, kept - LOOK_BACK_MS), 0)
-        since_ms, last = self._place
-        settled_ms = self._clock(reading.cursor()) - LOOK_BACK_MS  # no older change is to come
+        if self._position is None:
+            stored_ms = int(settings.get(reading, self._source.since) or 0)
+            self._position = (max(0, stored_ms - LOOK_BACK_MS), 0)
+        since_ms, last = self._position
+        settled_ms = self._clock(reading.cursor()) - LOOK_BACK_MS  # older changes are visible
         later = (changed > since_ms) | (key > last)
-        query = model.select(key, changed, *self._source.read).where(changed >= since_ms, later)
-        rows = rows_of(reading, query.order_by(changed, key).limit(ROWS_AT_ONCE))
-        wanted = {row_id: self._source.words_of(tuple(read)) for row_id, _, *read in rows}
+        query = model.select(key, changed, *self._source.columns).where(changed >= since_ms, later)
+        rows = fetch_rows(reading, query.order_by(changed, key).limit(BATCH_ROWS))
+        wanted = {row_id: self._source.words_of(tuple(columns)) for row_id, _, *columns in rows}
         self._store(wanted, rows[-1][1] if rows else since_ms)
-        if len(rows) == ROWS_AT_ONCE:
-            self._place = (rows[-1][1], rows[-1][0])
+        if len(rows) == BATCH_ROWS:
+            self._position = (rows[-1][1], rows[-1][0])
             return True
-        self._place = max(self._place, (settled_ms, 0))
+        self._position = max(self._position, (settled_ms, 0))
         return False
 
     def _store(self, wanted: dict[int, set[str]], upto_ms: int) -> None:
         """Replace the words of rows where they have changed."""
-        known = self._known(self._transactions.reading, wanted)
+        known = self._stored_words(self._transactions.reading, wanted)
         if all(known[row_id] == words for row_id, words in wanted.items()):
             return
         word: Any = self._source.word
@@ -203,8 +209,10 @@ class WordIndexer:
                 SettingTable.key == self._source.since
             )
             mark.execute(database)  # first: this locks out other nodes until the commit
-            there = self._source.model.select(key).where(key.in_(list(wanted)))
-            known = self._known(database, {row_id for (row_id,) in rows_of(database, there)})
+            existing = self._source.model.select(key).where(key.in_(list(wanted)))
+            known = self._stored_words(
+                database, {row_id for (row_id,) in fetch_rows(database, existing)}
+            )
             changed = [row_id for row_id in sorted(known) if known[row_id] != wanted[row_id]]
             word.delete().where(word.owner.in_(changed)).execute(database)
             rows = [(row_id, text) for row_id in changed for text in sorted(wanted[row_id])]
@@ -214,11 +222,11 @@ class WordIndexer:
 
         self._writer.write(store)
 
-    def _known(self, database: Database, owners: Collection[int]) -> dict[int, set[str]]:
+    def _stored_words(self, database: Database, owners: Collection[int]) -> dict[int, set[str]]:
         word: Any = self._source.word
         known: dict[int, set[str]] = {owner: set() for owner in owners}
         query = word.select(word.owner, word.word).where(word.owner.in_(list(owners)))
-        for owner, text in rows_of(database, query) if owners else ():
+        for owner, text in fetch_rows(database, query) if owners else ():
             known[owner].add(text)
         return known
 

@@ -65,7 +65,7 @@ class Store:
         self._search = MessageSearch(self._database, dialect.search)
         self._searching = asyncio.Lock()  # concurrent searches would occupy all processors
         self._adding_chunk = asyncio.Lock()
-        self._file_room = files.FileLimits(file_room, left_free, dialect.free_bytes)
+        self._file_limits = files.FileLimits(file_room, left_free, dialect.free_bytes)
         events = Events(dialect.statements, receivers)
         self._writer = Writer(
             dialect,
@@ -145,8 +145,8 @@ class Store:
         except StoreUnavailable as error:
             return {"database": str(error)}
         # During an upgrade a newer node has migrated: this one keeps working.
-        wrong = "migrations are pending" if state is SchemaState.PENDING else None
-        return {"database": None, "schema": wrong, "writes": self.counts.trouble}
+        problem = "migrations are pending" if state is SchemaState.PENDING else None
+        return {"database": None, "schema": problem, "writes": self.counts.write_error}
 
     def full_disk(self) -> str:
         """Describe a full disk; "" if there is space, or if only a server knows."""
@@ -195,17 +195,17 @@ class Store:
         session has logged in since; then that session's login is returned. Epochs are 1, 2, 3 …,
         unique across all nodes. Raise `Refused` for people who are disabled or erased.
         """
-        answer: asyncio.Future[Login | Refused | None] = asyncio.get_running_loop().create_future()
+        result: asyncio.Future[Login | Refused | None] = asyncio.get_running_loop().create_future()
 
         def done(login: Login | Refused | None) -> None:
-            if not answer.done():
-                answer.set_result(login)
+            if not result.done():
+                result.set_result(login)
 
         if not self._writer.put(LogIn(user, session, continues, node, incarnation, done)):
             raise StoreUnavailable("the write queue is full")
         try:
             async with asyncio.timeout(WRITE_PATIENCE_S):
-                login = await answer
+                login = await result
         except TimeoutError:
             raise StoreUnavailable("timeout while storing the login") from None
         if login is None:
@@ -238,7 +238,7 @@ class Store:
         """Store the next chunk of a file, one at a time, then pause as long for other writes."""
         async with self._adding_chunk:
             started = time.monotonic()
-            await self.write(files.add_chunk, upload, number, data, self._file_room)
+            await self.write(files.add_chunk, upload, number, data, self._file_limits)
             await asyncio.sleep(time.monotonic() - started)
 
     def name_hash(self, name: str) -> str:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from zmqchat.protocol.client_events import Message
 from zmqchat.store.dialects.base import (
-    HeadRise,
-    NewRow,
+    HeadUpdate,
+    NewMessageRow,
 )
 from zmqchat.store.ids import id_text
 from zmqchat.store.models import KIND_FILE, KIND_TEXT
@@ -36,7 +36,7 @@ def build_message(job: Append, seq: int, create_time: str, file: FileRow | None)
     )
 
 
-def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> NewRow:
+def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> NewMessageRow:
     draft = job.draft
     return (
         job.id,
@@ -56,13 +56,13 @@ def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> 
 
 def build_head_update(
     draft: Draft, messages: int, assignee: str | None, now_ms: int, *, is_first: bool
-) -> HeadRise:
+) -> HeadUpdate:
     """Build the change of a conversation's head by messages of one side, such as ``draft``."""
     customer = draft.conversation
     if draft.by_desk:
         waited = 0 if is_first else None
-        return HeadRise(customer, messages, 0, messages, now_ms, None, assignee, now_ms, waited)
-    return HeadRise(customer, messages, messages, 0, now_ms, now_ms, None, now_ms, None)
+        return HeadUpdate(customer, messages, 0, messages, now_ms, None, assignee, now_ms, waited)
+    return HeadUpdate(customer, messages, messages, 0, now_ms, now_ms, None, now_ms, None)
 
 
 def has_same_content(message: Message, draft: Draft) -> bool:
@@ -74,6 +74,6 @@ def has_same_content(message: Message, draft: Draft) -> bool:
 
 def may_attach(draft: Draft, file: FileRow) -> bool:
     """Whether a draft may attach a file: its author's complete upload here, not sent yet."""
-    whose = (file.conversation, file.uploader)
+    owner = (file.conversation, file.uploader)
     unsent = file.message is None and file.bytes is not None
-    return unsent and whose == (draft.conversation, draft.author)
+    return unsent and owner == (draft.conversation, draft.author)

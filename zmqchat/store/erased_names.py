@@ -11,7 +11,7 @@ import secrets
 
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import ErasureTable, rows_of
+from zmqchat.store.models import ErasureTable, fetch_rows
 from zmqchat.store.records import Erasure
 from zmqchat.store.settings import ERASE_KEY
 
@@ -27,8 +27,8 @@ class ErasedNames:
     @classmethod
     def load(cls, database: Database) -> ErasedNames:
         """Read the key from a database, or create it; blocks. ``database`` must be writable."""
-        kept = settings.set_default(database, ERASE_KEY, secrets.token_hex(32))
-        return cls(bytes.fromhex(kept))
+        key = settings.set_default(database, ERASE_KEY, secrets.token_hex(32))
+        return cls(bytes.fromhex(key))
 
     def hash_of(self, name: str) -> str:
         return hmac.digest(self._key, name.encode(errors="replace"), "sha256").hex()
@@ -48,4 +48,4 @@ def erased_since(database: Database, since_ms: int) -> list[Erasure]:
         ErasureTable.erased_at
     )
     recent = query.where(ErasureTable.erased_at >= since_ms)
-    return [Erasure(*row) for row in rows_of(database, recent)]
+    return [Erasure(*row) for row in fetch_rows(database, recent)]

@@ -25,20 +25,20 @@ from zmqchat.store.models import (
     MessageTable,
     SettingTable,
     UserTable,
-    rows_of,
+    fetch_rows,
 )
-from zmqchat.store.paging import parts_of
+from zmqchat.store.paging import batched
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
 LEASE_MS = 10_000
 PATIENCE_MS = 24 * 3600 * 1000
-MAX_PAUSE_MS = 10 * 60 * 1000
-MAX_EVENTS_AT_ONCE = 20  # events of a conversation: messages may be long
+MAX_BACKOFF_MS = 10 * 60 * 1000
+BATCH_EVENTS = 20  # events of a conversation: messages may be long
 _NO_HOLDER = "- 0"
 _STATE = (ConversationTable.customer, *CASE_ROW)
-_OF_MESSAGES = (EventKind.MESSAGE, EventKind.ANSWER)
+_MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.ANSWER)
 
 
 class QueuedEvent(NamedTuple):
@@ -77,7 +77,7 @@ def due(
         EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(pauses)
     )
     query = query.where(EventTable.conversation.not_in(list(busy))).limit(limit)
-    return [conversation for (conversation,) in rows_of(database, query)]
+    return [conversation for (conversation,) in fetch_rows(database, query)]
 
 
 def count(database: Database, receiver: str) -> int:
@@ -98,12 +98,12 @@ def first_of(database: Database, receiver: str, conversation: int) -> list[Queue
     )
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
     query = query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
-    found = rows_of(database, query.order_by(EventTable.id).limit(MAX_EVENTS_AT_ONCE))
-    messages = _messages(database, [row[4] for row in found if row[3] in _OF_MESSAGES])
+    found = fetch_rows(database, query.order_by(EventTable.id).limit(BATCH_EVENTS))
+    messages = _messages(database, [row[4] for row in found if row[3] in _MESSAGE_KINDS])
     ratings = _ratings(database, [row[4] for row in found if row[3] == EventKind.RATED])
     waiting = []
     for row_id, at, tries, kind, about, display_name, name, *case in found:
-        message = messages.get(about) if kind in _OF_MESSAGES else None
+        message = messages.get(about) if kind in _MESSAGE_KINDS else None
         rating = ratings.get(about) if kind == EventKind.RATED else None
         event = webhooks.Event(
             id=f"{at:x}-{row_id}",
@@ -115,8 +115,8 @@ def first_of(database: Database, receiver: str, conversation: int) -> list[Queue
             case=make_case(*case) if about is None else None,
             rating=rating,
         )
-        is_whole = about is None or message is not None or rating is not None
-        waiting.append(QueuedEvent(row_id, at, tries, event if is_whole else None))
+        is_complete = about is None or message is not None or rating is not None
+        waiting.append(QueuedEvent(row_id, at, tries, event if is_complete else None))
     return waiting
 
 
@@ -133,7 +133,7 @@ def _ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
     query = CaseEntryTable.select(
         CaseEntryTable.id, CaseEntryTable.kind, CaseEntryTable.msg, CaseEntryTable.given_to
     )
-    found = rows_of(database, query.where(CaseEntryTable.id.in_(ids)))
+    found = fetch_rows(database, query.where(CaseEntryTable.id.in_(ids)))
     return {entry: Rated(rating, msg, agent) for entry, rating, msg, agent in found}
 
 
@@ -143,13 +143,13 @@ def settle(
     """Delete delivered events, and pause conversations whose delivery failed."""
     with transactions.write() as now_ms:
         database = transactions.database
-        for some in parts_of(delivered):
-            EventTable.delete().where(EventTable.id.in_(some)).execute(database)
+        for batch in batched(delivered):
+            EventTable.delete().where(EventTable.id.in_(batch)).execute(database)
         for conversation, row, tries in failures:
             failed = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
             update = EventTable.update(due_at=now_ms + pause_ms(tries), tries=failed)
-            theirs = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
-            update.where(theirs).execute(database)
+            affected = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
+            update.where(affected).execute(database)
 
 
 def pause_ms(tries: int) -> int:
@@ -158,24 +158,26 @@ def pause_ms(tries: int) -> int:
     >>> [pause_ms(tries) for tries in (1, 2, 3, 99)]
     [1000, 2000, 4000, 600000]
     """
-    return min(500 << min(tries, 20), MAX_PAUSE_MS)
+    return min(500 << min(tries, 20), MAX_BACKOFF_MS)
 
 
-def give_up(transactions: Transactions, receiver: str, shown: str) -> int:
+def give_up(transactions: Transactions, receiver: str, display_name: str) -> int:
     """Discard events that were not accepted in time, with an entry in the audit log; count them.
 
-    ``shown`` is the name of the receiver in that entry.
+    ``display_name`` is the name of the receiver in that entry.
     """
     old = transactions.now_ms() - PATIENCE_MS
     # Each is tried at least once, unless it has waited for twice as long.
-    hopeless = (EventTable.tries > 0) | (EventTable.at < old - PATIENCE_MS)
-    where = (EventTable.receiver == receiver) & (EventTable.at < old) & hopeless
+    expired = (EventTable.tries > 0) | (EventTable.at < old - PATIENCE_MS)
+    where = (EventTable.receiver == receiver) & (EventTable.at < old) & expired
     if not EventTable.select().where(where).bind(transactions.reading).exists():
         return 0
     with transactions.write() as now_ms:
         rows = int(EventTable.delete().where(where).execute(transactions.database))
         detail = f"{rows} events that were rejected for a day"
-        audit_log.add(transactions, now_ms, AuditEntry("events_given_up", shown, detail=detail))
+        audit_log.add(
+            transactions, now_ms, AuditEntry("events_given_up", display_name, detail=detail)
+        )
         return rows
 
 
@@ -207,18 +209,18 @@ def release(transactions: Transactions, receiver: str, owner: str) -> None:
 # For the export and the erasure of a person.
 
 
-def of_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+def for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the waiting events of a customer's conversation."""
     query = (
         EventTable.select(EventTable.kind, EventTable.at)
         .join(ConversationTable)
         .order_by(EventTable.id)
     )
-    for kind, at in rows_of(database, query.where(ConversationTable.customer == name)):
+    for kind, at in fetch_rows(database, query.where(ConversationTable.customer == name)):
         yield {"conversation": name, "type": kind, "createTime": iso_time(at)}
 
 
-def delete_of(database: Database, name: str) -> int:
+def delete_for_person(database: Database, name: str) -> int:
     found = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
-    rows = [row_id for (row_id,) in rows_of(database, found)]
+    rows = [row_id for (row_id,) in fetch_rows(database, found)]
     return int(EventTable.delete().where(EventTable.conversation.in_(rows)).execute(database))

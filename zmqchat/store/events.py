@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.webhooks import EventKind
-from zmqchat.store.dialects.base import Cursor, Head, NewEvent, Statements
+from zmqchat.store.dialects.base import Cursor, HeadRow, NewEvent, Statements
 from zmqchat.store.queue import Append
 
 _CHANGES = (EventKind.OPENED, EventKind.WAITING, EventKind.DONE)
@@ -31,26 +31,27 @@ class Events:
     def __init__(self, statements: Statements, receivers: Sequence[Receiver] = ()) -> None:
         self._statements = statements
         self._receivers = {
-            kind: [one for one in receivers if kind in one.kinds] for kind in EventKind
+            kind: [receiver for receiver in receivers if kind in receiver.kinds]
+            for kind in EventKind
         }
         self._changes_wanted = any(self._receivers[kind] for kind in _CHANGES)
 
-    def before(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, Head]:
+    def before(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their heads.
 
         Returns nothing if no receiver wants changes.
         """
         if not self._changes_wanted:
             return {}
-        self._statements.hold(cursor, customers)
+        self._statements.lock_conversations(cursor, customers)
         return {head.customer: head for head in self._statements.heads(cursor, customers)}
 
     def add_messages(
         self,
         cursor: Cursor,
         jobs: Iterable[Append],
-        before: dict[str, Head],
-        after: dict[str, Head],
+        before: dict[str, HeadRow],
+        after: dict[str, HeadRow],
         now_ms: int,
     ) -> None:
         """Queue the events of stored messages, after those of the changes that they caused."""
@@ -60,15 +61,15 @@ class Events:
             customer, head = job.draft.conversation, after[job.draft.conversation]
             if customer not in seen:
                 seen.add(customer)
-                was = before[customer].to_case() if customer in before else None
-                rows += self._changed(head.id, was, head.to_case(), now_ms)
+                old_case = before[customer].to_case() if customer in before else None
+                rows += self._changed(head.id, old_case, head.to_case(), now_ms)
             rows += self._rows(EventKind.MESSAGE, head.id, now_ms, job.id)
             if job.draft.by_desk:
                 rows += self._rows(EventKind.ANSWER, head.id, now_ms, job.id)
         self._statements.add_events(cursor, rows)
 
     def add_change(
-        self, cursor: Cursor, before: dict[str, Head], customer: str, case: Case, now_ms: int
+        self, cursor: Cursor, before: dict[str, HeadRow], customer: str, case: Case, now_ms: int
     ) -> None:
         """Queue the events of a change by an agent."""
         if customer in before:

@@ -17,7 +17,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import FileChunkTable, FileTable, ScheduledMessageTable, rows_of
+from zmqchat.store.models import FileChunkTable, FileTable, ScheduledMessageTable, fetch_rows
 from zmqchat.store.records import StoredFile, Upload
 from zmqchat.store.rows import FILE_ROW, FileRow
 from zmqchat.store.transactions import Transactions
@@ -25,15 +25,15 @@ from zmqchat.store.transactions import Transactions
 log = logging.getLogger(__name__)
 
 CHUNK_BYTES = 256 * 1024
-UNSENT_MS = 3600 * 1000  # how long an unattached upload is kept
-ROWS_AT_ONCE = 20  # files, which may be large
+UNSENT_RETENTION_MS = 3600 * 1000  # how long an unattached upload is kept
+BATCH_ROWS = 20  # files, which may be large
 MIN_BYTES = 4096  # smaller files count as this size, which limits their number
 
 
 class FileLimits(NamedTuple):
     """The storage limits of files; ``free_bytes`` returns the free disk space, if it is known."""
 
-    of_conversation: int  # for all files of a conversation together
+    per_conversation: int  # for all files of a conversation together
     left_free: int  # reserved for messages and everything else
     free_bytes: Callable[[Database], int | None]
 
@@ -42,8 +42,8 @@ class FileLimits(NamedTuple):
         if free is not None and free - size < self.left_free:
             text = f"{free} bytes are free on the disk; {self.left_free} are reserved for messages"
             raise Refused(ErrorCode.DISK_FULL, text)
-        if _taken(database, conversation) + size > self.of_conversation:
-            text = f"the files of a conversation may have {self.of_conversation} bytes"
+        if _used_bytes(database, conversation) + size > self.per_conversation:
+            text = f"the files of a conversation may have {self.per_conversation} bytes"
             raise Refused(ErrorCode.NO_ROOM, text)
 
 
@@ -64,7 +64,7 @@ def begin(transactions: Transactions, conversation: str, uploader: str) -> Uploa
 
 
 def add_chunk(
-    transactions: Transactions, upload: Upload, number: int, data: bytes, room: FileLimits
+    transactions: Transactions, upload: Upload, number: int, data: bytes, limits: FileLimits
 ) -> None:
     """Store the next chunk of a file, counted from 0.
 
@@ -73,41 +73,46 @@ def add_chunk(
     """
     with transactions.write():
         database = transactions.database
-        found = FileTable.select(FileTable.conversation).where(_coming(upload)).bind(database)
+        found = FileTable.select(FileTable.conversation).where(_in_progress(upload)).bind(database)
         conversation: str | None = found.scalar()
         if conversation is None:
-            raise _gone()
-        room.check(database, conversation, len(data))
+            raise _upload_deleted()
+        limits.check(database, conversation, len(data))
         FileChunkTable.insert(file=upload.row, number=number, data=data).execute(database)
 
 
 def finish(transactions: Transactions, upload: Upload, file: client_events.File) -> None:
     """Complete an upload, so that a message may use it; raise `Refused` if it was deleted."""
     with transactions.write():
-        whole = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
-        if not whole.where(_coming(upload)).execute(transactions.database):
-            raise _gone()
+        complete = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
+        if not complete.where(_in_progress(upload)).execute(transactions.database):
+            raise _upload_deleted()
 
 
 def drop(transactions: Transactions, upload: Upload) -> None:
     with transactions.write():
-        _delete(transactions.database, _coming(upload))
+        _delete(transactions.database, _in_progress(upload))
 
 
 def check_unsent(database: Database, key: str, conversation: str, uploader: str) -> None:
     """Raise `Refused` unless this is a complete, unsent upload of a person for a conversation."""
-    whose = (FileTable.conversation == conversation) & (FileTable.uploader == uploader)
-    waits = FileTable.message.is_null() & FileTable.bytes.is_null(False)
-    if not FileTable.select().where((FileTable.key == key) & whose & waits).bind(database).exists():
+    owned = (FileTable.conversation == conversation) & (FileTable.uploader == uploader)
+    unsent = FileTable.message.is_null() & FileTable.bytes.is_null(False)
+    if (
+        not FileTable.select()
+        .where((FileTable.key == key) & owned & unsent)
+        .bind(database)
+        .exists()
+    ):
         raise Refused(ErrorCode.NO_FILE, "unknown or already sent")
 
 
 def _unsent(transactions: Transactions) -> Any:
-    """Match uploads older than `UNSENT_MS` that belong to no message, not even a scheduled one."""
+    """Match expired uploads that belong to no message, not even a scheduled one."""
     is_scheduled = fn.EXISTS(
         ScheduledMessageTable.select().where(ScheduledMessageTable.file == FileTable.key)
     )
-    old = FileTable.created_at < transactions.now_ms() - UNSENT_MS
+    old = FileTable.created_at < transactions.now_ms() - UNSENT_RETENTION_MS
     return FileTable.message.is_null() & old & ~is_scheduled
 
 
@@ -119,7 +124,7 @@ def delete_unsent(transactions: Transactions) -> int:
         with transactions.write():
             deleted = _delete(transactions.database, unsent)
         rows += deleted
-        if deleted < ROWS_AT_ONCE:
+        if deleted < BATCH_ROWS:
             return rows
 
 
@@ -129,19 +134,19 @@ def count_unsent(transactions: Transactions) -> int:
         return int(FileTable.select().where(unsent).bind(transactions.database).count())
 
 
-def delete_of_messages(database: Database, messages: Sequence[int]) -> int:
+def delete_for_messages(database: Database, messages: Sequence[int]) -> int:
     return _delete_all(database, FileTable.message.in_(list(messages)))
 
 
-def delete_of_person(database: Database, name: str, pseudonym: str) -> int:
+def delete_for_person(database: Database, name: str, pseudonym: str) -> int:
     """Delete the files of a person's conversation, and anonymize those sent elsewhere."""
     rows = _delete_all(database, FileTable.conversation == name)
     rows += _delete_all(database, (FileTable.uploader == name) & FileTable.message.is_null())
-    unnamed = FileTable.update(uploader=pseudonym).where(FileTable.uploader == name)
-    return rows + int(unnamed.execute(database))
+    anonymize = FileTable.update(uploader=pseudonym).where(FileTable.uploader == name)
+    return rows + int(anonymize.execute(database))
 
 
-def of_person(database: Database, name: str) -> Iterator[FileRow]:
+def for_person(database: Database, name: str) -> Iterator[FileRow]:
     """Yield the files of a person's conversation, and those that the person uploaded elsewhere."""
     last = 0
     where = (
@@ -151,32 +156,34 @@ def of_person(database: Database, name: str) -> Iterator[FileRow]:
         query = (
             FileTable.select(*FILE_ROW).where(where & (FileTable.id > last)).order_by(FileTable.id)
         )
-        some = [FileRow._make(row) for row in rows_of(database, query.limit(ROWS_AT_ONCE))]
-        if not some:
+        batch = [FileRow._make(row) for row in fetch_rows(database, query.limit(BATCH_ROWS))]
+        if not batch:
             return
-        yield from some
-        last = some[-1].id
+        yield from batch
+        last = batch[-1].id
 
 
-def _taken(database: Database, conversation: str) -> int:
+def _used_bytes(database: Database, conversation: str) -> int:
     """Return the size of all files of a conversation, including chunks of running uploads."""
-    here = FileTable.conversation == conversation
+    in_conversation = FileTable.conversation == conversation
     size = Case(None, [(FileTable.bytes < MIN_BYTES, MIN_BYTES)], FileTable.bytes)
-    whole = FileTable.select(fn.SUM(size)).where(here & FileTable.bytes.is_null(False))
+    complete = FileTable.select(fn.SUM(size)).where(
+        in_conversation & FileTable.bytes.is_null(False)
+    )
     parts = (
         FileChunkTable.select(fn.COUNT(FileChunkTable.id))
         .join(FileTable)
-        .where(here & FileTable.bytes.is_null())
+        .where(in_conversation & FileTable.bytes.is_null())
     )
-    coming = int(parts.bind(database).scalar()) * CHUNK_BYTES
-    return int(whole.bind(database).scalar() or 0) + coming
+    uploading = int(parts.bind(database).scalar()) * CHUNK_BYTES
+    return int(complete.bind(database).scalar() or 0) + uploading
 
 
-def _coming(upload: Upload) -> Any:
-    return _is(upload.row, upload.id) & FileTable.bytes.is_null()
+def _in_progress(upload: Upload) -> Any:
+    return _matches(upload.row, upload.id) & FileTable.bytes.is_null()
 
 
-def _is(row: int, key: str) -> Any:
+def _matches(row: int, key: str) -> Any:
     """Match a file by id and key, because SQLite reuses the ids of deleted rows."""
     return (FileTable.id == row) & (FileTable.key == key)
 
@@ -190,17 +197,17 @@ def _delete_all(database: Database, where: Any) -> int:
 
 def _delete(database: Database, where: Any) -> int:
     """Delete some files with their content."""
-    rows = rows_of(database, FileTable.select(FileTable.key).where(where).limit(ROWS_AT_ONCE))
+    rows = fetch_rows(database, FileTable.select(FileTable.key).where(where).limit(BATCH_ROWS))
     # Locked in the order and by the index that batches use, to prevent deadlocks.
-    held = (_held(database, key, where) for key in sorted(key for (key,) in rows))
-    ids = [file_id for file_id in held if file_id is not None]
+    locked = (_lock(database, key, where) for key in sorted(key for (key,) in rows))
+    ids = [file_id for file_id in locked if file_id is not None]
     if ids:
         FileChunkTable.delete().where(FileChunkTable.file.in_(ids)).execute(database)
         FileTable.delete().where(FileTable.id.in_(ids)).execute(database)
     return len(ids)
 
 
-def _held(database: Database, key: str, where: Any) -> int | None:
+def _lock(database: Database, key: str, where: Any) -> int | None:
     """Lock a file if it still meets the condition: a message may have been sent with it."""
     query = FileTable.select(FileTable.id).where((FileTable.key == key) & where)
     if database.for_update:
@@ -209,20 +216,20 @@ def _held(database: Database, key: str, where: Any) -> int | None:
     return found
 
 
-def _gone() -> Refused:
+def _upload_deleted() -> Refused:
     return Refused(ErrorCode.NO_FILE, "the upload was deleted")
 
 
 def find(database: Database, conversation: str, file_id: str) -> StoredFile | None:
-    whole = (FileTable.conversation == conversation) & FileTable.bytes.is_null(False)
-    query = FileTable.select(*FILE_ROW).where((FileTable.key == file_id) & whole)
-    found = [FileRow._make(row) for row in rows_of(database, query)]
+    complete = (FileTable.conversation == conversation) & FileTable.bytes.is_null(False)
+    query = FileTable.select(*FILE_ROW).where((FileTable.key == file_id) & complete)
+    found = [FileRow._make(row) for row in fetch_rows(database, query)]
     return StoredFile(found[0].id, found[0].to_file()) if found else None
 
 
 def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | None:
     """Read a chunk of a file; None after the last one, or if the file was deleted."""
     query = FileChunkTable.select(FileChunkTable.data).join(FileTable)
-    query = query.where(_is(file.row, file.file.id) & (FileChunkTable.number == number))
+    query = query.where(_matches(file.row, file.file.id) & (FileChunkTable.number == number))
     data = query.bind(database).scalar()
     return None if data is None else bytes(data)

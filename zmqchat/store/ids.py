@@ -19,7 +19,7 @@ EPOCH_MS = 1_577_836_800_000  # 2020-01-01 UTC, in milliseconds since 1970
 _NODE_BITS = 10
 _COUNTER_BITS = 12
 _COUNTER_MASK = (1 << _COUNTER_BITS) - 1
-_PLACES = 8
+_OFFSET_SLOTS = 8
 
 
 class MessageIds:
@@ -33,13 +33,13 @@ class MessageIds:
         if not 1 <= node <= MAX_NODE:
             raise ValueError(f"node number {node}; expected 1 to {MAX_NODE}")
         self._node = node << _COUNTER_BITS
-        place = 1 + incarnation % (_PLACES - 1) if incarnation else 0
-        self._first = place * (1 << _COUNTER_BITS) // _PLACES
+        slot = 1 + incarnation % (_OFFSET_SLOTS - 1) if incarnation else 0
+        self._offset = slot * (1 << _COUNTER_BITS) // _OFFSET_SLOTS
         self._next_tick = ((above >> _NODE_BITS + _COUNTER_BITS) + 1) << _COUNTER_BITS
 
     def take(self, now_ms: int, count: int) -> list[int]:
         """Generate ``count`` ids for a time in milliseconds since 1970, lowest first."""
-        first = max((now_ms - EPOCH_MS << _COUNTER_BITS) + self._first, self._next_tick)
+        first = max((now_ms - EPOCH_MS << _COUNTER_BITS) + self._offset, self._next_tick)
         self._next_tick = first + count
         node = self._node
         return [

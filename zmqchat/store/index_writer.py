@@ -35,7 +35,7 @@ class IndexWriter:
         return self._thread.submit(self._write, change).result()
 
     def _write(self, change: Callable[[], bool]) -> bool:
-        with self._quickly(), self._transactions.write():
+        with self._without_fsync(), self._transactions.write():
             began = time.monotonic()
             try:
                 return change()
@@ -43,7 +43,7 @@ class IndexWriter:
                 self.held_s += time.monotonic() - began
 
     @contextlib.contextmanager
-    def _quickly(self) -> Iterator[None]:
+    def _without_fsync(self) -> Iterator[None]:
         """Let SQLite commit without waiting for the disk: lost index entries are rebuilt."""
         database = self._transactions.database
         with database.connection_context():

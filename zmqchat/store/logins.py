@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from zmqchat.store.dialects.base import Cursor, Database, NewLogin, Statements
-from zmqchat.store.models import LoginTable, rows_of
-from zmqchat.store.paging import parts_of
+from zmqchat.store.models import LoginTable, fetch_rows
+from zmqchat.store.paging import batched
 from zmqchat.store.queue import LogIn
 from zmqchat.store.records import Login
 
@@ -21,7 +21,7 @@ def newest_logins(cursor: Cursor, statements: Statements, users: Iterable[str]) 
     return {login.user: login for login in statements.logins(cursor, names)} if names else {}
 
 
-def take_epochs(
+def assign_epochs(
     cursor: Cursor, statements: Statements, jobs: Sequence[LogIn], newest: Mapping[str, Login]
 ) -> list[Login]:
     """Process logins in order, and return the result of `Store.log_in` for each.
@@ -54,9 +54,9 @@ def take_epochs(
 def newest(database: Database, users: Collection[str]) -> list[Login]:
     """Return the newest logins of these users, if they ever logged in with a single session."""
     found: list[Login] = []
-    for some in parts_of(users):
-        query = LoginTable.select(*_LOGIN).where(LoginTable.user.in_(some))
-        found += [Login(*row) for row in rows_of(database, query)]
+    for batch in batched(users):
+        query = LoginTable.select(*_LOGIN).where(LoginTable.user.in_(batch))
+        found += [Login(*row) for row in fetch_rows(database, query)]
     return found
 
 

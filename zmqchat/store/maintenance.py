@@ -12,9 +12,9 @@ from zmqchat.tasks import Repeating
 
 log = logging.getLogger(__name__)
 
-MEASURE_EVERY_S = 60.0  # clocks of machines drift by some milliseconds in that time
-INDEX_AGAIN_S = 5.0  # after an error
-DELETE_UNSENT_EVERY_S = 600.0
+CLOCK_SYNC_INTERVAL_S = 60.0  # clocks of machines drift by some milliseconds in that time
+INDEX_RETRY_S = 5.0  # after an error
+UPLOAD_CLEANUP_INTERVAL_S = 600.0
 
 
 WRONG_MS = 1000  # a clock difference above this is reported
@@ -43,42 +43,44 @@ class StoreClock:
 
     def __init__(self, store: Store, wall_ms: Callable[[], int] = wall_ms) -> None:
         self.measuring = Repeating(
-            "read the database's clock", self.measure, lambda: MEASURE_EVERY_S
+            "read the database's clock", self.measure, lambda: CLOCK_SYNC_INTERVAL_S
         )
         self._store = store
         self._wall_ms = wall_ms
         self.ahead_ms = 0  # of this machine's clock
-        self._is_wrong = False
+        self._is_skewed = False
 
     def now_ms(self) -> int:
         return self._wall_ms() + self.ahead_ms
 
     async def measure(self) -> None:
         """Read the database's clock; after `StoreUnavailable` the last measurement stays valid."""
-        asked_ms = self._wall_ms()
-        told_ms = await self._store.time_ms()
-        self.ahead_ms = told_ms - (asked_ms + self._wall_ms()) // 2
-        was_wrong, self._is_wrong = self._is_wrong, abs(self.ahead_ms) > WRONG_MS
-        if self._is_wrong and not was_wrong:
+        started_ms = self._wall_ms()
+        database_ms = await self._store.time_ms()
+        self.ahead_ms = database_ms - (started_ms + self._wall_ms()) // 2
+        was_skewed, self._is_skewed = self._is_skewed, abs(self.ahead_ms) > WRONG_MS
+        if self._is_skewed and not was_skewed:
             log.warning("the clock of this machine is %s: check NTP", off_by(self.ahead_ms))
-        elif was_wrong and not self._is_wrong:
+        elif was_skewed and not self._is_skewed:
             log.info("the clock of this machine is in sync with the database's again")
 
 
 def maintenance_tasks(store: Store) -> tuple[Repeating, ...]:
     """Return the tasks that index messages for search and delete unattached uploads."""
-    rest_s = 0.0
+    pause_s = 0.0
 
     async def index() -> None:
-        nonlocal rest_s
-        rest_s = INDEX_AGAIN_S
-        rest_s = await store.index_some()
+        nonlocal pause_s
+        pause_s = INDEX_RETRY_S
+        pause_s = await store.index_some()
 
     async def delete_unsent() -> None:
         if deleted := await store.write(files.delete_unsent):
             log.info("deleted %d unattached uploads", deleted)
 
-    indexing = Repeating("index messages", index, lambda: rest_s, min_s=0)
-    deleting = Repeating("delete unattached uploads", delete_unsent, lambda: DELETE_UNSENT_EVERY_S)
+    indexing = Repeating("index messages", index, lambda: pause_s, min_s=0)
+    deleting = Repeating(
+        "delete unattached uploads", delete_unsent, lambda: UPLOAD_CLEANUP_INTERVAL_S
+    )
     deleting.soon()
     return indexing, deleting

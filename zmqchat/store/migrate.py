@@ -28,10 +28,10 @@ logging.getLogger("peewee.migrations").setLevel(logging.WARNING)  # it logs a li
 
 SCRIPTS = Path(__file__).parent / "migrations"
 
-# The lists of scripts that have run. Nodes of version 0.2 do not start, and are not ready, if the
-# first has one that they do not know: so it has only those that they cannot work with.
+# The tables that list applied migrations. Nodes of version 0.2 refuse to start, and report not
+# ready, if the first lists one that they do not know, so it lists only breaking migrations.
 TABLES = ("schema_migration", "schema_addition")
-_BREAKING = frozenset(range(19))  # the numbers of the scripts in the first
+_BREAKING = frozenset(range(19))  # the numbers of the scripts in the first table
 
 
 class SchemaState(enum.Enum):
@@ -63,14 +63,14 @@ class _Runner(Runner):
 
     def migrations(self) -> list[Any]:
         found = super().migrations()
-        return [one for one in found if (one.idx in _BREAKING) is self._breaking]
+        return [item for item in found if (item.idx in _BREAKING) is self._breaking]
 
 
 def _status(database: Database, scripts: Path) -> list[tuple[Any, _Runner]]:
     """Return all migrations by number, each with its runner."""
     runners = [_Runner(database, scripts, breaking=breaking) for breaking in (True, False)]
     found = [(script, runner) for runner in runners for script in runner.status()]
-    return sorted(found, key=lambda one: one[0].idx)
+    return sorted(found, key=lambda item: item[0].idx)
 
 
 def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
@@ -146,6 +146,6 @@ def inspect_database(url: str) -> Overview:
 def _unindexed(database: Database) -> int:
     """Count the messages that are not indexed for search yet."""
     own = SearchMarkTable.conversation == ConversationTable.id
-    lacking = fn.SUM(ConversationTable.last_seq - fn.COALESCE(SearchMarkTable.seq, 0))
-    query = ConversationTable.select(lacking).join(SearchMarkTable, peewee.JOIN.LEFT_OUTER, on=own)
+    missing = fn.SUM(ConversationTable.last_seq - fn.COALESCE(SearchMarkTable.seq, 0))
+    query = ConversationTable.select(missing).join(SearchMarkTable, peewee.JOIN.LEFT_OUTER, on=own)
     return int(query.bind(database).scalar() or 0)

@@ -16,11 +16,11 @@ from zmqchat.errors import StartError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 from zmqchat.store import settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import MessageTable, NodeTable, SettingTable, rows_of
+from zmqchat.store.models import MessageTable, NodeTable, SettingTable, fetch_rows
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
-REPLACED_FOR_MS = 600_000  # a replaced instance is reported, and must not restart, for so long
+REPLACED_FOR_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
 
 
 def register(
@@ -34,10 +34,10 @@ def register(
     with database.connection_context():
         while True:
             with database.atomic():
-                lives = list(NodeTable.select().bind(database))
-                number = next((one.number for one in lives if one.name == name), None)
-                number = number or _free_number(lives)
-                last = next((one for one in lives if one.number == number), None)
+                nodes = list(NodeTable.select().bind(database))
+                number = next((node.number for node in nodes if node.name == name), None)
+                number = number or _free_number(nodes)
+                last = next((node for node in nodes if node.number == number), None)
                 record = NodeRecord(
                     number=number,
                     name=name,
@@ -61,8 +61,8 @@ def _write(database: Database, record: NodeRecord, last: NodeTable | None) -> bo
         if last is None:
             NodeTable.insert(values).execute(database)
             return True
-        as_read = (NodeTable.number == last.number) & (NodeTable.incarnation == last.incarnation)
-        return bool(NodeTable.update(values).where(as_read).execute(database))
+        unchanged = (NodeTable.number == last.number) & (NodeTable.incarnation == last.incarnation)
+        return bool(NodeTable.update(values).where(unchanged).execute(database))
     except peewee.IntegrityError:
         return False
 
@@ -72,9 +72,9 @@ def announce(
 ) -> None:
     """Store the addresses of this incarnation of a node, unless there is a newer one."""
     database = transactions.database
-    this_life = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
+    current = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
     with database.connection_context(), database.atomic():
-        NodeTable.update(http=http, mesh=mesh).where(this_life).execute(database)
+        NodeTable.update(http=http, mesh=mesh).where(current).execute(database)
 
 
 def leave(transactions: Transactions, number: int, incarnation: int) -> None:
@@ -83,9 +83,9 @@ def leave(transactions: Transactions, number: int, incarnation: int) -> None:
     When all numbers are taken, those of stopped nodes are reused.
     """
     database = transactions.database
-    this_life = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
+    current = (NodeTable.number == number) & (NodeTable.incarnation == incarnation)
     with database.connection_context(), database.atomic():
-        NodeTable.update(http="").where(this_life).execute(database)
+        NodeTable.update(http="").where(current).execute(database)
 
 
 class Replaced(msgspec.Struct, frozen=True):
@@ -124,7 +124,7 @@ def replacement(
         return None
     if now_ms >= found.at_ms + REPLACED_FOR_MS:
         return None
-    return next((one for one in registered(database) if one.name == name and one.http), None)
+    return next((node for node in registered(database) if node.name == name and node.http), None)
 
 
 def _replaced_key(name: str) -> str:
@@ -143,14 +143,14 @@ def registered(database: Database) -> list[NodeRecord]:
         NodeTable.mesh,
     )
     query = NodeTable.select(*columns).order_by(NodeTable.number)
-    return [NodeRecord(*row) for row in rows_of(database, query)]
+    return [NodeRecord(*row) for row in fetch_rows(database, query)]
 
 
 def cluster_secret(transactions: Transactions) -> bytes:
     """Return the secret that all nodes sign with; the first call creates it."""
-    chosen = secrets.token_hex(32)
+    candidate = secrets.token_hex(32)
     return bytes.fromhex(
-        settings.set_default(transactions.database, settings.CLUSTER_SECRET, chosen)
+        settings.set_default(transactions.database, settings.CLUSTER_SECRET, candidate)
     )
 
 
@@ -167,6 +167,6 @@ def _free_number(nodes: Collection[NodeTable]) -> int:
     for number in range(1, MAX_NODE + 1):
         if number not in taken:
             return number
-    if gone := [node for node in nodes if not node.http]:
-        return int(min(gone, key=lambda node: node.incarnation).number)
+    if stopped := [node for node in nodes if not node.http]:
+        return int(min(stopped, key=lambda node: node.incarnation).number)
     raise StartError(f"too many nodes are running: all {MAX_NODE} node numbers are in use")

@@ -8,7 +8,7 @@ from typing import TypeVar
 import msgspec
 
 PAGE_BYTES = 256 * 1024  # of JSON: messages may be long
-VALUES_AT_ONCE = 500  # of the 32,766 that a statement may have
+MAX_PARAMETERS = 500  # of the 32,766 that a statement may have
 
 _encode = msgspec.json.Encoder().encode
 
@@ -30,8 +30,8 @@ def first_page(rows: Iterable[Row], limit: int) -> tuple[list[Row], bool]:
     return page, False
 
 
-def parts_of(values: Iterable[Row]) -> Iterator[Sequence[Row]]:
-    """Split values into parts that fit into a statement."""
-    left = list(values)
-    for start in range(0, len(left), VALUES_AT_ONCE):
-        yield left[start : start + VALUES_AT_ONCE]
+def batched(values: Iterable[Row]) -> Iterator[Sequence[Row]]:
+    """Split values into batches that fit into a statement."""
+    items = list(values)
+    for start in range(0, len(items), MAX_PARAMETERS):
+        yield items[start : start + MAX_PARAMETERS]

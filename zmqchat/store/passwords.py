@@ -48,7 +48,7 @@ def hash_password(password: str) -> str:
     return _hasher.hash(_as_bytes(password))
 
 
-def verify_password(known: str | None, password: str) -> bool:
+def verify_password(password_hash: str | None, password: str) -> bool:
     """Check a password against its hash; blocks.
 
     Pass None if there is no account or no password: the result is False after the same time, so
@@ -57,15 +57,15 @@ def verify_password(known: str | None, password: str) -> bool:
     if len(password) > MAX_PASSWORD_CHARS:
         return False
     try:
-        matches = _hasher.verify(known or _dummy_hash(), _as_bytes(password))
+        matches = _hasher.verify(password_hash or _dummy_hash(), _as_bytes(password))
     except (VerificationError, InvalidHashError):
         return False
-    return matches and known is not None
+    return matches and password_hash is not None
 
 
 @functools.cache
 def _dummy_hash() -> str:
-    return hash_password("nobody has this password")
+    return hash_password("dummy password for timing")
 
 
 def _as_bytes(password: str) -> bytes:

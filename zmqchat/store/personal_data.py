@@ -1,7 +1,8 @@
 """The kinds of personal data, and how each is exported and erased.
 
 `PERSONAL_DATA` lists the kinds: every new kind of personal data must be added there. To verify an
-erasure, all columns that may contain a name are searched: those not listed in `NAMELESS`.
+erasure, all columns that may contain a name are searched: those not listed in
+`COLUMNS_WITHOUT_NAMES`.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.ids import id_text
 from zmqchat.store.models import (
     AnnouncementTable,
-    AuditNoteTable,
+    AuditTable,
     CaseEntryTable,
     ConversationTable,
     CustomerDetailsTable,
@@ -48,9 +49,9 @@ from zmqchat.store.models import (
     Table,
     UserTable,
     UserWordTable,
-    rows_of,
+    fetch_rows,
 )
-from zmqchat.store.paging import VALUES_AT_ONCE, parts_of
+from zmqchat.store.paging import MAX_PARAMETERS, batched
 from zmqchat.store.rows import MessageRow
 
 Record = dict[str, Any]  # a line of an export, to be written as JSON
@@ -78,9 +79,9 @@ def _account(database: Database, name: str) -> Iterator[Record]:
 
 
 def _details(database: Database, name: str) -> Iterator[Record]:
-    told = customer_profile.find(database, name)
-    if told != Details():
-        yield msgspec.to_builtins(told)
+    details = customer_profile.find(database, name)
+    if details != Details():
+        yield msgspec.to_builtins(details)
 
 
 def _conversation(database: Database, name: str) -> Iterator[Record]:
@@ -99,12 +100,12 @@ def _messages(database: Database, name: str) -> Iterator[Record]:
     last_seq = 0
     own = ConversationTable.customer == name
     while page := conversations.message_rows(
-        database, own & (MessageTable.seq > last_seq), MessageTable.seq, VALUES_AT_ONCE
+        database, own & (MessageTable.seq > last_seq), MessageTable.seq, MAX_PARAMETERS
     ):
         yield from map(_message_record, page)
         last_seq = page[-1].seq
-    for some in parts_of(written_elsewhere(database, name)):
-        rows = conversations.message_rows(database, MessageTable.id.in_(some), MessageTable.id)
+    for batch in batched(written_elsewhere(database, name)):
+        rows = conversations.message_rows(database, MessageTable.id.in_(batch), MessageTable.id)
         yield from map(_message_record, rows)
 
 
@@ -129,7 +130,7 @@ def written_elsewhere(database: Database, name: str) -> list[int]:
     """Find the messages of a person in other conversations; scans all messages."""
     query = MessageTable.select(MessageTable.id).join(ConversationTable)
     query = query.where(MessageTable.author == name, ConversationTable.customer != name)
-    return [message_id for (message_id,) in rows_of(database, query.order_by(MessageTable.id))]
+    return [message_id for (message_id,) in fetch_rows(database, query.order_by(MessageTable.id))]
 
 
 def _entries(database: Database, name: str) -> Iterator[Record]:
@@ -154,15 +155,17 @@ def _own_conversation(database: Database, person: Person) -> list[int]:
     query = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == person.name
     )
-    return [row_id for (row_id,) in rows_of(database, query)]
+    return [row_id for (row_id,) in fetch_rows(database, query)]
 
 
 def _erase_entries(database: Database, person: Person) -> int:
-    of_customer = CaseEntryTable.conversation.in_(_own_conversation(database, person))
-    rows: int = CaseEntryTable.delete().where(of_customer).execute(database)
-    unnamed = {CaseEntryTable.author: person.pseudonym, CaseEntryTable.agent: person.pseudonym}
+    in_own_case = CaseEntryTable.conversation.in_(_own_conversation(database, person))
+    rows: int = CaseEntryTable.delete().where(in_own_case).execute(database)
+    anonymized = {CaseEntryTable.author: person.pseudonym, CaseEntryTable.agent: person.pseudonym}
     rows += (
-        CaseEntryTable.update(unnamed).where(CaseEntryTable.author == person.name).execute(database)
+        CaseEntryTable.update(anonymized)
+        .where(CaseEntryTable.author == person.name)
+        .execute(database)
     )
     given = CaseEntryTable.update(given_to=person.pseudonym).where(
         CaseEntryTable.given_to == person.name
@@ -191,12 +194,12 @@ def _waits(database: Database, name: str) -> Iterator[Record]:
 
 
 def _erase_waits(database: Database, person: Person) -> int:
-    of_customer = EndedWaitTable.conversation.in_(_own_conversation(database, person))
-    rows: int = EndedWaitTable.delete().where(of_customer).execute(database)
-    unnamed = EndedWaitTable.update(agent=person.pseudonym).where(
+    in_own_case = EndedWaitTable.conversation.in_(_own_conversation(database, person))
+    rows: int = EndedWaitTable.delete().where(in_own_case).execute(database)
+    anonymized = EndedWaitTable.update(agent=person.pseudonym).where(
         EndedWaitTable.agent == person.name
     )
-    return rows + int(unnamed.execute(database))
+    return rows + int(anonymized.execute(database))
 
 
 def _erase_messages(database: Database, person: Person) -> int:
@@ -206,7 +209,7 @@ def _erase_messages(database: Database, person: Person) -> int:
 
 def _files(database: Database, name: str) -> Iterator[Record]:
     """Yield the metadata of the person's files, without their content."""
-    for row in files.of_person(database, name):
+    for row in files.for_person(database, name):
         yield {
             "id": row.key,
             "conversation": row.conversation,
@@ -219,7 +222,7 @@ def _files(database: Database, name: str) -> Iterator[Record]:
 
 
 def _erase_files(database: Database, person: Person) -> int:
-    return files.delete_of_person(database, person.name, person.pseudonym)
+    return files.delete_for_person(database, person.name, person.pseudonym)
 
 
 def _login(database: Database, name: str) -> Iterator[Record]:
@@ -240,13 +243,13 @@ def _audit(database: Database, name: str) -> Iterator[Record]:
 def _erase_audit(database: Database, person: Person) -> int:
     """Keep the entries, without name, address and details."""
     rows = 0
-    for column in (AuditNoteTable.actor, AuditNoteTable.subject):
+    for column in (AuditTable.actor, AuditTable.subject):
         values = {
             column: person.pseudonym,
-            AuditNoteTable.address: None,
-            AuditNoteTable.detail: None,
+            AuditTable.address: None,
+            AuditTable.detail: None,
         }
-        rows += AuditNoteTable.update(values).where(column == person.name).execute(database)
+        rows += AuditTable.update(values).where(column == person.name).execute(database)
     return rows
 
 
@@ -267,13 +270,15 @@ PERSONAL_DATA = (
     PersonalData("case entry", _entries, _erase_entries),
     PersonalData("wait", _waits, _erase_waits),
     PersonalData(
-        "event", event_queue.of_person, lambda db, one: event_queue.delete_of(db, one.name)
+        "event",
+        event_queue.for_person,
+        lambda db, person: event_queue.delete_for_person(db, person.name),
     ),
     PersonalData("message", _messages, _erase_messages),
     PersonalData(
         "scheduled message",
-        scheduled.of_person,
-        lambda database, person: scheduled.delete_of_person(database, person.name),
+        scheduled.for_person,
+        lambda database, person: scheduled.delete_for_person(database, person.name),
     ),
     PersonalData("file", _files, _erase_files),
     PersonalData("login", _login, _delete_by(LoginTable.user)),
@@ -282,7 +287,7 @@ PERSONAL_DATA = (
 
 # Columns that don't contain account names, though a text may happen to be the same. Display names
 # and messages are not account names.
-NAMELESS = frozenset(
+COLUMNS_WITHOUT_NAMES = frozenset(
     {
         CaseEntryTable.kind,
         CaseEntryTable.agent,
@@ -319,8 +324,8 @@ NAMELESS = frozenset(
         UserTable.display_name,
         UserTable.password_hash,
         UserTable.link_hash,
-        AuditNoteTable.node,
-        AuditNoteTable.action,
+        AuditTable.node,
+        AuditTable.action,
         ErasureTable.name_hash,
         SignOutTable.sign_in,
     }
@@ -331,6 +336,7 @@ def columns_with_names(model: type[Table]) -> list[peewee.Field]:
     """Return the columns of a table that may contain account names."""
     return [
         field
-        for field in model._meta.sorted_fields  # noqa: SLF001 - peewee's way to ask
-        if isinstance(field, peewee.CharField | peewee.TextField) and field not in NAMELESS
+        for field in model._meta.sorted_fields  # noqa: SLF001 - public in peewee
+        if isinstance(field, peewee.CharField | peewee.TextField)
+        and field not in COLUMNS_WITHOUT_NAMES
     ]

@@ -35,7 +35,7 @@ from zmqchat.store.models import (
     UserWordTable,
     tables,
 )
-from zmqchat.store.paging import parts_of
+from zmqchat.store.paging import batched
 from zmqchat.store.personal_data import (
     PERSONAL_DATA,
     Person,
@@ -80,19 +80,19 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
     if account is not None and account.role.is_agent:
         accounts.disable_user(transactions, name)
     person = Person(name, transactions.names.pseudonym(name))
-    unnamed = _anonymize_messages(transactions, person)
+    anonymized = _anonymize_messages(transactions, person)
     rows = _erase(transactions, person)
-    return rows | {"message": rows["message"] + unnamed}
+    return rows | {"message": rows["message"] + anonymized}
 
 
 def _anonymize_messages(transactions: Transactions, person: Person) -> int:
     """Anonymize a person's messages in other conversations, with pauses as in a purge."""
     database, rows = transactions.database, 0
-    for some in parts_of(written_elsewhere(database, person.name)):
+    for batch in batched(written_elsewhere(database, person.name)):
         started = time.monotonic()
         with transactions.write():
-            unnamed = MessageTable.update(author=person.pseudonym, agent=None)
-            rows += unnamed.where(MessageTable.id.in_(some)).execute(database)
+            anonymized = MessageTable.update(author=person.pseudonym, agent=None)
+            rows += anonymized.where(MessageTable.id.in_(batch)).execute(database)
         time.sleep(max(PAUSE_S, time.monotonic() - started))
     return rows
 
@@ -104,7 +104,7 @@ def _erase(transactions: Transactions, person: Person) -> dict[str, int]:
             raise _not_found(transactions, person.name)
         tombstone = {"name_hash": names.hash_of(person.name), "erased_at": now_ms}
         ErasureTable.insert(tombstone).execute(database)
-        rows = {one.kind: one.erase(database, person) for one in reversed(PERSONAL_DATA)}
+        rows = {data.kind: data.erase(database, person) for data in reversed(PERSONAL_DATA)}
         entry = AuditEntry("erase", OPERATOR, subject=person.pseudonym)
         audit_log.add(transactions, now_ms, entry)
     return rows
@@ -112,13 +112,13 @@ def _erase(transactions: Transactions, person: Person) -> dict[str, int]:
 
 def left_of(transactions: Transactions, name: str) -> dict[str, int]:
     """Count the rows that contain a name, by table; scans the whole database."""
-    left = {}
+    counts = {}
     for model in tables():
         if columns := columns_with_names(model):
-            holds = functools.reduce(operator.or_, (column == name for column in columns))
-            query = model.select().where(holds).bind(transactions.database)
-            left[str(model._meta.table_name)] = int(query.count())  # noqa: SLF001 - as above
-    return left
+            has_name = functools.reduce(operator.or_, (column == name for column in columns))
+            query = model.select().where(has_name).bind(transactions.database)
+            counts[str(model._meta.table_name)] = int(query.count())  # noqa: SLF001 - as above
+    return counts
 
 
 def strays(transactions: Transactions) -> dict[str, int]:
@@ -133,11 +133,11 @@ def strays(transactions: Transactions) -> dict[str, int]:
         (UserWordTable, UserWordTable.owner, UserTable.id),
         (DetailsWordTable, DetailsWordTable.owner, CustomerDetailsTable.id),
     )
-    left = {}
+    counts = {}
     for model, owner, key in owners:
         query = model.select().where(~fn.EXISTS(key.model.select().where(key == owner)))
-        left[str(model._meta.table_name)] = int(query.bind(database).count())  # noqa: SLF001 - as above
-    return left
+        counts[str(model._meta.table_name)] = int(query.bind(database).count())  # noqa: SLF001 - as above
+    return counts
 
 
 def _not_found(transactions: Transactions, name: str) -> Refused:

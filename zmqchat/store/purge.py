@@ -18,7 +18,7 @@ from zmqchat.store import audit_log, files
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     AnnouncementTable,
-    AuditNoteTable,
+    AuditTable,
     CaseEntryTable,
     ConversationTable,
     CustomerDetailsTable,
@@ -28,19 +28,19 @@ from zmqchat.store.models import (
     ScheduledMessageTable,
     Table,
     UserTable,
-    rows_of,
+    fetch_rows,
 )
 from zmqchat.store.records import AuditEntry
-from zmqchat.store.search_index import CHARS_AT_ONCE
-from zmqchat.store.transactions import OPERATOR, Report, Transactions, unreported
+from zmqchat.store.search_index import BATCH_CHARS
+from zmqchat.store.transactions import OPERATOR, Report, Transactions, ignore_progress
 
-ROWS_AT_ONCE = 1000
+BATCH_ROWS = 1000
 PAUSE_S = 0.01  # at least
 UNSENT = "unattached uploads"  # of whatever age: nodes delete them as well
 DAY_MS = 24 * 3600 * 1000
 
 
-class Purge(NamedTuple):
+class PurgeRule(NamedTuple):
     """A kind of rows to delete, with the condition that they are older than a time.
 
     ``after`` deletes data that belongs to them, in the same transaction. ``chars`` is the length of
@@ -54,52 +54,54 @@ class Purge(NamedTuple):
     chars: Any = Value(0)
 
 
-def _idle_customer(limit_ms: int) -> Any:
+def _idle_customer(cutoff_ms: int) -> Any:
     """Match customers who never wrote; disabled accounts are kept, so that they stay disabled."""
     wrote = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == UserTable.name
     )
     never_wrote = ~fn.EXISTS(wrote)
-    idle = (UserTable.changed_at < limit_ms) & UserTable.disabled_at.is_null()
+    idle = (UserTable.changed_at < cutoff_ms) & UserTable.disabled_at.is_null()
     return (UserTable.role == Role.CUSTOMER) & idle & never_wrote
 
 
-def _old_details(limit_ms: int) -> Any:
+def _old_details(cutoff_ms: int) -> Any:
     """Match details of customers without a visit or message since then."""
     own = ConversationTable.customer == CustomerDetailsTable.customer
-    newer = ConversationTable.select().where(own & (ConversationTable.updated_at >= limit_ms))
-    return (CustomerDetailsTable.changed_at < limit_ms) & ~fn.EXISTS(newer)
+    newer = ConversationTable.select().where(own & (ConversationTable.updated_at >= cutoff_ms))
+    return (CustomerDetailsTable.changed_at < cutoff_ms) & ~fn.EXISTS(newer)
 
 
-def _old_announcement(limit_ms: int) -> Any:
+def _old_announcement(cutoff_ms: int) -> Any:
     """Match all but the newest: SQLite would reuse its id, which nodes have already announced."""
     other = AnnouncementTable.alias()
     newest = other.select(fn.MAX(other.id).alias("id")).alias("newest")
     # MySQL can use the table in a subquery of DELETE only as a derived table.
     kept = Select([newest], [newest.c.id])
-    return (AnnouncementTable.create_time < limit_ms) & (AnnouncementTable.id < kept)
+    return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < kept)
 
 
-PURGES = (
-    Purge(
+PURGE_RULES = (
+    PurgeRule(
         "messages",
         MessageTable,
-        lambda limit_ms: MessageTable.create_time < limit_ms,
-        files.delete_of_messages,
+        lambda cutoff_ms: MessageTable.create_time < cutoff_ms,
+        files.delete_for_messages,
         fn.LENGTH(MessageTable.msg).coerce(False),  # otherwise peewee converts it to text
     ),
-    Purge(
+    PurgeRule(
         "scheduled messages",
         ScheduledMessageTable,
-        lambda limit_ms: ScheduledMessageTable.due_at < limit_ms,
+        lambda cutoff_ms: ScheduledMessageTable.due_at < cutoff_ms,
     ),
-    Purge("case entries", CaseEntryTable, lambda limit_ms: CaseEntryTable.create_time < limit_ms),
-    Purge("announcements", AnnouncementTable, _old_announcement),
-    Purge("waits", EndedWaitTable, lambda limit_ms: EndedWaitTable.ended_at < limit_ms),
-    Purge("events", EventTable, lambda limit_ms: EventTable.at < limit_ms),
-    Purge("audit entries", AuditNoteTable, lambda limit_ms: AuditNoteTable.at < limit_ms),
-    Purge("customer details", CustomerDetailsTable, _old_details),
-    Purge("accounts", UserTable, _idle_customer),
+    PurgeRule(
+        "case entries", CaseEntryTable, lambda cutoff_ms: CaseEntryTable.create_time < cutoff_ms
+    ),
+    PurgeRule("announcements", AnnouncementTable, _old_announcement),
+    PurgeRule("waits", EndedWaitTable, lambda cutoff_ms: EndedWaitTable.ended_at < cutoff_ms),
+    PurgeRule("events", EventTable, lambda cutoff_ms: EventTable.at < cutoff_ms),
+    PurgeRule("audit entries", AuditTable, lambda cutoff_ms: AuditTable.at < cutoff_ms),
+    PurgeRule("customer details", CustomerDetailsTable, _old_details),
+    PurgeRule("accounts", UserTable, _idle_customer),
 )
 
 
@@ -109,17 +111,19 @@ def purge(
     days: int,
     dry_run: bool = False,
     pause: Callable[[float], None] = time.sleep,
-    report: Report = unreported,
+    report: Report = ignore_progress,
 ) -> dict[str, int]:
     """Delete data older than a number of days; return the number of rows by kind.
 
     With ``dry_run`` only count them. ``pause`` is called between transactions.
     """
-    limit_ms = transactions.now_ms() - days * DAY_MS
+    cutoff_ms = transactions.now_ms() - days * DAY_MS
     if dry_run:
-        rows = {one.kind: _count(transactions, one, limit_ms) for one in PURGES}
+        rows = {rule.kind: _count(transactions, rule, cutoff_ms) for rule in PURGE_RULES}
         return rows | {UNSENT: files.count_unsent(transactions)}
-    rows = {one.kind: _delete(transactions, one, limit_ms, pause, report) for one in PURGES}
+    rows = {
+        rule.kind: _delete(transactions, rule, cutoff_ms, pause, report) for rule in PURGE_RULES
+    }
     rows[UNSENT] = files.delete_unsent(transactions)
     counts = ", ".join(f"{count} {kind}" for kind, count in rows.items())
     detail = f"older than {days} days: {counts}"
@@ -127,47 +131,49 @@ def purge(
     return rows
 
 
-def _count(transactions: Transactions, one: Purge, limit_ms: int) -> int:
-    query = one.model.select().where(one.older_than(limit_ms)).bind(transactions.database)
+def _count(transactions: Transactions, rule: PurgeRule, cutoff_ms: int) -> int:
+    query = rule.model.select().where(rule.older_than(cutoff_ms)).bind(transactions.database)
     return int(query.count())
 
 
 def _delete(
     transactions: Transactions,
-    one: Purge,
-    limit_ms: int,
+    rule: PurgeRule,
+    cutoff_ms: int,
     pause: Callable[[float], None],
     report: Report,
 ) -> int:
     rows = 0
-    key: Any = one.model._meta.primary_key  # noqa: SLF001 - peewee's way to ask
-    for some in _found(transactions, one, key, limit_ms):
+    key: Any = rule.model._meta.primary_key  # noqa: SLF001 - public in peewee
+    for batch in _expired_keys(transactions, rule, key, cutoff_ms):
         started = time.monotonic()
         with transactions.write():
             # Check the condition again: the customer may have written or returned in the meantime.
-            query = one.model.delete().where(key.in_(some) & one.older_than(limit_ms))
+            query = rule.model.delete().where(key.in_(batch) & rule.older_than(cutoff_ms))
             rows += query.execute(transactions.database)
-            if one.after is not None:
-                one.after(transactions.database, some)
-        report(f"deleted {rows:,} {one.kind}")
+            if rule.after is not None:
+                rule.after(transactions.database, batch)
+        report(f"deleted {rows:,} {rule.kind}")
         pause(max(PAUSE_S, time.monotonic() - started))
     return rows
 
 
-def _found(transactions: Transactions, one: Purge, key: Any, limit_ms: int) -> Iterator[list[int]]:
+def _expired_keys(
+    transactions: Transactions, rule: PurgeRule, key: Any, cutoff_ms: int
+) -> Iterator[list[int]]:
     """Yield the keys of old rows in batches, each once, without an open transaction."""
     last = -1
     while True:
-        query = one.model.select(key, one.chars).where((key > last) & one.older_than(limit_ms))
-        query = query.order_by(key).limit(ROWS_AT_ONCE)
-        some: list[int] = []
+        query = rule.model.select(key, rule.chars).where((key > last) & rule.older_than(cutoff_ms))
+        query = query.order_by(key).limit(BATCH_ROWS)
+        batch: list[int] = []
         chars = 0
-        for last, length in rows_of(transactions.database, query):
+        for last, length in fetch_rows(transactions.database, query):
             chars += length
-            if some and chars > CHARS_AT_ONCE:
-                yield some
-                some, chars = [], length
-            some.append(last)
-        if not some:
+            if batch and chars > BATCH_CHARS:
+                yield batch
+                batch, chars = [], length
+            batch.append(last)
+        if not batch:
             return
-        yield some
+        yield batch

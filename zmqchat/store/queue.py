@@ -57,8 +57,8 @@ class JobQueue:
 
     def __init__(self, max_jobs: int, max_bytes: int) -> None:
         self._jobs: collections.deque[Job] = collections.deque()
-        self._wakes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        self._waits = False  # the consumer found nothing and is about to block
+        self._wakeups: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._is_waiting = False  # the consumer found nothing and is about to block
         self._max_jobs = max_jobs
         self._max_bytes = max_bytes
         self._put_jobs = self._put_bytes = 0
@@ -86,14 +86,14 @@ class JobQueue:
 
     def wake(self) -> None:
         """Wake the consumer if it waits."""
-        if self._waits:
-            self._waits = False
-            self._wakes.put(None)
+        if self._is_waiting:
+            self._is_waiting = False
+            self._wakeups.put(None)
 
     def close(self) -> None:
         """Accept no more jobs; queued ones can still be taken."""
         self._closed = True
-        self._wakes.put(None)
+        self._wakeups.put(None)
 
     def take(self, max_jobs: int, max_bytes: int) -> list[Job]:
         """Wait for jobs and take them; returns none once the queue is closed and empty.
@@ -101,13 +101,13 @@ class JobQueue:
         The job that reaches ``max_bytes`` is the last one.
         """
         while not self._jobs:
-            self._waits = True
+            self._is_waiting = True
             # Set the flag, then check again: a job put in between is seen here or wakes us.
             if not self._jobs:
                 if self._closed:
                     return []
-                self._wakes.get()
-            self._waits = False
+                self._wakeups.get()
+            self._is_waiting = False
         jobs: list[Job] = []
         size = 0
         while self._jobs and len(jobs) < max_jobs and size < max_bytes:

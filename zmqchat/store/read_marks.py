@@ -6,21 +6,21 @@ from collections.abc import Sequence
 
 from zmqchat.store.dialects.base import (
     Cursor,
-    Head,
+    HeadRow,
     Marks,
     Statements,
 )
 from zmqchat.store.queue import Mark
 from zmqchat.store.records import Side
 
-_FIELD_OF = {Side.CUSTOMER: "customer_read_seq", Side.DESK: "desk_read_seq"}
+_FIELD_BY_SIDE = {Side.CUSTOMER: "customer_read_seq", Side.DESK: "desk_read_seq"}
 
 
 def advance_marks(
     cursor: Cursor,
     statements: Statements,
     jobs: Sequence[tuple[int, Mark]],
-    heads: dict[str, Head],
+    heads: dict[str, HeadRow],
     added: dict[str, list[int]],
 ) -> dict[int, int]:
     """Store the marks that advance; return their new seqs by the index of their job.
@@ -29,7 +29,7 @@ def advance_marks(
     """
     seqs: dict[int, int] = {}
     moved: dict[str, Marks] = {}
-    for place, mark in jobs:
+    for index, mark in jobs:
         head = heads.get(mark.conversation)
         if head is None:
             continue
@@ -37,16 +37,16 @@ def advance_marks(
             head.customer_read_seq, head.desk_read_seq, head.id
         )
         seq = _clamp(mark, head, added)
-        field = _FIELD_OF[mark.side]
+        field = _FIELD_BY_SIDE[mark.side]
         if seq > getattr(marks, field):
             moved[head.customer] = marks._replace(**{field: seq})
-            seqs[place] = seq
+            seqs[index] = seq
     if moved:
         statements.set_marks(cursor, list(moved.values()))
     return seqs
 
 
-def _clamp(mark: Mark, head: Head, added: dict[str, list[int]]) -> int:
+def _clamp(mark: Mark, head: HeadRow, added: dict[str, list[int]]) -> int:
     """Limit a read mark to the head before this batch, which is all that its reader can know.
 
     If the reader has read up to there and wrote all messages of this batch, those count as
@@ -54,5 +54,5 @@ def _clamp(mark: Mark, head: Head, added: dict[str, list[int]]) -> int:
     """
     messages, by_desk = added.get(head.customer, (0, 0))
     known_head = head.last_seq - messages
-    own = by_desk == (messages if mark.side is Side.DESK else 0)
-    return head.last_seq if own and mark.seq >= known_head else min(mark.seq, known_head)
+    wrote_all = by_desk == (messages if mark.side is Side.DESK else 0)
+    return head.last_seq if wrote_all and mark.seq >= known_head else min(mark.seq, known_head)

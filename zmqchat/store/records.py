@@ -123,7 +123,7 @@ class Login(msgspec.Struct, frozen=True):
     """A login of a user who may have one session."""
 
     user: str
-    epoch: int  # from 1, assigned by the database, raised by each login of the user
+    epoch: int  # from 1, assigned by the database, incremented by each login of the user
     session: str  # identifies the page, also after it reconnects
     node: int  # the number of the node where it logged in
 
@@ -135,7 +135,7 @@ class NodeRecord(msgspec.Struct, frozen=True):
     name: str
     incarnation: int  # higher with every start
     http: str  # host:port it listens on, "" once it has left
-    url: str  # what browsers use
+    url: str  # the public URL, for browsers
     mesh: str  # endpoint of its PUB socket, "" if peers need none
 
     def session_name(self, number: int) -> str:
@@ -150,7 +150,7 @@ class Account(msgspec.Struct, frozen=True):
     role: Role
     display_name: str
     password_hash: str | None  # None: no sign-in by password
-    password_version: int  # raised by each new password; 0 before the first
+    password_version: int  # incremented by each new password; 0 before the first
     disabled: bool
     changed_at_ms: int  # the last change of any of these
 
@@ -166,7 +166,7 @@ class Account(msgspec.Struct, frozen=True):
 
 
 class TokenStatus(msgspec.Struct, frozen=True):
-    """What decides whether a token is still valid."""
+    """The data that determines whether a token is still valid."""
 
     account: Account | None
     is_erased: bool

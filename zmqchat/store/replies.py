@@ -6,7 +6,7 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import SavedReplyTable, rows_of
+from zmqchat.store.models import SavedReplyTable, fetch_rows
 from zmqchat.store.transactions import Transactions
 
 MAX_REPLIES = 200  # pages load all of them
@@ -22,7 +22,7 @@ class Reply(msgspec.Struct, frozen=True):
 
 def read(database: Database) -> list[Reply]:
     query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
-    replies = (Reply(*row) for row in rows_of(database, query))
+    replies = (Reply(*row) for row in fetch_rows(database, query))
     return sorted(replies, key=lambda reply: reply.name.casefold())
 
 

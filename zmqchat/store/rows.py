@@ -125,6 +125,6 @@ ACCOUNT_ROW = (
 def account_from_row(row: tuple[Any, ...]) -> Account:
     name, role, display_name, password_hash, password_version, disabled_at, changed_at, is_bot = row
     disabled = disabled_at is not None
-    known = (password_hash, password_version)
+    password = (password_hash, password_version)
     role = Role.BOT if is_bot else Role(role)
-    return Account(name, role, display_name, *known, disabled, changed_at)
+    return Account(name, role, display_name, *password, disabled, changed_at)

@@ -1,10 +1,10 @@
 """Scheduled messages: delivered at a set time, or held until their sender releases them.
 
 Each row names the node that accepted the message and delivers it when it is due. Any other node
-does so if it is late by `LATE_MS`, for example because that node has failed. Delivery first marks
-the row, so that the message can no longer be cancelled, then stores the message under its client
-id, and deletes the row last. The client id makes sure that it is stored only once, even if several
-nodes deliver it.
+does so if it is late by `TAKEOVER_DELAY_MS`, for example because that node has failed. Delivery
+first marks the row, so that the message can no longer be cancelled, then stores the message under
+its client id, and deletes the row last. The client id makes sure that it is stored only once, even
+if several nodes deliver it.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.client_frames import Receipt, ToCome
 from zmqchat.store import conversations, files
 from zmqchat.store.dialects.base import Clock, Database
-from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, rows_of
+from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
 from zmqchat.store.records import Draft
 from zmqchat.store.transactions import Transactions
 
-LATE_MS = 500
-AT_ONCE = 500  # as many as one batch of writes
+TAKEOVER_DELAY_MS = 500
+BATCH_ROWS = 500  # as many as one batch of writes
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
@@ -48,7 +48,7 @@ def add(
     """
     database = transactions.database
     with transactions.write():
-        same = ScheduledMessageTable.select().where(_of(draft.author, draft.client_id))
+        same = ScheduledMessageTable.select().where(_by_client_id(draft.author, draft.client_id))
         if same.bind(database).exists() or _delivered(
             database, draft.author, draft.client_id, draft.conversation
         ):
@@ -64,43 +64,45 @@ def add(
         row = {field: getattr(draft, field.name) for field in _DRAFT}
         when = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
         ScheduledMessageTable.insert(row | when).execute(database)
-    return Receipt(str(draft.client_id), **_when(due_at, is_held))
+    return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
 
 
 def find(database: Database, draft: Draft) -> Receipt | None:
     """Find a waiting message; raise `Refused` if the client id belongs to another message."""
-    waits = _of(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(False)
-    query = ScheduledMessageTable.select(*_TO_COME).where(waits)
-    for client_id, receiver, msg, file, due_at, is_held in rows_of(database, query):
+    pending = _by_client_id(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(
+        False
+    )
+    query = ScheduledMessageTable.select(*_LISTED).where(pending)
+    for client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
         if (receiver, msg, file) != (draft.receiver, draft.msg, draft.file):
             raise Refused(ErrorCode.CLIENT_ID_REUSED, repr(client_id))
-        return Receipt(client_id, duplicate=True, **_when(due_at, is_held))
+        return Receipt(client_id, duplicate=True, **_time_field(due_at, is_held))
     return None
 
 
 def of_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
     """List scheduled messages of an author by client id, after a given one."""
     own = (_author == author) & (_client_id > after)
-    query = ScheduledMessageTable.select(*_TO_COME).where(own).order_by(_client_id).limit(limit)
+    query = ScheduledMessageTable.select(*_LISTED).where(own).order_by(_client_id).limit(limit)
     return [
-        ToCome(*told, **_when(due_at, is_held))
-        for *told, due_at, is_held in rows_of(database, query)
+        ToCome(*fields, **_time_field(due_at, is_held))
+        for *fields, due_at, is_held in fetch_rows(database, query)
     ]
 
 
-def of_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+def for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the scheduled messages by and to a person."""
-    query = ScheduledMessageTable.select(_author, *_TO_COME).where(_named(name))
-    for author, client_id, receiver, msg, file, due_at, is_held in rows_of(database, query):
-        told = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
-        yield told | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
+    query = ScheduledMessageTable.select(_author, *_LISTED).where(_involves(name))
+    for author, client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
+        fields = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
+        yield fields | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
 
 
-def delete_of_person(database: Database, name: str) -> int:
-    return int(ScheduledMessageTable.delete().where(_named(name)).execute(database))
+def delete_for_person(database: Database, name: str) -> int:
+    return int(ScheduledMessageTable.delete().where(_involves(name)).execute(database))
 
 
-def _named(name: str) -> Any:
+def _involves(name: str) -> Any:
     return (_author == name) | (ScheduledMessageTable.receiver == name)
 
 
@@ -111,7 +113,7 @@ def due_in_s(database: Database, node: int, clock: Clock) -> float:
     if first is None:
         return math.inf
     own = query.where(ScheduledMessageTable.node == node).bind(database).scalar()
-    due_at = first + LATE_MS if own is None else min(own, first + LATE_MS)
+    due_at = first + TAKEOVER_DELAY_MS if own is None else min(own, first + TAKEOVER_DELAY_MS)
     return float(due_at - clock(database.cursor())) / 1000
 
 
@@ -123,21 +125,21 @@ def take(transactions: Transactions, node: int, delivered: Collection[Due]) -> l
     database = transactions.database
     with transactions.write() as now_ms:
         # SQLite may have given their ids to new rows.
-        same = _author.in_([one.draft.author for one in delivered])
-        same &= _client_id.in_([one.draft.client_id for one in delivered])
+        same = _author.in_([item.draft.author for item in delivered])
+        same &= _client_id.in_([item.draft.client_id for item in delivered])
         _delete(
-            database, [one.row for one in delivered], same & ScheduledMessageTable.node.is_null()
+            database, [item.row for item in delivered], same & ScheduledMessageTable.node.is_null()
         )
-        is_late = _due_at <= now_ms - LATE_MS
+        is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
         due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
         query = ScheduledMessageTable.select(ScheduledMessageTable.id).where(due)
         query = query.order_by(_due_at, ScheduledMessageTable.id)
-        ids = [row_id for (row_id,) in rows_of(database, query.limit(AT_ONCE))]
+        ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
         # Locked by their keys, or nodes that do this at the same time would wait for every row.
-        rows = _hold(database, ScheduledMessageTable.id.in_(ids) & due) if ids else []
+        rows = _lock(database, ScheduledMessageTable.id.in_(ids) & due) if ids else []
         _delete(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
-        return _send_off(database, now_ms, [row for row in rows if not row[1]])
+        return _start_delivery(database, now_ms, [row for row in rows if not row[1]])
 
 
 def release(transactions: Transactions, author: str, client_id: str) -> Due | Message:
@@ -147,8 +149,8 @@ def release(transactions: Transactions, author: str, client_id: str) -> Due | Me
     """
     database = transactions.database
     with transactions.write() as now_ms:
-        if rows := _hold(database, _of(author, client_id)):
-            return _send_off(database, now_ms, rows)[0]
+        if rows := _lock(database, _by_client_id(author, client_id)):
+            return _start_delivery(database, now_ms, rows)[0]
         if found := _delivered(database, author, client_id):
             return found[0]
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
@@ -156,28 +158,28 @@ def release(transactions: Transactions, author: str, client_id: str) -> Due | Me
 
 def cancel(transactions: Transactions, author: str, client_id: str) -> None:
     """Delete a scheduled message, if there is one; raise `Refused` once delivery has begun."""
-    database, own = transactions.database, _of(author, client_id)
+    database, own = transactions.database, _by_client_id(author, client_id)
     with transactions.write():
-        waits = own & ScheduledMessageTable.node.is_null(False)
-        if ScheduledMessageTable.delete().where(waits).execute(database):
+        pending = own & ScheduledMessageTable.node.is_null(False)
+        if ScheduledMessageTable.delete().where(pending).execute(database):
             return
         # In this order: its row is deleted after it is stored.
-        is_on_its_way = ScheduledMessageTable.select().where(own).bind(database).exists()
-        if is_on_its_way or _delivered(database, author, client_id):
+        in_delivery = ScheduledMessageTable.select().where(own).bind(database).exists()
+        if in_delivery or _delivered(database, author, client_id):
             raise Refused(ErrorCode.DELIVERED, repr(client_id))
 
 
-def _of(author: str, client_id: str | None) -> Any:
+def _by_client_id(author: str, client_id: str | None) -> Any:
     return (_author == author) & (_client_id == client_id)
 
 
-def _hold(database: Database, where: Any) -> list[tuple[Any, ...]]:
+def _lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
     query = ScheduledMessageTable.select(ScheduledMessageTable.id, _is_held, *_DRAFT).where(where)
-    return rows_of(database, query.for_update() if database.for_update else query)
+    return fetch_rows(database, query.for_update() if database.for_update else query)
 
 
-def _send_off(database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]) -> list[Due]:
+def _start_delivery(database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]) -> list[Due]:
     """Mark the beginning of delivery; if it fails, the rows soon count as late and are retried."""
     values = {ScheduledMessageTable.node: None, _due_at: now_ms, _is_held: False}
     ids = [row[0] for row in rows]
@@ -199,8 +201,9 @@ def _draft(
 ) -> Draft:
     by_desk = agent is not None
     conversation = receiver if by_desk else author
-    who = (conversation, author, by_desk, sender, receiver, agent)
-    return Draft(*who, msg, client_id, file=file, takes=False)  # its author may be offline by then
+    parties = (conversation, author, by_desk, sender, receiver, agent)
+    # It does not assign the case: its author may be offline by then.
+    return Draft(*parties, msg, client_id, file=file, takes=False)
 
 
 def _delete(database: Database, ids: Collection[int], where: Any) -> None:
@@ -220,7 +223,7 @@ def _delivered(
     return [row.to_message() for row in newest]
 
 
-def _when(due_at: int, is_held: int) -> dict[str, Any]:
+def _time_field(due_at: int, is_held: int) -> dict[str, Any]:
     return {"held_until" if is_held else "due_at": iso_time(due_at)}
 
 
@@ -233,7 +236,7 @@ _DRAFT = (
     ScheduledMessageTable.msg,
     ScheduledMessageTable.file,
 )
-_TO_COME = (
+_LISTED = (
     _client_id,
     ScheduledMessageTable.receiver,
     ScheduledMessageTable.msg,

@@ -1,7 +1,7 @@
 """Indexes messages for search, shortly after their commit.
 
 Indexing them in the same transaction would double the cost of a message. Each step indexes some
-messages in a transaction of its own, which excludes erasures and other nodes that index. Seqs are
+messages in a separate transaction, which excludes erasures and other nodes that index. Seqs are
 assigned in the order of commits, so one seq per conversation records how far it is indexed.
 
 After its start a node checks all conversations once, newest first, so that neither a crash nor a
@@ -34,7 +34,7 @@ from zmqchat.store.models import (
     MessageTable,
     SearchMarkTable,
     SettingTable,
-    rows_of,
+    fetch_rows,
 )
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
@@ -56,14 +56,14 @@ class Span(NamedTuple):
         return self.last - self.first + 1
 
 
-_DONE = fn.COALESCE(SearchMarkTable.seq, 0)
+_INDEXED_SEQ = fn.COALESCE(SearchMarkTable.seq, 0)
 
 
 def _spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Span]:
     query = (
         ConversationTable.select(
             ConversationTable.id,
-            _DONE + 1,
+            _INDEXED_SEQ + 1,
             ConversationTable.last_seq,
             ConversationTable.updated_at,
         )
@@ -76,7 +76,7 @@ def _spans(database: Database, where: Any, order_by: Any, limit: int) -> list[Sp
         .order_by(order_by)
         .limit(limit)
     )
-    return [Span(*row) for row in rows_of(database, query)]
+    return [Span(*row) for row in fetch_rows(database, query)]
 
 
 def indexed_since(database: Database) -> int:
@@ -91,25 +91,25 @@ def newest_change(database: Database) -> int:
     return query.limit(1).bind(database).scalar() or 0
 
 
-def changed_last(database: Database, since_ms: int, limit: int) -> list[Span]:
+def recently_changed(database: Database, since_ms: int, limit: int) -> list[Span]:
     """List the conversations that changed since a time, newest first, indexed or not."""
     changed = ConversationTable.updated_at
     return _spans(database, changed >= since_ms - LOOK_BACK_MS, changed.desc(), limit)
 
 
 def unindexed_since(database: Database, since_ms: int, limit: int) -> list[Span]:
-    """List what is not indexed in conversations that changed since a time, oldest change first."""
+    """List the unindexed spans of conversations that changed since a time, oldest change first."""
     changed = ConversationTable.updated_at
-    lacks = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _DONE)
-    return _spans(database, lacks, changed, limit)
+    is_behind = (changed >= since_ms - LOOK_BACK_MS) & (ConversationTable.last_seq > _INDEXED_SEQ)
+    return _spans(database, is_behind, changed, limit)
 
 
-def before(database: Database, conversation: int, limit: int) -> list[Span]:
+def created_before(database: Database, conversation: int, limit: int) -> list[Span]:
     """List the conversations that began before another one, newest first."""
     return _spans(database, ConversationTable.id < conversation, ConversationTable.id.desc(), limit)
 
 
-def cut_to(messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
+def limit_spans(messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
     """Limit spans to a number of messages; the last one keeps its oldest or ``newest`` ones."""
     cut = []
     for span in spans:
@@ -142,19 +142,19 @@ def _any_of(parts: Sequence[Any]) -> Any:
 
 
 # Writers wait while a step locks an SQLite file, and for the GIL while it is prepared.
-MESSAGES_AT_ONCE = 50
-CHARS_AT_ONCE = 20_000  # but at least one message: a very long one takes 0.1 s
-CONVERSATIONS_AT_ONCE = 50
-CONVERSATIONS_SWEPT = 200
+BATCH_MESSAGES = 50
+BATCH_CHARS = 20_000  # but at least one message: a very long one takes 0.1 s
+BATCH_CONVERSATIONS = 50
+SWEEP_CONVERSATIONS = 200
 
 BUSY_MESSAGES = 200  # stored by all nodes within `BUSY_MS`
 BUSY_MS = 1000
 IDLE_MS = 2000  # without a message
 IDLE_SHARE = 0.5  # of the time, while the machine is idle
-IDLE_TIMES = 4  # times as many messages at once
-BUSY_REST = 4.0  # times as long as a step took, otherwise
+IDLE_BATCH_FACTOR = 4
+BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, pause this many times as long as a step took
 MAX_WAIT_S = 20.0  # then it indexes under any load, since a search scans only 5,000 messages
-EVERY_S = 1.0  # while there is nothing to do
+POLL_INTERVAL_S = 1.0  # while there is nothing to do
 
 
 class Indexer:
@@ -167,7 +167,7 @@ class Indexer:
         self._words = [WordIndexer(transactions, clock, self._writer, source) for source in SOURCES]
         self._swept_to: int | None = MAX_NUMBER  # a conversation's id; None: all were checked
         self._since_ms = 0  # earlier changes are indexed, once all conversations were checked
-        self._done_at = time.monotonic()  # when nothing was left
+        self._caught_up_at = time.monotonic()  # when the index was last complete
         self._is_idle = False
 
     def close(self) -> None:
@@ -176,26 +176,26 @@ class Indexer:
 
     def run(self) -> float:
         """Index some messages and customers; return the seconds until the next call."""
-        if self._may_wait():
-            return EVERY_S
-        self._is_idle = not self._stored_lately(1, IDLE_MS)
+        if self._should_pause():
+            return POLL_INTERVAL_S
+        self._is_idle = not self._stored_recently(1, IDLE_MS)
         started, held_before_s = time.monotonic(), self._writer.held_s
-        more = any([self.step(), *(one.step() for one in self._words)])
+        more = any([self.step(), *(indexer.step() for indexer in self._words)])
         took_s = time.monotonic() - started
         if self._is_idle:
-            rest_s = took_s * (1 / IDLE_SHARE - 1)
+            pause_s = took_s * (1 / IDLE_SHARE - 1)
         else:
             held_s = self._writer.held_s - held_before_s
-            rest_s = max(held_s * (1 / self._search.share - 1), took_s * BUSY_REST)
-        return rest_s if more else max(rest_s, EVERY_S)
+            pause_s = max(held_s * (1 / self._search.share - 1), took_s * BUSY_PAUSE_FACTOR)
+        return pause_s if more else max(pause_s, POLL_INTERVAL_S)
 
-    def _may_wait(self) -> bool:
+    def _should_pause(self) -> bool:
         """Whether to pause: the load is high, and the index is not far behind."""
-        if time.monotonic() - self._done_at > MAX_WAIT_S:
+        if time.monotonic() - self._caught_up_at > MAX_WAIT_S:
             return False
-        return self._stored_lately(BUSY_MESSAGES, BUSY_MS)
+        return self._stored_recently(BUSY_MESSAGES, BUSY_MS)
 
-    def _stored_lately(self, messages: int, within_ms: int) -> bool:
+    def _stored_recently(self, messages: int, within_ms: int) -> bool:
         recent = MessageTable.id >= lowest_id(time.time_ns() // 1_000_000 - within_ms)
         query = MessageTable.select(MessageTable.id).where(recent).order_by(MessageTable.id)
         nth = query.limit(1).offset(messages - 1).bind(self._transactions.reading)
@@ -207,11 +207,11 @@ class Indexer:
         if self._swept_to is not None:
             return self._sweep(reading, self._swept_to)
         newest_ms = newest_change(reading)  # first: the next step finds later changes
-        spans = unindexed_since(reading, self._since_ms, CONVERSATIONS_AT_ONCE)
+        spans = unindexed_since(reading, self._since_ms, BATCH_CONVERSATIONS)
         done = self._index(reading, spans)
-        if done == len(spans) < CONVERSATIONS_AT_ONCE:
+        if done == len(spans) < BATCH_CONVERSATIONS:
             self._since_ms = max(self._since_ms, newest_ms)
-            self._done_at = time.monotonic()
+            self._caught_up_at = time.monotonic()
             return False
         self._since_ms = max(self._since_ms, spans[min(done, len(spans) - 1)].updated_at)
         return True
@@ -219,14 +219,14 @@ class Indexer:
     def _sweep(self, reading: Database, last: int) -> bool:
         if last == MAX_NUMBER:
             self._since_ms = newest_change(reading)
-        spans = before(reading, last, CONVERSATIONS_SWEPT)
-        lacking = [span for span in spans if span.messages]
-        if self._index(reading, lacking) < len(lacking):
+        spans = created_before(reading, last, SWEEP_CONVERSATIONS)
+        unindexed = [span for span in spans if span.messages]
+        if self._index(reading, unindexed) < len(unindexed):
             return True
-        self._swept_to = spans[-1].conversation if len(spans) == CONVERSATIONS_SWEPT else None
+        self._swept_to = spans[-1].conversation if len(spans) == SWEEP_CONVERSATIONS else None
         if self._swept_to is None and indexed_since(reading) < self._since_ms:
             with self._transactions.write():
-                self._note_since()
+                self._save_progress()
         return True
 
     def _index(self, reading: Database, spans: list[Span]) -> int:
@@ -238,71 +238,71 @@ class Indexer:
         if not spans:
             return 0
         database = self._transactions.database
-        some, texts = _first(
-            reading, spans, MESSAGES_AT_ONCE * (IDLE_TIMES if self._is_idle else 1)
+        batch, texts = _next_batch(
+            reading, spans, BATCH_MESSAGES * (IDLE_BATCH_FACTOR if self._is_idle else 1)
         )
         tokens = {message_id: tokens_of(msg) for message_id, msg in texts}
-        turn = _made(database, self._search.held(_turn(), shared=False))
-        marks = _made(database, _marks(some))
-        held = self._search.held(
-            MessageTable.select(MessageTable.id).where(within(some)), shared=True
+        lock = _compile(database, self._search.locking(_progress_row(), shared=False))
+        marks = _compile(database, _marks(batch))
+        locking = self._search.locking(
+            MessageTable.select(MessageTable.id).where(within(batch)), shared=True
         )
-        messages = _made(database, held)
-        changes = list(_changes(database, some, tokens))
+        messages = _compile(database, locking)
+        changes = list(_changes(database, batch, tokens))
 
         def store() -> bool:
-            ((since_ms,),) = _run(database, turn)  # waits until no other node is doing this
+            ((since_ms,),) = _run(database, lock)  # waits until no other node is doing this
             upto = dict(_run(database, marks))
-            if any(upto.get(span.conversation, 0) != span.first - 1 for span in some):
+            if any(upto.get(span.conversation, 0) != span.first - 1 for span in batch):
                 return False  # another node has done some of it
             if {message_id for (message_id,) in _run(database, messages)} != tokens.keys():
                 return False  # some were deleted
             for change in changes:
                 database.execute_sql(*change)
             if self._swept_to is None and int(since_ms) < self._since_ms:
-                self._note_since()
+                self._save_progress()
             return True
 
         if not self._writer.write(store):
             return 0
-        return len(some) - (some[-1].last < spans[len(some) - 1].last)
+        return len(batch) - (batch[-1].last < spans[len(batch) - 1].last)
 
-    def _note_since(self) -> None:
+    def _save_progress(self) -> None:
         database = self._transactions.database
         since_ms = max(indexed_since(database), self._since_ms)
-        note = SettingTable.update(value=str(since_ms)).where(
+        update = SettingTable.update(value=str(since_ms)).where(
             SettingTable.key == settings.SEARCH_SINCE
         )
-        note.execute(database)
+        update.execute(database)
 
 
-def _first(
+def _next_batch(
     database: Database, spans: list[Span], messages: int
 ) -> tuple[list[Span], list[tuple[int, str]]]:
     """Limit spans to the size of one step, and read the ids and texts of their messages."""
     while True:
-        some = cut_to(messages, spans)
-        query = MessageTable.select(MessageTable.id, MessageTable.msg).where(within(some))
-        texts = [(message_id, msg) for message_id, msg in rows_of(database, query)]
-        if messages == 1 or sum(len(msg) for _, msg in texts) <= CHARS_AT_ONCE:
-            return some, texts
+        batch = limit_spans(messages, spans)
+        query = MessageTable.select(MessageTable.id, MessageTable.msg).where(within(batch))
+        texts = [(message_id, msg) for message_id, msg in fetch_rows(database, query)]
+        if messages == 1 or sum(len(msg) for _, msg in texts) <= BATCH_CHARS:
+            return batch, texts
         messages //= 2
 
 
-_Made = tuple[str, Sequence[Any]]  # a statement and its values
+_Compiled = tuple[str, Sequence[Any]]  # a statement and its values
 
 
-def _made(database: Database, query: Any) -> _Made:
+def _compile(database: Database, query: Any) -> _Compiled:
     """Convert a query to SQL in advance, which takes longer than running most of them."""
     sql, values = query.bind(database).sql()
     return sql, values
 
 
-def _run(database: Database, made: _Made) -> list[tuple[Any, ...]]:
-    return list(database.execute_sql(*made).fetchall())
+def _run(database: Database, statement: _Compiled) -> list[tuple[Any, ...]]:
+    return list(database.execute_sql(*statement).fetchall())
 
 
-def _turn() -> Any:
+def _progress_row() -> Any:
     return SettingTable.select(SettingTable.value).where(SettingTable.key == settings.SEARCH_SINCE)
 
 
@@ -312,11 +312,13 @@ def _marks(spans: list[Span]) -> Any:
     return query.where(SearchMarkTable.conversation.in_(names))
 
 
-def _changes(database: Database, spans: list[Span], tokens: Mapping[int, str]) -> Iterator[_Made]:
+def _changes(
+    database: Database, spans: list[Span], tokens: Mapping[int, str]
+) -> Iterator[_Compiled]:
     """Yield the statements that store tokens and marks, in plain SQL because peewee is slower."""
-    mark = f"[({database.param},{database.param})]"
+    placeholders = f"[({database.param},{database.param})]"
     if tokens:
-        sql = f"INSERT INTO search_text (message, tokens) VALUES {mark}"  # nosec B608 # noqa: S608 - only places for values
+        sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # nosec B608 # noqa: S608 - placeholders only
         yield for_rows(sql, len(tokens)), [value for row in tokens.items() for value in row]
-    sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {mark}"  # nosec B608 # noqa: S608 - as above
+    sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # nosec B608 # noqa: S608 - as above
     yield for_rows(sql, len(spans)), [value for span in spans for value in (span[0], span.last)]

@@ -52,18 +52,18 @@ class Numbers(msgspec.Struct, rename="camel"):
 
 
 class Days(NamedTuple):
-    """Days in a time zone; ``borders`` are their beginnings, and the end of the last one."""
+    """Days in a time zone; ``boundaries`` are their beginnings, and the end of the last one."""
 
     first: datetime.date
-    borders: Sequence[int]  # milliseconds since 1970
+    boundaries: Sequence[int]  # milliseconds since 1970
 
     def dates(self) -> dict[int, str]:
         """Return the ISO date of each day, by its beginning."""
-        days = enumerate(self.borders[:-1])
+        days = enumerate(self.boundaries[:-1])
         return {ms: (self.first + datetime.timedelta(number)).isoformat() for number, ms in days}
 
-    def begin_of(self, ms: int) -> int:
-        return self.borders[bisect.bisect_right(self.borders, ms) - 1]
+    def start_of(self, ms: int) -> int:
+        return self.boundaries[bisect.bisect_right(self.boundaries, ms) - 1]
 
 
 def days_between(first: datetime.date, last: datetime.date, zone: zoneinfo.ZoneInfo) -> Days:
@@ -90,28 +90,28 @@ def read(database: Database, days: Days, now_ms: int) -> Numbers:
     ((waiting, since),) = _rows(
         database, waits.where(ConversationTable.waiting_since.is_null(False))
     )
-    in_span = EndedWaitTable.ended_at.between(days.borders[0], days.borders[-1] - 1)
-    answered = in_span & EndedWaitTable.agent.is_null(False)
+    in_range = EndedWaitTable.ended_at.between(days.boundaries[0], days.boundaries[-1] - 1)
+    answered = in_range & EndedWaitTable.agent.is_null(False)
     unanswered = (
-        EndedWaitTable.select().where(in_span & EndedWaitTable.agent.is_null()).bind(database)
+        EndedWaitTable.select().where(in_range & EndedWaitTable.agent.is_null()).bind(database)
     )
     ratings = _ratings(database, days)
 
     def by(key: Any, key_of: Callable[[_Rated], Any]) -> dict[Any, Figures]:
-        return _figures(database, answered, key, [(key_of(one), one.is_good) for one in ratings])
+        return _figures(database, answered, key, [(key_of(item), item.is_good) for item in ratings])
 
     total = by(peewee.Value(0), lambda _: 0).get(0, Figures(""))
-    agents = by(EndedWaitTable.agent, lambda one: one.agent)
-    found = by(_day_of(database, EndedWaitTable.ended_at, days), lambda one: one.day)
+    agents = by(EndedWaitTable.agent, lambda item: item.agent)
+    found = by(_day_of(database, EndedWaitTable.ended_at, days), lambda item: item.day)
     return Numbers(
         waiting=waiting,
         longest_ms=None if since is None else max(0, now_ms - since),
-        median_ms=_ranked(database, answered, total.answers, 50),
-        most_ms=_ranked(database, answered, total.answers, 90),
+        median_ms=_percentile(database, answered, total.answers, 50),
+        most_ms=_percentile(database, answered, total.answers, 90),
         unanswered=unanswered.count(),
         total=msgspec.structs.replace(total, name=""),
         agents=_busiest_first(agents),
-        sites=_busiest_first(by(EndedWaitTable.site, lambda one: one.site)),
+        sites=_busiest_first(by(EndedWaitTable.site, lambda item: item.site)),
         days=[
             msgspec.structs.replace(found.get(begin, Figures("")), name=date)
             for begin, date in days.dates().items()
@@ -136,10 +136,10 @@ def _figures(
 
 
 def _busiest_first(figures: dict[Any, Figures]) -> list[Figures]:
-    return sorted(figures.values(), key=lambda one: (-one.answers, one.name))
+    return sorted(figures.values(), key=lambda item: (-item.answers, item.name))
 
 
-def _ranked(database: Database, answered: Any, answers: int, percent: int) -> int | None:
+def _percentile(database: Database, answered: Any, answers: int, percent: int) -> int | None:
     """Return the time within which this percentage of customers was answered."""
     waited = EndedWaitTable.ended_at - EndedWaitTable.since
     before = max(0, (answers * percent + 99) // 100 - 1)
@@ -152,19 +152,19 @@ def _day_of(database: Database, column: Any, days: Days) -> Any:
     """Build the expression for the beginning of a time's day, with daylight-saving changes."""
     on_server = isinstance(database, peewee.MySQLDatabase)
 
-    def begin_since(start: int) -> Any:
+    def day_start(start: int) -> Any:
         # SQLite may lack MOD(), and the MySQL driver treats % as a placeholder.
-        passed = column - start
-        sign = peewee.Expression(passed, peewee.OP.MOD, DAY_MS)
-        return column - (fn.MOD(passed, DAY_MS) if on_server else sign)
+        elapsed = column - start
+        remainder = peewee.Expression(elapsed, peewee.OP.MOD, DAY_MS)
+        return column - (fn.MOD(elapsed, DAY_MS) if on_server else remainder)
 
     changes: list[tuple[Any, Any]] = []
-    start = days.borders[0]
-    for begin, end in itertools.pairwise(days.borders):
+    start = days.boundaries[0]
+    for begin, end in itertools.pairwise(days.boundaries):
         if end - begin != DAY_MS:
-            changes += [(column < begin, begin_since(start)), (column < end, begin)]
+            changes += [(column < begin, day_start(start)), (column < end, begin)]
             start = end
-    return peewee.Case(None, changes, begin_since(start)) if changes else begin_since(start)
+    return peewee.Case(None, changes, day_start(start)) if changes else day_start(start)
 
 
 def _ratings(database: Database, days: Days) -> list[_Rated]:
@@ -175,10 +175,10 @@ def _ratings(database: Database, days: Days) -> list[_Rated]:
         CaseEntryTable.author,
         CaseEntryTable.create_time,
     )
-    in_span = CaseEntryTable.create_time.between(days.borders[0], days.borders[-1] - 1)
-    query = CaseEntryTable.select(*columns).where(CaseEntryTable.kind.in_(list(Rating)) & in_span)
+    in_range = CaseEntryTable.create_time.between(days.boundaries[0], days.boundaries[-1] - 1)
+    query = CaseEntryTable.select(*columns).where(CaseEntryTable.kind.in_(list(Rating)) & in_range)
     return [
-        _Rated(kind == Rating.GOOD, agent, site_of(customer), days.begin_of(at))
+        _Rated(kind == Rating.GOOD, agent, site_of(customer), days.start_of(at))
         for kind, agent, customer, at in _rows(database, query)
     ]
 

@@ -15,15 +15,15 @@ from zmqchat.store.models import (
     SettingTable,
     Table,
     UserWordTable,
-    rows_of,
+    fetch_rows,
     tables,
 )
 from zmqchat.store.transactions import Report
 
-ROWS_AT_ONCE = 500
-CHUNKS_AT_ONCE = 4  # of files
+BATCH_ROWS = 500
+BATCH_FILE_CHUNKS = 4
 
-_MADE_BY_NODES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordTable)
+_DERIVED_TABLES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordTable)
 
 
 def replace_rows(source: Database, target: Database, report: Report) -> None:
@@ -32,30 +32,30 @@ def replace_rows(source: Database, target: Database, report: Report) -> None:
         for model in reversed(tables()):
             model.delete().execute(target)
         for model in tables():
-            if model not in _MADE_BY_NODES:
+            if model not in _DERIVED_TABLES:
                 copied = 0
                 for rows in _read(source, model):
-                    target.cursor().executemany(_insert(model, target.param), rows)
+                    target.cursor().executemany(_insert_sql(model, target.param), rows)
                     copied += len(rows)
                     report(f"copied {copied:,} rows of {model._meta.table_name}")  # noqa: SLF001
-        of_indexes = SettingTable.key.in_(settings.INDEX_MARKS)
-        SettingTable.update(value="0").where(of_indexes).execute(target)
+        index_marks = SettingTable.key.in_(settings.INDEX_MARKS)
+        SettingTable.update(value="0").where(index_marks).execute(target)
 
 
-def _insert(model: type[Table], mark: str) -> str:
+def _insert_sql(model: type[Table], placeholder: str) -> str:
     """Build the INSERT of a table once; peewee would build it for every row."""
-    meta: Any = model._meta  # noqa: SLF001 - peewee's way to ask
+    meta: Any = model._meta  # noqa: SLF001 - public in peewee
     columns = [f"`{field.column_name}`" for field in meta.sorted_fields]
-    marks = ", ".join([mark] * len(columns))
-    return f"INSERT INTO `{meta.table_name}` ({', '.join(columns)}) VALUES ({marks})"  # nosec B608 # noqa: S608 - our own names
+    placeholders = ", ".join([placeholder] * len(columns))
+    return f"INSERT INTO `{meta.table_name}` ({', '.join(columns)}) VALUES ({placeholders})"  # nosec B608 # noqa: S608 - our own names
 
 
 def _read(database: Database, model: type[Table]) -> Iterator[list[tuple[Any, ...]]]:
     """Yield the rows of a table in batches, ordered by its key."""
-    key: Any = model._meta.primary_key  # noqa: SLF001 - peewee's way to ask
-    place = model._meta.sorted_fields.index(key)  # noqa: SLF001
-    most = CHUNKS_AT_ONCE if model is FileChunkTable else ROWS_AT_ONCE
+    key: Any = model._meta.primary_key  # noqa: SLF001 - public in peewee
+    key_index = model._meta.sorted_fields.index(key)  # noqa: SLF001
+    limit = BATCH_FILE_CHUNKS if model is FileChunkTable else BATCH_ROWS
     last = -1
-    while rows := rows_of(database, model.select().where(key > last).order_by(key).limit(most)):
+    while rows := fetch_rows(database, model.select().where(key > last).order_by(key).limit(limit)):
         yield rows
-        last = rows[-1][place]
+        last = rows[-1][key_index]

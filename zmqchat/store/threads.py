@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 import peewee
 
 from zmqchat.errors import QueryTimeout, StoreUnavailable
-from zmqchat.store.dialects.base import Database, Dialect, ErrorKind, error_text, waits_s
+from zmqchat.store.dialects.base import Database, Dialect, ErrorKind, error_text, retry_delays_s
 from zmqchat.tasks import is_cancelled
 
 THREADS = 4
@@ -42,24 +42,24 @@ class Threads:
         self._connections: set[Any] = set()
         self._lock = threading.Lock()
 
-    async def run(self, work: Callable[[], _Result], patience_s: float = 0.0) -> _Result:
+    async def run(self, work: Callable[[], _Result], retry_for_s: float = 0.0) -> _Result:
         """Run a function in one of the threads; raise `StoreUnavailable` for the database's errors.
 
-        Temporary errors are retried for ``patience_s``, without blocking a thread in between. A
+        Temporary errors are retried for ``retry_for_s``, without blocking a thread in between. A
         query that took too long is not retried, and raises `QueryTimeout`.
         """
-        give_up_at = time.monotonic() + patience_s
-        waits = waits_s()
+        deadline = time.monotonic() + retry_for_s
+        delays = retry_delays_s()
         while True:
             try:
                 return await self._run_in_thread(work)
             except StoreUnavailable as error:
-                cause, wait_s = error.__cause__, next(waits)
+                cause, wait_s = error.__cause__, next(delays)
                 if isinstance(error, QueryTimeout):
                     raise
-                if time.monotonic() + wait_s > give_up_at or not isinstance(cause, Exception):
+                if time.monotonic() + wait_s > deadline or not isinstance(cause, Exception):
                     raise
-                if self._dialect.error_kind(cause) is not ErrorKind.PASSING:
+                if self._dialect.error_kind(cause) is not ErrorKind.TRANSIENT:
                     raise
             await asyncio.sleep(wait_s)
 

@@ -19,7 +19,7 @@ from zmqchat.store.migrate import SchemaState
 Report = Callable[[str], None]  # receives the progress of a long operation
 
 
-def unreported(_: str) -> None:
+def ignore_progress(_: str) -> None:
     """Ignore progress reports."""
 
 
@@ -53,17 +53,17 @@ class Transactions:
 
     def write(self) -> AbstractContextManager[int]:
         """Run a transaction that excludes erasures; yield its time, commit at the end."""
-        return self._begun(self._statements.share_names)
+        return self._transaction(self._statements.lock_names_shared)
 
     def exclusive(self) -> AbstractContextManager[int]:
         """Run a transaction that excludes all others that write names; see also `write`."""
-        return self._begun(self._statements.lock_names)
+        return self._transaction(self._statements.lock_names)
 
     @contextlib.contextmanager
-    def _begun(self, hold: Callable[[Cursor], None]) -> Iterator[int]:
+    def _transaction(self, lock: Callable[[Cursor], None]) -> Iterator[int]:
         with self.database.connection_context(), self.database.atomic():
             cursor = self.database.cursor()
-            hold(cursor)
+            lock(cursor)
             yield self._clock(cursor)
 
 

@@ -23,8 +23,8 @@ import peewee
 import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.store.batch import Answer, Batch
-from zmqchat.store.dialects.base import MAX_WAIT_S, Clock, Dialect, ErrorKind, waits_s
+from zmqchat.store.batch import Batch, JobResult
+from zmqchat.store.dialects.base import MAX_WAIT_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
 from zmqchat.store.queue import Append, Job, JobQueue
@@ -33,7 +33,7 @@ log = logging.getLogger(__name__)
 
 MAX_BATCH_JOBS = 500  # per commit: messages, read marks and logins
 MAX_BATCH_BYTES = 1024 * 1024
-TAKEN_TRIES = 5  # after so many duplicate-key errors a retry won't help
+MAX_DUPLICATE_KEY_RETRIES = 5  # after this many duplicate-key errors a retry won't help
 
 # A commit waits for the disk: 1 ms on a fast one, 50 ms on a slow one.
 _BUCKETS_S = (0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 5)
@@ -46,11 +46,11 @@ class StoreCounts:
         self._queue = queue
         self.stored = 0  # messages
         self.duplicates = 0  # drafts that were already stored
-        self.refused = 0  # writes that were refused for good
+        self.refused = 0  # writes that were refused permanently
         self.not_stored = 0  # those of them that the database rejected
         self.batches = 0
         self.retries = 0  # attempts after the first one of a batch
-        self.trouble: str | None = None  # why the current batch is being retried
+        self.write_error: str | None = None  # why the current batch is being retried
         self.commit_seconds = prometheus_client.Histogram(
             "zmqchat_commit_seconds",
             "Time from taking a batch of writes to its commit, all tries included.",
@@ -64,7 +64,7 @@ class StoreCounts:
 
 
 class Writer:
-    """Queues writes from the event loop, and commits them in a thread of its own.
+    """Queues writes from the event loop, and commits them in a dedicated thread.
 
     ``ids`` must be set before the first message is queued: they contain the number of the node.
     """
@@ -91,7 +91,7 @@ class Writer:
         self._queue = JobQueue(max_jobs, max_bytes)
         self._waking = False  # a wake is scheduled
         self.counts = StoreCounts(self._queue)
-        self._give_up_at: float | None = None  # of time.monotonic(); set by close
+        self._deadline: float | None = None  # of time.monotonic(); set by close
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
         self._thread.start()
 
@@ -114,11 +114,11 @@ class Writer:
         self._queue.wake()
 
     def close(self, deadline_s: float) -> None:
-        """Finish the queued writes, and refuse as busy what is left at the deadline; blocks.
+        """Finish the queued writes, and refuse the remaining ones as busy at the deadline; blocks.
 
         Don't call this in the event loop's thread, which must receive the results.
         """
-        self._give_up_at = time.monotonic() + deadline_s
+        self._deadline = time.monotonic() + deadline_s
         self._queue.close()
         self._thread.join(deadline_s + MAX_WAIT_S + 2)
         if self._thread.is_alive():
@@ -130,14 +130,14 @@ class Writer:
 
     def _run(self) -> None:
         while jobs := self._queue.take(MAX_BATCH_JOBS, MAX_BATCH_BYTES):
-            self._give_ids(jobs)
+            self._assign_ids(jobs)
             with self.counts.commit_seconds.time():
                 self._write(jobs)
             self.counts.batches += 1
             self._queue.finished(jobs)
         self._disconnect()
 
-    def _give_ids(self, jobs: Sequence[Job]) -> None:
+    def _assign_ids(self, jobs: Sequence[Job]) -> None:
         drafts = [job for job in jobs if isinstance(job, Append)]
         if drafts and self.ids is not None:
             # This machine's clock is good enough, and needs no query: ids must be unique and
@@ -146,57 +146,60 @@ class Writer:
             for job, message_id in zip(drafts, ids, strict=True):
                 job.id = message_id
 
-    def _write(self, jobs: Sequence[Job], *, tried_before: bool = False) -> None:
+    def _write(self, jobs: Sequence[Job], *, is_retry: bool = False) -> None:
         try:
-            answers = self._commit(jobs, tried_before=tried_before)
+            results = self._commit(jobs, is_retry=is_retry)
         except Exception:
             if len(jobs) > 1:
                 middle = len(jobs) // 2
-                self._write(jobs[:middle], tried_before=True)
-                self._write(jobs[middle:], tried_before=True)
+                self._write(jobs[:middle], is_retry=True)
+                self._write(jobs[middle:], is_retry=True)
                 return
             # This also catches bugs in this module, which must not stop the writer.
             log.exception("database %s rejected a write, will not retry", self._dialect.where)
-            answers = _refusals(jobs, ErrorCode.NOT_STORED)
+            results = _refusals(jobs, ErrorCode.NOT_STORED)
             self.counts.refused += 1
             self.counts.not_stored += 1
-        self._answer(jobs, answers)
+        self._post_results(jobs, results)
 
-    def _commit(self, jobs: Sequence[Job], *, tried_before: bool) -> list[Answer]:
+    def _commit(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         """Commit these jobs together, with retries; raise permanent errors."""
-        waits, started = waits_s(), time.monotonic()
+        delays, started = retry_delays_s(), time.monotonic()
         tries: collections.Counter[ErrorKind] = collections.Counter()
-        while not self._out_of_time():
+        while not self._past_deadline():
             try:
-                answers = self._attempt(jobs, tried_before=tried_before)
+                results = self._attempt(jobs, is_retry=is_retry)
             except Exception as error:
                 kind = self._dialect.error_kind(error)
                 tries[kind] += 1
-                if kind is ErrorKind.REFUSED or tries[ErrorKind.TAKEN] > TAKEN_TRIES:
+                if (
+                    kind is ErrorKind.PERMANENT
+                    or tries[ErrorKind.DUPLICATE_KEY] > MAX_DUPLICATE_KEY_RETRIES
+                ):
                     raise
                 cause = self._dialect.explain(error)
-                if kind is ErrorKind.PASSING and tries[kind] == 1:
+                if kind is ErrorKind.TRANSIENT and tries[kind] == 1:
                     log.warning(
                         "cannot write to database %s, will retry: %s", self._dialect.where, cause
                     )
-                self.counts.trouble = f"writes fail, retrying: {cause}"
+                self.counts.write_error = f"writes fail, retrying: {cause}"
             else:
-                if tries[ErrorKind.PASSING]:
+                if tries[ErrorKind.TRANSIENT]:
                     lasted_s = time.monotonic() - started
                     log.info(
                         "database %s accepts writes again after %.1f s",
                         self._dialect.where,
                         lasted_s,
                     )
-                self.counts.trouble = None
-                return answers
+                self.counts.write_error = None
+                return results
             self.counts.retries += 1
-            tried_before = True
-            time.sleep(next(waits))
+            is_retry = True
+            time.sleep(next(delays))
         return _refusals(jobs, ErrorCode.BUSY, "the node is shutting down")
 
-    def _attempt(self, jobs: Sequence[Job], *, tried_before: bool) -> list[Answer]:
-        batch = Batch(jobs, self._name_hash, self._events, self._give_ids)
+    def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
+        batch = Batch(jobs, self._name_hash, self._events, self._assign_ids)
         database, has_begun = self.database, False
         try:
             database.connect(reuse_if_open=True)
@@ -204,7 +207,7 @@ class Writer:
             has_begun = True
             cursor = database.cursor()
             self._now_ms = max(self._now_ms, self._clock(cursor))
-            batch.write(cursor, self._dialect.statements, self._now_ms, tried_before=tried_before)
+            batch.write(cursor, self._dialect.statements, self._now_ms, is_retry=is_retry)
             database.commit()
         except BaseException as error:
             self._roll_back(error, has_begun=has_begun)
@@ -212,7 +215,7 @@ class Writer:
         self.counts.stored += batch.stored
         self.counts.duplicates += batch.duplicates
         self.counts.refused += batch.refused
-        return batch.answers
+        return batch.results
 
     def _roll_back(self, error: BaseException, *, has_begun: bool) -> None:
         if not has_begun or (isinstance(error, Exception) and self._dialect.lost(error)):
@@ -227,26 +230,26 @@ class Writer:
         with contextlib.suppress(peewee.PeeweeException):
             self.database.close()
 
-    def _out_of_time(self) -> bool:
-        return self._give_up_at is not None and time.monotonic() > self._give_up_at
+    def _past_deadline(self) -> bool:
+        return self._deadline is not None and time.monotonic() > self._deadline
 
-    def _answer(self, jobs: Sequence[Job], answers: Sequence[Answer]) -> None:
+    def _post_results(self, jobs: Sequence[Job], results: Sequence[JobResult]) -> None:
         try:
-            self._loop.call_soon_threadsafe(_hand_out, jobs, answers)
+            self._loop.call_soon_threadsafe(_run_callbacks, jobs, results)
         except RuntimeError:  # the loop was closed before the store
             log.exception("event loop is closed, discarded the results of %d writes", len(jobs))
 
 
-def _hand_out(jobs: Sequence[Job], answers: Sequence[Answer]) -> None:
+def _run_callbacks(jobs: Sequence[Job], results: Sequence[JobResult]) -> None:
     """Call the callback of each job, in the event loop's thread."""
-    for job, answer in zip(jobs, answers, strict=True):
+    for job, result in zip(jobs, results, strict=True):
         try:
-            job.done(answer)
+            job.done(result)
         except Exception:  # a bug in one callback must not affect the others
             log.exception("the callback of a write failed")
 
 
-def _refusals(jobs: Sequence[Job], code: ErrorCode, detail: str = "") -> list[Answer]:
+def _refusals(jobs: Sequence[Job], code: ErrorCode, detail: str = "") -> list[JobResult]:
     return [
         Refused(code, detail, job.draft.client_id) if isinstance(job, Append) else None
         for job in jobs

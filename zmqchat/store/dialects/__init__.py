@@ -11,7 +11,7 @@ from zmqchat.config.database_url import SCHEMES
 from zmqchat.errors import StartError
 from zmqchat.store.dialects.base import Dialect
 
-PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # nosec B105 # noqa: S105 - the name of it; a server's password
+PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # nosec B105 # noqa: S105 - a variable name, not a password
 
 
 def dialect_of(url: str) -> Dialect:
@@ -21,13 +21,13 @@ def dialect_of(url: str) -> Dialect:
     """
     scheme = urlsplit(url).scheme
     if scheme == "sqlite":
-        from zmqchat.store.dialects.sqlite import SqliteDialect  # noqa: PLC0415 - only what is used is loaded
+        from zmqchat.store.dialects.sqlite import SqliteDialect  # noqa: PLC0415 - loaded on demand
 
         return SqliteDialect(**db_url.parse(url))
     if scheme not in SCHEMES:
         raise StartError(f"database {scheme}: expected one of mariadb:, mysql:, sqlite:")
     try:
-        from zmqchat.store.dialects.mysql import MysqlDialect  # noqa: PLC0415 - only what is used is loaded
+        from zmqchat.store.dialects.mysql import MysqlDialect  # noqa: PLC0415 - loaded on demand
     except ImportError as error:
         raise StartError(
             f"a database on a MySQL or MariaDB server needs zmqchat[mysql]: {error}"

@@ -13,7 +13,7 @@ import peewee
 from zmqchat.errors import StartError
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.mesh_frames import Audience
-from zmqchat.store.bigrams import Wanted
+from zmqchat.store.bigrams import SearchQuery
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FileRow, MessageRow, make_case
 
@@ -25,16 +25,16 @@ Clock = Callable[[Cursor], int]  # returns the time for timestamps, milliseconds
 class ErrorKind(enum.Enum):
     """The kind of a database error, which decides how a write continues."""
 
-    PASSING = "temporary, such as a deadlock, a lost connection or a full disk: retry later"
-    TAKEN = "duplicate key, just stored by another process: look it up, then retry"
-    REFUSED = "permanent: something in the batch can never be stored"
+    TRANSIENT = "temporary, such as a deadlock, a lost connection or a full disk: retry later"
+    DUPLICATE_KEY = "duplicate key, just stored by another process: look it up, then retry"
+    PERMANENT = "permanent: something in the batch can never be stored"
 
 
 FIRST_WAIT_S = 0.005
 MAX_WAIT_S = 0.5
 
 
-def waits_s() -> Iterator[float]:
+def retry_delays_s() -> Iterator[float]:
     """Yield the pause before each retry, doubled every time."""
     wait_s = FIRST_WAIT_S
     while True:
@@ -43,23 +43,25 @@ def waits_s() -> Iterator[float]:
 
 
 # Identifies a message that is sent again: conversation, author, client id.
-Key = tuple[str, str, str]
+MessageKey = tuple[str, str, str]
 
 # A row for the table message, a plain tuple because there are many.
-NewRow = tuple[int, int, int, str, str | None, str, str, str | None, str, int, str, str | None]
+NewMessageRow = tuple[
+    int, int, int, str, str | None, str, str, str | None, str, int, str, str | None
+]
 _NEW_ROW = (
     "id, conversation_id, seq, author, client_id, sender, receiver, agent, msg, create_time, kind,"
     " file"
 )
 
 
-def insert_message(mark: str) -> str:
-    """Build the INSERT of messages for `for_rows`; ``mark`` is the placeholder of a value."""
-    values = ",".join([mark] * len(_NEW_ROW.split(",")))
+def insert_message(placeholder: str) -> str:
+    """Build the INSERT of messages for `for_rows`, with the driver's ``placeholder``."""
+    values = ",".join([placeholder] * len(_NEW_ROW.split(",")))
     return f"INTO message ({_NEW_ROW}, audience) VALUES [({values},{Audience.ALL:d})]"
 
 
-def for_rows(sql: str, rows: int, between: str = ",") -> str:
+def for_rows(sql: str, rows: int, separator: str = ",") -> str:
     """Build a statement for a number of rows: the part in brackets is repeated for each.
 
     >>> for_rows("DELETE FROM file WHERE id IN ([?])", 3)
@@ -67,21 +69,21 @@ def for_rows(sql: str, rows: int, between: str = ",") -> str:
     """
     before, _, rest = sql.partition("[")
     row, _, after = rest.partition("]")
-    return before + between.join([row] * rows) + after
+    return before + separator.join([row] * rows) + after
 
 
 def one_column(values: Iterable[Any]) -> list[tuple[Any]]:
     return [(value,) for value in values]
 
 
-class FileUse(NamedTuple):
+class FileAttachment(NamedTuple):
     """The assignment of a file to a message."""
 
     message: int
     file: int
 
 
-class HeadRise(NamedTuple):
+class HeadUpdate(NamedTuple):
     """The change of a conversation's head by a batch; it creates the conversation if necessary.
 
     A read mark that is at the head is raised by its number here: the own messages of a reader who
@@ -99,7 +101,7 @@ class HeadRise(NamedTuple):
     waited_since: int | None  # 0: the desk's first answer in the batch, which ends any wait
 
 
-class Head(NamedTuple):
+class HeadRow(NamedTuple):
     """The row of a conversation inside the transaction."""
 
     id: int
@@ -119,7 +121,7 @@ class Head(NamedTuple):
         return make_case(*self[5:11])
 
 
-HEAD_COLUMNS = ", ".join(Head._fields)
+HEAD_COLUMNS = ", ".join(HeadRow._fields)
 
 
 class Marks(NamedTuple):
@@ -160,15 +162,15 @@ class NewLogin(NamedTuple):
     incarnation: int
 
 
-def insert_waits(mark: str) -> str:
+def insert_waits(placeholder: str) -> str:
     """Build the INSERT of waits; see `insert_message`."""
-    values = ",".join([mark] * len(NewWait._fields))
+    values = ",".join([placeholder] * len(NewWait._fields))
     return f"INTO ended_wait ({', '.join(NewWait._fields)}) VALUES [({values})]"
 
 
-def insert_events(mark: str) -> str:
+def insert_events(placeholder: str) -> str:
     """Build the INSERT of events; see `insert_message`."""
-    values = ",".join([mark] * len(NewEvent._fields))
+    values = ",".join([placeholder] * len(NewEvent._fields))
     return f"INTO event ({', '.join(NewEvent._fields)}, tries) VALUES [({values},0)]"
 
 
@@ -178,14 +180,14 @@ class Statements(Protocol):
     Their number does not grow with the batch (with SQLite logarithmically), and each finds its rows
     by an index. On a server, where batches of several nodes run at the same time, rows are locked
     in the order of their keys, logins before conversations, which prevents deadlocks. A transaction
-    that writes names of people must first call `share_names`, and an erasure `lock_names`: so an
-    erasure never misses a name that is being written.
+    that writes names of people must first call `lock_names_shared`, and an erasure `lock_names`: so
+    an erasure never misses a name that is being written.
     """
 
     def now_ms(self, cursor: Cursor) -> int:
         """Return the time for timestamps in ms since 1970, from the server if there is one."""
 
-    def share_names(self, cursor: Cursor) -> None:
+    def lock_names_shared(self, cursor: Cursor) -> None:
         """Block erasures until the end of the transaction; others may write names concurrently."""
 
     def lock_names(self, cursor: Cursor) -> None:
@@ -199,28 +201,28 @@ class Statements(Protocol):
     def by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         """Return the messages with these ids."""
 
-    def by_key(self, cursor: Cursor, keys: Sequence[Key]) -> list[MessageRow]:
+    def by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         """Return the messages with these keys."""
 
-    def hold(self, cursor: Cursor, customers: Sequence[str]) -> None:
+    def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
         """Lock the conversations of these customers until the end, in this order."""
 
-    def raise_heads(self, cursor: Cursor, rises: Sequence[HeadRise]) -> None:
-        """Raise the heads in this order, and lock their rows until the end."""
+    def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
+        """Advance the heads in this order, and lock their rows until the end."""
 
-    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[Head]:
+    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         """Return the existing conversations of these customers."""
 
     def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         """Delete new conversations without messages, by id."""
 
-    def insert(self, cursor: Cursor, rows: Sequence[NewRow]) -> None:
+    def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         """Store messages."""
 
     def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         """Return the existing files with these keys, and lock them until the end."""
 
-    def use_files(self, cursor: Cursor, uses: Sequence[FileUse]) -> None:
+    def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         """Assign files to messages; their rows are already locked."""
 
     def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
@@ -236,7 +238,7 @@ class Statements(Protocol):
         """Return the newest logins of these users, and lock them until the end."""
 
     def log_in(self, cursor: Cursor, rows: Sequence[NewLogin]) -> None:
-        """Raise the epoch of each row's user by one, in this order; users may occur repeatedly."""
+        """Increment the epoch of each row's user, in this order; users may occur repeatedly."""
 
 
 class SearchStatements(Protocol):
@@ -245,13 +247,15 @@ class SearchStatements(Protocol):
     share: float  # the part of its time that a node may spend on indexing
     scans_first: int  # the number of newest messages that are scanned without the index
 
-    def candidates(self, wanted: Wanted, before: int, limit: int) -> tuple[str, tuple[Any, ...]]:
+    def candidates(
+        self, terms: SearchQuery, before: int, limit: int
+    ) -> tuple[str, tuple[Any, ...]]:
         """Build the query for ids of possible matches below ``before``, newest first.
 
         The result contains all matches, and may contain other messages.
         """
 
-    def held(self, query: Any, *, shared: bool) -> Any:
+    def locking(self, query: Any, *, shared: bool) -> Any:
         """Make a peewee query lock its rows until the end, exclusively or ``shared``."""
 
 
@@ -272,7 +276,7 @@ class Dialect(Protocol):
         With ``patient`` statements may take any time, for example to change a large table, as long
         as the server still answers other connections. Otherwise the connection is lost if the
         server does not answer for some seconds, and long queries are cancelled. ``begin`` requires
-        ``for_writing``, and waits a while for its turn.
+        ``for_writing``, and waits briefly for the write lock.
         """
 
     def prepare(self) -> None:

@@ -33,12 +33,12 @@ from zmqchat.store.dialects.mysql_sql import MysqlSearch, MysqlStatements
 
 log = logging.getLogger(__name__)
 
-CONNECT_PATIENCE_S = 5
+CONNECT_TIMEOUT_S = 5
 ANSWER_PATIENCE_S = 5  # without an answer for longer, the connection is lost
-QUERY_S = 3  # limit for queries of nodes; pages wait longer before they ask another node
-MIGRATION_PATIENCE_S = 60
-LEAVING_S = 10  # until the server has forgotten a connection that was closed
-OLDEST = {"MariaDB": (10, 4), "MySQL": (8, 0)}
+QUERY_TIMEOUT_S = 3  # limit for queries of nodes; pages wait longer before they ask another node
+MIGRATION_LOCK_TIMEOUT_S = 60
+DISCONNECT_TIMEOUT_S = 10  # until the server has forgotten a connection that was closed
+MIN_VERSIONS = {"MariaDB": (10, 4), "MySQL": (8, 0)}
 # A batch has at most 1 MiB plus one message; escaping and encoding may triple that.
 MIN_PACKET_BYTES = 4 * 1024 * 1024
 
@@ -67,7 +67,7 @@ _LOST = frozenset(
     }
 )
 _TIMED_OUT = frozenset({1969, 3024})  # a query, by the limit of MariaDB or MySQL
-_PASSING = (
+_TRANSIENT = (
     _LOST
     | _TIMED_OUT
     | {
@@ -100,7 +100,7 @@ _PASSING = (
         3572,  # rows locked by another transaction
     }
 )
-_TAKEN = frozenset({1062, 1586})
+_DUPLICATE_KEY = frozenset({1062, 1586})
 _ACCESS_DENIED = 1045
 _ERRORS: tuple[type[Exception], ...] = (peewee.PeeweeException, pymysql.Error)
 
@@ -135,22 +135,22 @@ class MysqlDialect:
             password=self._password,
             charset="utf8mb4",
             collation="utf8mb4_bin",
-            connect_timeout=CONNECT_PATIENCE_S,
-            answer_s=ANSWER_PATIENCE_S,
+            connect_timeout=CONNECT_TIMEOUT_S,
+            response_timeout_s=ANSWER_PATIENCE_S,
             patient=patient,
-            query_s=None if patient or for_writing else QUERY_S,
-            **_place(self._url),
+            query_timeout_s=None if patient or for_writing else QUERY_TIMEOUT_S,
+            **_connection_options(self._url),
         )
 
     def prepare(self) -> None:
         with self._connected() as database:
-            asked = "SELECT VERSION(), @@max_allowed_packet"
-            version, packet = database.execute_sql(asked).fetchone()
+            query = "SELECT VERSION(), @@max_allowed_packet"
+            version, packet = database.execute_sql(query).fetchone()
             warnings = self.warnings(database)
         kind = "MariaDB" if "mariadb" in version.lower() else "MySQL"
-        oldest = OLDEST[kind]
-        if tuple(map(int, re.findall(r"\d+", version)[:2])) < oldest:
-            expected = ".".join(map(str, oldest))
+        minimum = MIN_VERSIONS[kind]
+        if tuple(map(int, re.findall(r"\d+", version)[:2])) < minimum:
+            expected = ".".join(map(str, minimum))
             raise StartError(
                 f"database {self.where}: {kind} {version}; expected {expected} or later"
             )
@@ -172,11 +172,13 @@ class MysqlDialect:
     def _locked(self) -> Iterator[Database]:
         with self._connected() as database:
             name = f"zmqchat.{self._url.name}"[:64]
-            asked = database.execute_sql("SELECT GET_LOCK(%s, %s)", (name, MIGRATION_PATIENCE_S))
-            if asked.fetchone() != (1,):
+            query = database.execute_sql(
+                "SELECT GET_LOCK(%s, %s)", (name, MIGRATION_LOCK_TIMEOUT_S)
+            )
+            if query.fetchone() != (1,):
                 raise StartError(
                     f"another process has held the lock {name} of {self.where} for"
-                    f" {MIGRATION_PATIENCE_S} s"
+                    f" {MIGRATION_LOCK_TIMEOUT_S} s"
                 )
             yield database
 
@@ -184,9 +186,9 @@ class MysqlDialect:
     def exclusive(self) -> Iterator[None]:
         """Hold the lock that nodes need to start, and wait for other connections; see `Dialect`."""
         with self._locked() as database:
-            give_up_at = time.monotonic() + LEAVING_S
-            while users := self._others(database):
-                if time.monotonic() > give_up_at:
+            deadline = time.monotonic() + DISCONNECT_TIMEOUT_S
+            while users := self._other_connections(database):
+                if time.monotonic() > deadline:
                     raise StartError(
                         f"database {self.where}: is in use, by {', '.join(users)}; stop all nodes"
                         " first"
@@ -194,7 +196,7 @@ class MysqlDialect:
                 time.sleep(0.1)
             yield
 
-    def _others(self, database: Database) -> list[str]:
+    def _other_connections(self, database: Database) -> list[str]:
         """List other connections to the database, as far as its user may see them."""
         (own,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
         others = {
@@ -220,9 +222,9 @@ class MysqlDialect:
     def warnings(self, database: Database) -> list[str]:
         found = dict(database.execute_sql("SHOW VARIABLES"))
         found |= dict(database.execute_sql("SHOW STATUS LIKE 'wsrep_cluster_size'"))
-        return list(_dangers(found))
+        return list(_unsafe_settings(found))
 
-    def free_bytes(self, database: Database) -> int | None:  # noqa: ARG002 - the protocol's
+    def free_bytes(self, database: Database) -> int | None:  # noqa: ARG002 - Dialect API
         """Return None: only the server knows its disk."""
         return None
 
@@ -233,10 +235,10 @@ class MysqlDialect:
         text = error_text(error)
         if _code(error) != _ACCESS_DENIED:
             return text
-        what = "wrong user or password; check" if self._password else "no password was given; set"
-        return f"{text}; {what} ZMQCHAT_DB_PASSWORD"
+        hint = "wrong user or password; check" if self._password else "no password was given; set"
+        return f"{text}; {hint} ZMQCHAT_DB_PASSWORD"
 
-    def unused_bytes(self, database: Database) -> int:  # noqa: ARG002 - the protocol's
+    def unused_bytes(self, database: Database) -> int:  # noqa: ARG002 - Dialect API
         """Return 0: `compact` is not supported."""
         return 0
 
@@ -247,20 +249,20 @@ class MysqlDialect:
 
     def error_kind(self, error: Exception) -> ErrorKind:
         code = _code(error)
-        if code in _TAKEN:
-            return ErrorKind.TAKEN
-        return ErrorKind.PASSING if code in _PASSING else ErrorKind.REFUSED
+        if code in _DUPLICATE_KEY:
+            return ErrorKind.DUPLICATE_KEY
+        return ErrorKind.TRANSIENT if code in _TRANSIENT else ErrorKind.PERMANENT
 
     def lost(self, error: Exception) -> bool:
         return _code(error) in _LOST
 
     def timed_out(self, error: Exception) -> bool:
         # The driver has no error code for a timeout while reading.
-        was_silent = isinstance(getattr(error, "orig", error).__context__, TimeoutError)
-        return was_silent or _code(error) in _TIMED_OUT
+        read_timed_out = isinstance(getattr(error, "orig", error).__context__, TimeoutError)
+        return read_timed_out or _code(error) in _TIMED_OUT
 
 
-def _dangers(found: Mapping[str, str]) -> Iterator[str]:
+def _unsafe_settings(found: Mapping[str, str]) -> Iterator[str]:
     """Yield the problems of a server's variables; each kind of server has only some of them."""
     synced = ["innodb_flush_log_at_trx_commit"]
     if found["log_bin"] == "ON":  # then commits missing in the binary log are undone after a crash
@@ -292,17 +294,16 @@ def _code(error: Exception) -> int | None:
     return None
 
 
-def _place(url: ServerUrl) -> dict[str, Any]:
-    place: dict[str, Any] = {"host": url.host, "port": url.port}
+def _connection_options(url: ServerUrl) -> dict[str, Any]:
+    options: dict[str, Any] = {"host": url.host, "port": url.port}
     if url.socket is not None:
-        place["unix_socket"] = url.socket
+        options["unix_socket"] = url.socket
     if url.ssl_ca is None and (url.socket or Address(url.host, url.port).is_loopback):
-        place["ssl_disabled"] = (
-            True  # local connection; otherwise TLS is used if the server supports it
-        )
+        # A local connection; otherwise TLS is used if the server supports it.
+        options["ssl_disabled"] = True
     elif url.ssl_ca is not None:
-        place |= {"ssl_ca": url.ssl_ca, "ssl_verify_cert": True}
-        place |= {"ssl_verify_identity": url.ssl_verify_identity}
+        options |= {"ssl_ca": url.ssl_ca, "ssl_verify_cert": True}
+        options |= {"ssl_verify_identity": url.ssl_verify_identity}
     if url.ssl_cert is not None:
-        place |= {"ssl_cert": url.ssl_cert, "ssl_key": url.ssl_key}
-    return place
+        options |= {"ssl_cert": url.ssl_cert, "ssl_key": url.ssl_key}
+    return options

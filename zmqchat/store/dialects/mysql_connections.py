@@ -12,23 +12,23 @@ import peewee
 import pymysql
 from pymysql.constants import CR
 
-LOCK_PATIENCE_S = 2  # how long to wait for locked rows; the writer retries afterwards
-PROBE_EVERY_S = 5.0
-MAX_SILENT_PROBES = 2  # in a row: a single one may fail because the server is very busy
+LOCK_TIMEOUT_S = 2  # how long to wait for locked rows; the writer retries afterwards
+PROBE_INTERVAL_S = 5.0
+MAX_FAILED_PROBES = 2  # in a row: a single one may fail because the server is very busy
 
 _SETTINGS = (
     "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED",
     "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', time_zone = '+00:00',"
-    f" innodb_lock_wait_timeout = {LOCK_PATIENCE_S}, lock_wait_timeout = {LOCK_PATIENCE_S}",
+    f" innodb_lock_wait_timeout = {LOCK_TIMEOUT_S}, lock_wait_timeout = {LOCK_TIMEOUT_S}",
 )
 
 
 class ServerDatabase(peewee.MySQLDatabase):
     """A database with the same settings and timeouts for all its connections.
 
-    A connection is lost if the server does not answer for ``answer_s``. With ``patient`` this holds
-    only while connecting: a statement may then take hours, as long as the server answers a `Watch`.
-    The server cancels queries that take longer than ``query_s``.
+    A connection is lost if the server does not answer for ``response_timeout_s``. With ``patient``
+    this holds only while connecting: a statement may then take hours, as long as the server answers
+    probes. The server cancels queries that take longer than ``query_timeout_s``.
     """
 
     # A message may have 64 KiB, one byte more than MySQL's TEXT.
@@ -39,44 +39,48 @@ class ServerDatabase(peewee.MySQLDatabase):
         self,
         name: str,
         *,
-        answer_s: float,
+        response_timeout_s: float,
         patient: bool = False,
-        query_s: float | None = None,
+        query_timeout_s: float | None = None,
         **options: Any,
     ) -> None:
         self._patient = patient
-        self._query_s = query_s
-        self._watches: dict[Any, Watch] = {}  # by connection
-        super().__init__(name, read_timeout=answer_s, write_timeout=answer_s, **options)
+        self._query_timeout_s = query_timeout_s
+        self._watchdogs: dict[Any, ConnectionWatchdog] = {}  # by connection
+        super().__init__(
+            name, read_timeout=response_timeout_s, write_timeout=response_timeout_s, **options
+        )
 
     def _connect(self) -> Any:
-        connection = super()._connect()  # type: ignore[misc]  # peewee's, if without a type
+        connection = super()._connect()  # type: ignore[misc]  # untyped in peewee
         try:
             with connection.cursor() as cursor:
                 for statement in _SETTINGS:
                     cursor.execute(statement)
-                if self._query_s is not None:
-                    cursor.execute(_query_limit(connection.get_server_info(), self._query_s))
+                if self._query_timeout_s is not None:
+                    cursor.execute(
+                        _query_limit(connection.get_server_info(), self._query_timeout_s)
+                    )
             if self._patient:
-                self._watches[connection] = Watch(connection, super()._connect)  # type: ignore[misc]
+                self._watchdogs[connection] = ConnectionWatchdog(connection, super()._connect)  # type: ignore[misc]
         except BaseException:
             connection.close()
             raise
         return connection
 
     def _close(self, connection: Any) -> None:
-        if (watch := self._watches.pop(connection, None)) is not None:
-            watch.stop()
+        if (watchdog := self._watchdogs.pop(connection, None)) is not None:
+            watchdog.stop()
         super()._close(connection)  # type: ignore[misc]
 
 
-def _query_limit(version: str, query_s: float) -> str:
+def _query_limit(version: str, query_timeout_s: float) -> str:
     if "mariadb" in version.lower():
-        return f"SET SESSION max_statement_time = {query_s}"
-    return f"SET SESSION max_execution_time = {query_s * 1000:.0f}"
+        return f"SET SESSION max_statement_time = {query_timeout_s}"
+    return f"SET SESSION max_execution_time = {query_timeout_s * 1000:.0f}"
 
 
-class Watch:
+class ConnectionWatchdog:
     """Removes the timeout of a connection, and closes it when its server stops answering.
 
     On the waiting connection, a long statement and a server that hangs look the same. So a thread
@@ -86,7 +90,7 @@ class Watch:
     def __init__(self, connection: Any, connect: Callable[[], Any]) -> None:
         with connection.cursor() as cursor:
             cursor.execute("SELECT CONNECTION_ID()")  # a proxy may have sent another number
-            (self._number,) = cursor.fetchone()
+            (self._connection_id,) = cursor.fetchone()
         # PyMySQL has no public way to change timeouts, or to interrupt a reading thread.
         connection._read_timeout = connection._write_timeout = None  # noqa: SLF001
         self._socket: socket.socket = connection._sock  # noqa: SLF001
@@ -98,19 +102,19 @@ class Watch:
         self._stopped.set()
 
     def _run(self) -> None:
-        silent = 0
-        while not self._stopped.wait(0 if silent else PROBE_EVERY_S):
-            silent = 0 if self._is_served() else silent + 1
-            if silent == MAX_SILENT_PROBES:
+        failures = 0
+        while not self._stopped.wait(0 if failures else PROBE_INTERVAL_S):
+            failures = 0 if self._is_alive() else failures + 1
+            if failures == MAX_FAILED_PROBES:
                 with contextlib.suppress(OSError):  # it was closed just now
                     self._socket.shutdown(socket.SHUT_RDWR)
                 return
 
-    def _is_served(self) -> bool:
+    def _is_alive(self) -> bool:
         try:
             with contextlib.closing(self._connect()) as probe, probe.cursor() as cursor:
                 cursor.execute("SHOW PROCESSLIST")
-                return any(row[0] == self._number for row in cursor.fetchall())
+                return any(row[0] == self._connection_id for row in cursor.fetchall())
         except pymysql.Error as error:
             # An error such as "too many connections" is an answer, too.
             code = error.args[0] if error.args else None

@@ -1,4 +1,4 @@
-# ruff: noqa: S608 - nothing but placeholders is put into the SQL; the same answers each B608
+# ruff: noqa: S608 - nothing but placeholders is put into the SQL; this also covers each B608
 """The SQL of batches and of searches for MySQL and MariaDB.
 
 Each statement handles all rows at once. Every table has an index hint: for a small table, or with
@@ -16,18 +16,18 @@ import itertools
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from zmqchat.store.bigrams import Wanted, bigrams_of, code_of
+from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of
 from zmqchat.store.dialects.base import (
     HEAD_COLUMNS,
     Cursor,
-    FileUse,
-    Head,
-    HeadRise,
-    Key,
+    FileAttachment,
+    HeadRow,
+    HeadUpdate,
     Marks,
+    MessageKey,
     NewEvent,
     NewLogin,
-    NewRow,
+    NewMessageRow,
     NewWait,
     for_rows,
     insert_events,
@@ -48,7 +48,7 @@ class MysqlStatements:
         cursor.execute("SELECT CAST(UNIX_TIMESTAMP(NOW(3)) * 1000 AS SIGNED)")
         return int(cursor.fetchone()[0])
 
-    def share_names(self, cursor: Cursor) -> None:
+    def lock_names_shared(self, cursor: Cursor) -> None:
         """Lock the row of the hash key of erased names in share mode."""
         cursor.execute(f"{_ERASE_KEY} LOCK IN SHARE MODE", (ERASE_KEY,))
 
@@ -68,8 +68,8 @@ class MysqlStatements:
             "SELECT name_hash FROM erasure FORCE INDEX (erasure_name_hash)"
             " WHERE name_hash IN ([%s]) AND erased_at > 0"
         )
-        asked = ((disabled, names), (erased, hashes))
-        parts = [for_rows(sql, len(texts)) for sql, texts in asked if texts]
+        queries = ((disabled, names), (erased, hashes))
+        parts = [for_rows(sql, len(texts)) for sql, texts in queries if texts]
         if not parts:
             return set()
         cursor.execute(" UNION ALL ".join(parts), (*names, *hashes))
@@ -83,7 +83,7 @@ class MysqlStatements:
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, one_column(ids))]
 
-    def by_key(self, cursor: Cursor, keys: Sequence[Key]) -> list[MessageRow]:
+    def by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         """Return the messages with these keys.
 
         This takes two steps, because the index needs all parts of a key in one table.
@@ -102,11 +102,11 @@ class MysqlStatements:
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, known)]
 
-    def hold(self, cursor: Cursor, customers: Sequence[str]) -> None:
+    def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
         """Lock the existing rows; the index returns them in the order of the names."""
         _execute(cursor, f"{_HEADS} FOR UPDATE", one_column(customers))
 
-    def raise_heads(self, cursor: Cursor, rises: Sequence[HeadRise]) -> None:
+    def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
         sql = (
             "INSERT INTO conversation"
             " (customer, last_seq, customer_read_seq, desk_read_seq, updated_at,"
@@ -127,15 +127,15 @@ class MysqlStatements:
             " COALESCE(waiting_since, VALUES(waiting_since))),"
             " assignee = COALESCE(assignee, VALUES(assignee))"
         )
-        _execute(cursor, sql, rises)
+        _execute(cursor, sql, updates)
 
-    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[Head]:
-        return [Head._make(row) for row in _execute(cursor, _HEADS, one_column(customers))]
+    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
+        return [HeadRow._make(row) for row in _execute(cursor, _HEADS, one_column(customers))]
 
     def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([%s])", one_column(conversations))
 
-    def insert(self, cursor: Cursor, rows: Sequence[NewRow]) -> None:
+    def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         _execute(cursor, f"INSERT {insert_message('%s')}", rows)
 
     def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
@@ -145,13 +145,13 @@ class MysqlStatements:
         )
         return [FileRow._make(row) for row in _execute(cursor, sql, one_column(keys))]
 
-    def use_files(self, cursor: Cursor, uses: Sequence[FileUse]) -> None:
+    def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         sql = (
             "UPDATE ([SELECT %s AS message, %s AS id]) marks"
             " STRAIGHT_JOIN file f FORCE INDEX (PRIMARY) ON f.id = marks.id"
             " SET f.message = marks.message"
         )
-        _execute(cursor, sql, uses, " UNION ALL ")
+        _execute(cursor, sql, attachments, " UNION ALL ")
 
     def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
         sql = (
@@ -193,13 +193,13 @@ _HEADS = (
 
 
 def _execute(
-    cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]], between: str = ","
+    cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]], separator: str = ","
 ) -> list[tuple[Any, ...]]:
     """Run a statement over all rows, if there are any; see `for_rows`."""
     if not rows:
         return []
     values = tuple(itertools.chain.from_iterable(rows))
-    cursor.execute(for_rows(sql, len(rows), between), values)
+    cursor.execute(for_rows(sql, len(rows), separator), values)
     return list(cursor.fetchall())
 
 
@@ -212,8 +212,10 @@ class MysqlSearch:
     share = 0.25  # writers don't block each other
     scans_first = 1000
 
-    def candidates(self, wanted: Wanted, before: int, limit: int) -> tuple[str, tuple[Any, ...]]:
-        expression = " ".join(token for run in wanted.selective_runs for token in _tokens(run))
+    def candidates(
+        self, terms: SearchQuery, before: int, limit: int
+    ) -> tuple[str, tuple[Any, ...]]:
+        expression = " ".join(token for run in terms.selective_runs for token in _tokens(run))
         sql = (
             "SELECT message FROM search_text"
             " WHERE MATCH(tokens) AGAINST (%s IN BOOLEAN MODE) AND message < %s"
@@ -221,7 +223,7 @@ class MysqlSearch:
         )
         return sql, (expression, before, limit)
 
-    def held(self, query: Any, *, shared: bool) -> Any:
+    def locking(self, query: Any, *, shared: bool) -> Any:
         return query.for_update("LOCK IN SHARE MODE" if shared else True)
 
 

@@ -35,21 +35,21 @@ from zmqchat.store.dialects.base import (
 from zmqchat.store.dialects.mounts import network_file_system, read_mounts
 from zmqchat.store.dialects.sqlite_sql import SqliteSearch, SqliteStatements
 
-TURN_S = 0.0002  # between two attempts to get the write lock
-PATIENCE_S = 2.0  # timeout for the write lock; the writer retries afterwards, others give up
-READ_PATIENCE_S = 5  # timeout of a read, for example while the file is being recovered
-MIGRATION_PATIENCE_S = 60.0
-OLDEST_SQLITE = (3, 33)  # the first one with UPDATE … FROM
+LOCK_POLL_INTERVAL_S = 0.0002  # between two attempts to get the write lock
+LOCK_TIMEOUT_S = 2.0  # timeout for the write lock; the writer retries afterwards, others give up
+READ_TIMEOUT_S = 5  # timeout of a read, for example while the file is being recovered
+MIGRATION_LOCK_TIMEOUT_S = 60.0
+MIN_SQLITE_VERSION = (3, 33)  # the first one with UPDATE … FROM
 
-FULL_BYTES = 10_000_000  # the write-ahead log alone takes some MB
+MIN_FREE_BYTES = 10_000_000  # the write-ahead log alone takes some MB
 
 _PRAGMAS = {
     "synchronous": "FULL",  # acknowledged commits survive a power failure
     "foreign_keys": "ON",
 }
 # Data that a command deletes is overwritten, so that it cannot be recovered from unused pages.
-_PRAGMAS_OF_COMMANDS = {"secure_delete": "ON"}
-_PASSING = frozenset(
+_COMMAND_PRAGMAS = {"secure_delete": "ON"}
+_TRANSIENT = frozenset(
     {
         sqlite3.SQLITE_BUSY,
         sqlite3.SQLITE_LOCKED,
@@ -62,7 +62,7 @@ _PASSING = frozenset(
         sqlite3.SQLITE_READONLY,
     }
 )
-_TAKEN = frozenset(
+_DUPLICATE_KEY = frozenset(
     {
         sqlite3.SQLITE_CONSTRAINT_UNIQUE,
         sqlite3.SQLITE_CONSTRAINT_PRIMARYKEY,
@@ -84,7 +84,7 @@ class FairDatabase(peewee.SqliteDatabase):
     """
 
     def __init__(self, path: str, *, patient: bool = False, **options: Any) -> None:
-        super().__init__(path, timeout=READ_PATIENCE_S, **options)
+        super().__init__(path, timeout=READ_TIMEOUT_S, **options)
         self._patient = patient
 
     def _add_conn_hooks(self, conn: sqlite3.Connection) -> None:
@@ -93,19 +93,19 @@ class FairDatabase(peewee.SqliteDatabase):
             conn.execute("PRAGMA busy_timeout = 0")
 
     def begin(self, lock_type: str | None = None) -> None:  # noqa: ARG002 - peewee's signature
-        """Begin a write transaction; raise OperationalError after `PATIENCE_S`."""
-        give_up_at = time.monotonic() + PATIENCE_S
+        """Begin a write transaction; raise OperationalError after `LOCK_TIMEOUT_S`."""
+        deadline = time.monotonic() + LOCK_TIMEOUT_S
         while True:
             try:
                 super().begin("IMMEDIATE")
             except peewee.OperationalError as error:
                 # Including its extended codes, such as a recovery of the write-ahead log.
                 busy = (_code(error) or 0) & 0xFF == sqlite3.SQLITE_BUSY
-                if not busy or time.monotonic() > give_up_at:
+                if not busy or time.monotonic() > deadline:
                     raise
             else:
                 return
-            time.sleep(TURN_S)
+            time.sleep(LOCK_POLL_INTERVAL_S)
 
     def rollback(self) -> None:
         """Roll back, unless SQLite has already done so, for example because the disk is full."""
@@ -138,20 +138,20 @@ class SqliteDialect:
 
     def database(self, *, for_writing: bool, patient: bool = False) -> Database:
         # Connections are used by one thread, and closed by another one after that has ended.
-        pragmas = _PRAGMAS | (_PRAGMAS_OF_COMMANDS if patient else {})
+        pragmas = _PRAGMAS | (_COMMAND_PRAGMAS if patient else {})
         options: dict[str, Any] = {"pragmas": pragmas, "check_same_thread": False}
         if for_writing:
             return FairDatabase(str(self.path), patient=patient, **options)
-        return peewee.SqliteDatabase(str(self.path), timeout=READ_PATIENCE_S, **options)
+        return peewee.SqliteDatabase(str(self.path), timeout=READ_TIMEOUT_S, **options)
 
     def prepare(self) -> None:
         """Switch the file to a write-ahead log, and check that it is writable.
 
         A new file is readable only by its owner, because it contains secrets and messages.
         """
-        if sqlite3.sqlite_version_info < OLDEST_SQLITE:
-            oldest = ".".join(map(str, OLDEST_SQLITE))
-            raise StartError(f"SQLite {sqlite3.sqlite_version}; expected {oldest} or later")
+        if sqlite3.sqlite_version_info < MIN_SQLITE_VERSION:
+            minimum = ".".join(map(str, MIN_SQLITE_VERSION))
+            raise StartError(f"SQLite {sqlite3.sqlite_version}; expected {minimum} or later")
         try:
             os.close(os.open(self.path, os.O_CREAT | os.O_EXCL, 0o600))
         except FileExistsError:  # closing it would release the locks of this process
@@ -177,7 +177,7 @@ class SqliteDialect:
         except OSError as error:
             raise StartError(f"database {self.where}: {path}: {reason(error)}") from error
         with lock:
-            _wait_for(lock.fileno(), path)
+            _acquire_file_lock(lock.fileno(), path)
             yield
 
     @contextlib.contextmanager
@@ -197,9 +197,9 @@ class SqliteDialect:
     def _refuse_network(self) -> None:
         kind = network_file_system(self.path.resolve(), read_mounts())
         if kind is not None:
-            is_known = "may be" if kind.startswith("fuse") else "is"
+            verb = "may be" if kind.startswith("fuse") else "is"
             raise StartError(
-                f"database {self.where}: {is_known} on a network file system ({kind}), where SQLite"
+                f"database {self.where}: {verb} on a network file system ({kind}), where SQLite"
                 " loses data; expected a local disk, or a mysql: database"
             )
 
@@ -213,7 +213,7 @@ class SqliteDialect:
                 "does not exist"
             )
 
-    def warnings(self, database: Database) -> list[str]:  # noqa: ARG002 - the protocol's
+    def warnings(self, database: Database) -> list[str]:  # noqa: ARG002 - Dialect API
         """Return nothing: there is no server."""
         return []
 
@@ -225,7 +225,7 @@ class SqliteDialect:
     def full_disk(self) -> str:
         with contextlib.suppress(OSError):  # there is no such folder
             free = shutil.disk_usage(self.path.resolve().parent).free
-            if free < FULL_BYTES:
+            if free < MIN_FREE_BYTES:
                 return f"the disk is full: {free / 1e6:.1f} MB are free"
         return ""
 
@@ -270,11 +270,11 @@ class SqliteDialect:
 
     def error_kind(self, error: Exception) -> ErrorKind:
         code = _code(error)
-        if code in _TAKEN:
-            return ErrorKind.TAKEN
-        if code is not None and code & 0xFF in _PASSING:
-            return ErrorKind.PASSING
-        return ErrorKind.REFUSED
+        if code in _DUPLICATE_KEY:
+            return ErrorKind.DUPLICATE_KEY
+        if code is not None and code & 0xFF in _TRANSIENT:
+            return ErrorKind.TRANSIENT
+        return ErrorKind.PERMANENT
 
     def lost(self, error: Exception) -> bool:
         """Whether the file was opened read-only: after reconnecting it may be writable."""
@@ -298,15 +298,15 @@ def _code(error: Exception) -> int | None:
     return getattr(getattr(error, "orig", error), "sqlite_errorcode", None)
 
 
-def _wait_for(descriptor: int, path: Path) -> None:
-    give_up_at = time.monotonic() + MIGRATION_PATIENCE_S
+def _acquire_file_lock(descriptor: int, path: Path) -> None:
+    deadline = time.monotonic() + MIGRATION_LOCK_TIMEOUT_S
     while True:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            if time.monotonic() > give_up_at:
+            if time.monotonic() > deadline:
                 raise StartError(
-                    f"another process has held {path} for {MIGRATION_PATIENCE_S:.0f} s"
+                    f"another process has held {path} for {MIGRATION_LOCK_TIMEOUT_S:.0f} s"
                 ) from None
             time.sleep(0.02)
         else:

@@ -1,4 +1,4 @@
-# ruff: noqa: S608 - nothing but question marks is put into the SQL; the same answers each B608
+# ruff: noqa: S608 - nothing but question marks is put into the SQL; this also covers each B608
 """The SQL of batches and of searches for SQLite.
 
 Python releases the GIL at every step of a statement, and then waits for it again, behind an event
@@ -20,18 +20,18 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.store.bigrams import Wanted, bigrams_of, code_of
+from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of
 from zmqchat.store.dialects.base import (
     HEAD_COLUMNS,
     Cursor,
-    FileUse,
-    Head,
-    HeadRise,
-    Key,
+    FileAttachment,
+    HeadRow,
+    HeadUpdate,
     Marks,
+    MessageKey,
     NewEvent,
     NewLogin,
-    NewRow,
+    NewMessageRow,
     NewWait,
     for_rows,
     insert_events,
@@ -42,9 +42,9 @@ from zmqchat.store.dialects.base import (
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 
-_LARGEST = 256  # rows per statement: 3,072 of the 32,766 values that SQLite allows
+_MAX_ROWS = 256  # rows per statement: 3,072 of the 32,766 values that SQLite allows
 
-_spelled = functools.cache(for_rows)
+_cached_sql = functools.cache(for_rows)
 _encode = msgspec.json.Encoder().encode
 _decode_heads = msgspec.json.Decoder(
     list[tuple[int, str, int, int, int, int, int | None, str | None, int, int, int, int | None]]
@@ -59,7 +59,7 @@ class SqliteStatements:
         """Return the time of this machine, on which all nodes run."""
         return time.time_ns() // 1_000_000
 
-    def share_names(self, cursor: Cursor) -> None:
+    def lock_names_shared(self, cursor: Cursor) -> None:
         """Do nothing: the transaction locks the whole file."""
 
     def lock_names(self, cursor: Cursor) -> None:
@@ -84,7 +84,7 @@ class SqliteStatements:
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, one_column(ids))]
 
-    def by_key(self, cursor: Cursor, keys: Sequence[Key]) -> list[MessageRow]:
+    def by_key(self, cursor: Cursor, keys: Sequence[MessageKey]) -> list[MessageRow]:
         # CROSS JOIN fixes the join order. A tuple with IN would scan the whole table.
         sql = (
             "WITH sent(customer, author, client_id) AS (VALUES [(?,?,?)])"  # nosec B608
@@ -95,10 +95,10 @@ class SqliteStatements:
         )
         return [MessageRow._make(row) for row in _execute(cursor, sql, keys)]
 
-    def hold(self, cursor: Cursor, customers: Sequence[str]) -> None:
+    def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
         """Do nothing: the transaction locks the whole file."""
 
-    def raise_heads(self, cursor: Cursor, rises: Sequence[HeadRise]) -> None:
+    def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
         sql = (
             "INSERT INTO conversation"
             "(customer, last_seq, customer_read_seq, desk_read_seq, updated_at,"
@@ -119,20 +119,20 @@ class SqliteStatements:
             " AND (assignee IS NOT NULL OR excluded.assignee IS NULL),"
             " case_version, max(case_version + 1, excluded.case_version))"
         )
-        _execute(cursor, sql, rises)
+        _execute(cursor, sql, updates)
 
-    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[Head]:
+    def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         sql = (
             f"SELECT json_group_array(json_array({HEAD_COLUMNS}))"  # nosec B608
             " FROM conversation WHERE customer IN ([?])"
         )
         found = _execute(cursor, sql, one_column(customers))
-        return [Head._make(row) for (text,) in found for row in _decode_heads(text)]
+        return [HeadRow._make(row) for (text,) in found for row in _decode_heads(text)]
 
     def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([?])", one_column(conversations))
 
-    def insert(self, cursor: Cursor, rows: Sequence[NewRow]) -> None:
+    def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         # OR FAIL saves the journal that the default needs to undo a failed statement; the batch is
         # rolled back anyway.
         _execute(cursor, f"INSERT OR FAIL {insert_message('?')}", rows)
@@ -141,12 +141,12 @@ class SqliteStatements:
         sql = f"SELECT {FILE_COLUMNS} FROM file WHERE key IN ([?])"  # nosec B608
         return [FileRow._make(row) for row in _execute(cursor, sql, one_column(keys))]
 
-    def use_files(self, cursor: Cursor, uses: Sequence[FileUse]) -> None:
+    def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         sql = (
             "WITH sent(message, id) AS (VALUES [(?,?)])"
             " UPDATE file SET message = sent.message FROM sent WHERE file.id = sent.id"
         )
-        _execute(cursor, sql, uses)
+        _execute(cursor, sql, attachments)
 
     def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
         sql = (
@@ -185,9 +185,9 @@ def _execute(cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]]) -> list[tu
     found: list[tuple[Any, ...]] = []
     start = 0
     while start < len(rows):
-        size = min(_LARGEST, 1 << (len(rows) - start).bit_length() - 1)
+        size = min(_MAX_ROWS, 1 << (len(rows) - start).bit_length() - 1)
         values = list(itertools.chain.from_iterable(rows[start : start + size]))
-        cursor.execute(_spelled(sql, size), values)
+        cursor.execute(_cached_sql(sql, size), values)
         found += cursor.fetchall()
         start += size
     return found
@@ -199,15 +199,17 @@ class SqliteSearch:
     share = 0.01  # indexing locks the whole file
     scans_first = 0  # the index is fast even for very common text
 
-    def candidates(self, wanted: Wanted, before: int, limit: int) -> tuple[str, tuple[Any, ...]]:
-        expression = " AND ".join(map(_phrase, wanted.selective_runs))
+    def candidates(
+        self, terms: SearchQuery, before: int, limit: int
+    ) -> tuple[str, tuple[Any, ...]]:
+        expression = " AND ".join(map(_phrase, terms.selective_runs))
         sql = (
             "SELECT rowid FROM search_index WHERE search_index MATCH ? AND rowid < ?"
             " ORDER BY rowid DESC LIMIT ?"
         )
         return sql, (expression, before, limit)
 
-    def held(self, query: Any, *, shared: bool) -> Any:  # noqa: ARG002 - the protocol's signature
+    def locking(self, query: Any, *, shared: bool) -> Any:  # noqa: ARG002 - the protocol's signature
         """Do nothing: a write transaction locks the whole file."""
         return query
 

@@ -11,13 +11,13 @@ To add a table:
 """
 
 from zmqchat.store.models.accounts import (
-    AuditNoteTable,
+    AuditTable,
     ErasureTable,
     LoginTable,
     SignOutTable,
     UserTable,
 )
-from zmqchat.store.models.base import Table, rows_of, tables
+from zmqchat.store.models.base import Table, fetch_rows, tables
 from zmqchat.store.models.cluster import NodeTable, SettingTable
 from zmqchat.store.models.conversations import (
     KIND_FILE,
@@ -47,7 +47,7 @@ __all__ = [
     "KIND_FILE",
     "KIND_TEXT",
     "AnnouncementTable",
-    "AuditNoteTable",
+    "AuditTable",
     "CaseEntryTable",
     "ConversationTable",
     "CustomerDetailsTable",
@@ -69,7 +69,7 @@ __all__ = [
     "Table",
     "UserTable",
     "UserWordTable",
-    "rows_of",
+    "fetch_rows",
     "tables",
 ]
 

@@ -12,10 +12,10 @@ class UserTable(Table):
 
     id = peewee.BigAutoField()
     name = peewee.CharField(64, unique=True)
-    role = peewee.CharField(16, index=True)  # of `client_events.Role`; a bot's is an agent's
+    role = peewee.CharField(16, index=True)  # of `client_events.Role`; bots are agents
     display_name = peewee.CharField(64)
     password_hash = peewee.CharField(255, null=True)
-    password_version = peewee.BigIntegerField(default=0)  # raised by each new password
+    password_version = peewee.BigIntegerField(default=0)  # incremented by each new password
     link_hash = peewee.CharField(64, null=True, index=True)  # of a one-time sign-in link
     link_expires_at = peewee.BigIntegerField(null=True)
     disabled_at = peewee.BigIntegerField(null=True)
@@ -36,7 +36,7 @@ class LoginTable(Table):
     incarnation = peewee.BigIntegerField()
 
 
-class AuditNoteTable(Table):
+class AuditTable(Table):
     """An entry of the audit log: an action on an account, or an attempt."""
 
     id = peewee.BigAutoField()
@@ -47,9 +47,6 @@ class AuditNoteTable(Table):
     subject = peewee.CharField(64, null=True, index=True)
     address = peewee.CharField(64, null=True)
     detail = peewee.CharField(255, null=True)
-
-    class Meta:
-        table_name = "audit"
 
 
 class ErasureTable(Table):

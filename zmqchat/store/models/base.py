@@ -25,5 +25,5 @@ def tables() -> list[type[Table]]:
     return Table.__subclasses__()
 
 
-def rows_of(database: Any, query: Any) -> list[tuple[Any, ...]]:
+def fetch_rows(database: Any, query: Any) -> list[tuple[Any, ...]]:
     return list(query.tuples().bind(database))

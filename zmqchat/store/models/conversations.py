@@ -19,7 +19,7 @@ class ConversationTable(Table):
     customer_read_seq = peewee.BigIntegerField()
     desk_read_seq = peewee.BigIntegerField()
     updated_at = peewee.BigIntegerField(index=True)
-    is_done = peewee.BooleanField(default=False)  # this and what follows is its `cases.Case`
+    is_done = peewee.BooleanField(default=False)  # this and the following form its `cases.Case`
     waiting_since = peewee.BigIntegerField(null=True, index=True)
     assignee = peewee.CharField(64, null=True)
     case_version = peewee.BigIntegerField(default=0)
