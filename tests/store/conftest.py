@@ -1,4 +1,4 @@
-"""Fixtures of the contract suites."""
+"""Fixtures that run the store tests on SQLite and on a database server."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ import pytest
 
 from tests.store.stores import Place, ServerPlace, SqlitePlace
 
-# Of the contract, what runs on a server every time; all else does with --all.
-SERVER_CORE = {"test_store_writes", "test_store_reads", "test_store_logins", "test_store_schema"}
+# These files always run on a server too; the others only with --all.
+SERVER_CORE = {"test_writes", "test_reads", "test_logins", "test_models"}
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark as long what is no core of the contract, on a server."""
+    """Mark server tests outside `SERVER_CORE` as long."""
     params = item.callspec.params if hasattr(item, "callspec") else {}
     if params.get("make_place") == "server" and item.path.stem not in SERVER_CORE:
         item.add_marker(pytest.mark.long)
@@ -22,7 +22,7 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.fixture(scope="session", params=["server", "sqlite"])
 def make_place(request: pytest.FixtureRequest) -> Callable[[Path], Place]:
-    """Makes empty databases, of every kind in turn; a server runs until the end of all tests."""
+    """A factory of empty databases of each kind; the server runs for the whole session."""
     if request.param == "sqlite":
         return SqlitePlace
     server = request.getfixturevalue("server")
@@ -31,5 +31,5 @@ def make_place(request: pytest.FixtureRequest) -> Callable[[Path], Place]:
 
 @pytest.fixture
 def place(make_place: Callable[[Path], Place], tmp_path: Path) -> Place:
-    """An empty database, of every kind in turn."""
+    """An empty database of each kind."""
     return make_place(tmp_path)

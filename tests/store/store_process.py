@@ -17,7 +17,7 @@ from zmqchat.store.database import Store
 
 
 async def main(url: str, name: str, writes: list[Any]) -> list[Any]:
-    """Write everything, all at once."""
+    """Submit all writes concurrently."""
     store = Store.open(url, asyncio.get_running_loop())
     await store.register(name, http="h:1", url="http://h:1", mesh="")
     sys.stdout.write("ready\n")

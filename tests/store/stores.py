@@ -1,6 +1,6 @@
-"""The databases that the store's contract suite runs against, and how its tests write.
+"""Temporary databases and write helpers for the store tests.
 
-Another kind of database joins with a class like `SqlitePlace` and a line in `conftest`.
+To test another kind of database, add a class like `SqlitePlace` and a line in `conftest`.
 """
 
 from __future__ import annotations
@@ -30,30 +30,30 @@ class Place(Protocol):
     url: str
 
     def run(self, sql: str) -> list[tuple[Any, ...]]:
-        """Run a statement behind the store's back."""
+        """Run a statement on a separate connection, bypassing the store."""
 
     def held(self) -> contextlib.AbstractContextManager[None]:
-        """Keep everybody else from writing."""
+        """Block all other writers."""
 
     def refuse_text(self, text: str) -> None:
         """Make the database refuse messages with this text."""
 
     def lost_answer(self) -> Exception:
-        """Make the error that a store meets when the answer to a commit does not arrive."""
+        """Return the error that the driver raises when the response to a commit is lost."""
 
     def fill(self, conversations: int, messages: int) -> None:
         """Store many messages quickly, as customers ``c1``, ``c2`` and so on."""
 
     def fill_people(self, count: int) -> None:
-        """Make customers' accounts ``c1``, ``c2`` and so on, erase and note as many others."""
+        """Create the accounts ``c1``, ``c2`` and so on, and as many erasures and audit entries."""
 
     def cpu_s(self) -> float:
-        """Tell how many seconds of CPU this process and that of the database have used."""
+        """Return the CPU seconds used by this process and the database."""
 
     def scans(self, sql: str, values: Any, *, may_walk: bool) -> list[str]:
-        """Tell where a statement would read or sort a whole table.
+        """Return the plan steps that scan or sort a whole table.
 
-        With ``may_walk`` it may go along an index from one end, to stop at its limit.
+        ``may_walk`` allows an index scan that stops at the statement's limit.
         """
 
 
@@ -81,7 +81,6 @@ class SqlitePlace:
             connection.close()
 
     def run(self, sql: str) -> list[tuple[Any, ...]]:
-        """Run a statement on a connection of its own."""
         with self._connection() as connection:
             return connection.execute(sql).fetchall()
 
@@ -107,7 +106,6 @@ class SqlitePlace:
         return peewee.OperationalError(error, *error.args)
 
     def fill(self, conversations: int, messages: int) -> None:
-        """Let SQLite count by itself."""
         each = messages // conversations
         with self._connection() as connection:
             connection.execute("PRAGMA synchronous = OFF")
@@ -130,7 +128,6 @@ class SqlitePlace:
             connection.execute("COMMIT")
 
     def fill_people(self, count: int) -> None:
-        """Let SQLite count by itself."""
         numbers = (
             f"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {count})"
         )
@@ -143,7 +140,6 @@ class SqlitePlace:
         return time.process_time()
 
     def scans(self, sql: str, values: Any, *, may_walk: bool) -> list[str]:
-        """Ask for the plan, and pick the steps that are expensive."""
         with self._connection() as connection:
             plan = connection.execute(f"EXPLAIN QUERY PLAN {sql}", values).fetchall()
         steps = [row[3] for row in plan]
@@ -154,8 +150,8 @@ class SqlitePlace:
         ]
 
 
-# An index made for one statement reads the whole table, too. "sent", "marks" and json_each are what
-# came with the statement, as are constant rows.
+# An automatic index also scans the whole table. "sent", "marks", json_each and constant rows are
+# the statement's own parameters.
 _EXPENSIVE = re.compile(
     r"AUTOMATIC|TEMP B-TREE|^SCAN (?!sent$|marks$|json_each |\d+ CONSTANT ROWS?$|CONSTANT ROW$)"
 )
@@ -163,7 +159,7 @@ _WALK = re.compile(r"^SCAN \w+ USING (COVERING )?INDEX ")
 
 
 class ServerPlace:
-    """A database of its own on a server that tests share."""
+    """A separate database on the shared test server."""
 
     def __init__(self, server: Server) -> None:
         self.server = server
@@ -171,12 +167,11 @@ class ServerPlace:
         self.name = self.url.rpartition("/")[2]
 
     def run(self, sql: str) -> list[tuple[Any, ...]]:
-        """Run a statement on a connection of its own."""
         return self.server.run(sql, self.name)
 
     @contextlib.contextmanager
     def held(self) -> Iterator[None]:
-        """Let the tables be read only, by whoever it is."""
+        """Make the tables read-only for all connections."""
         tables = [name for (name,) in self.run("SHOW TABLES")]
         with self.server.connection(self.name) as connection, connection.cursor() as cursor:
             cursor.execute(f"LOCK TABLES {', '.join(f'{name} READ' for name in tables)}")
@@ -190,7 +185,7 @@ class ServerPlace:
         )
 
     def cut_off(self) -> None:
-        """Let the server end all connections to this database, and wait until they are gone."""
+        """Kill all connections to this database, and wait until they are gone."""
         theirs = f"SELECT id FROM information_schema.processlist WHERE db = '{self.name}'"
         for (number,) in self.server.run(theirs):
             self.server.run(f"KILL {number}")
@@ -201,12 +196,10 @@ class ServerPlace:
         )
 
     def lost_answer(self) -> Exception:
-        """Make the driver's error of a connection that ended."""
         error = pymysql.OperationalError(2013, "Lost connection to MySQL server during query")
         return peewee.OperationalError(error, *error.args)
 
     def fill(self, conversations: int, messages: int) -> None:
-        """Let the server count by itself."""
         each = messages // conversations
         with self.server.connection(self.name) as connection, connection.cursor() as cursor:
             cursor.execute("SET unique_checks = 0, foreign_key_checks = 0")
@@ -227,17 +220,14 @@ class ServerPlace:
             cursor.execute("ANALYZE TABLE conversation, message")
 
     def fill_people(self, count: int) -> None:
-        """Let the server count by itself."""
         for into in _PEOPLE:
             numbers = f"(SELECT i + 1 i FROM {_numbers(count)}) n"
             self.run(into.format("SELECT", numbers, name="CONCAT('c', i)"))
 
     def cpu_s(self) -> float:
-        """Add what the server has used."""
         return time.process_time() + self.server.cpu_s()
 
     def scans(self, sql: str, values: Any, *, may_walk: bool) -> list[str]:
-        """Ask for the plan, and pick the steps that are expensive."""
         if "FROM" not in sql:
             return []
         with self.server.connection(self.name) as connection:
@@ -247,7 +237,7 @@ class ServerPlace:
 
 
 def _numbers(count: int) -> str:
-    """Spell a table ``n`` of the numbers ``i`` from 0 on, as MySQL and MariaDB both know it."""
+    """Build SQL for a table ``n`` of the numbers ``i`` from 0, valid in MySQL and MariaDB."""
     digits = " UNION ALL ".join(f"SELECT {digit} digit" for digit in range(10))
     powers = range(len(str(count)))
     number = " + ".join(f"d{power}.digit * {10**power}" for power in powers)
@@ -256,7 +246,7 @@ def _numbers(count: int) -> str:
 
 
 def _is_expensive(step: dict[str, Any], may_walk: bool) -> bool:
-    """Whether a step of a plan reads or sorts a table that was there before the statement."""
+    """Whether a plan step scans or sorts a permanent table."""
     table = step["table"] or ""
     if table in ("", "marks") or table.startswith("<"):
         return False
@@ -288,26 +278,26 @@ def draft(
 
 
 def send(store: Store, message: Draft) -> asyncio.Future[Outcome]:
-    """Queue a message now; its outcome comes later."""
+    """Queue a message; return a future of its outcome."""
     outcome: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
     assert store.append(message, outcome.set_result), "the queue is full"
     return outcome
 
 
 async def store_it(store: Store, message: Draft) -> Stored:
-    """Store a message that must be stored."""
+    """Store a message and assert that this succeeded."""
     outcome = await send(store, message)
     assert isinstance(outcome, Stored), outcome
     return outcome
 
 
 async def log_in(store: Store, user: str, session: str, *, continues: bool = False) -> Login:
-    """Log a user in, on node 7 in its third life; return the newest login then."""
+    """Log a user in on node 7, incarnation 3; return the user's newest login."""
     return await store.log_in(user, session, continues=continues, node=7, incarnation=3)
 
 
 def mark(store: Store, conversation: str, side: Side, seq: int) -> asyncio.Future[int | None]:
-    """Queue a read mark now; the answer comes later."""
+    """Queue a read mark; return a future of its result."""
     answer: asyncio.Future[int | None] = asyncio.get_running_loop().create_future()
     assert store.mark_read(conversation, side, seq, answer.set_result), "the queue is full"
     return answer
@@ -326,7 +316,7 @@ async def opened(place: Place, name: str = "n1", **options: Any) -> AsyncIterato
 
 @contextlib.asynccontextmanager
 async def one_batch(store: Store, place: Place) -> AsyncIterator[None]:
-    """Hold the writer up, so that what is queued in the block makes one batch."""
+    """Stall the writer, so that all jobs queued in the block form one batch."""
     with place.held():
         first = send(store, draft("first", "takes the writer to where it is held up"))
         waiting = store._writer._queue._jobs

@@ -1,4 +1,4 @@
-"""What a text is found by."""
+"""Search tokens and query parsing."""
 
 from __future__ import annotations
 
@@ -27,21 +27,19 @@ from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of, tokens_of
         ("..., !?", ""),
     ],
 )
-def test_tokens(text: str, tokens: str) -> None:
-    """Pairs of neighbours, then the last one alone; what only separates has none."""
+def test_tokens_are_bigrams_plus_last_character(text: str, tokens: str) -> None:
     assert tokens_of(text) == tokens
 
 
 @given(st.text(), st.text())
-def test_tokens_are_plain_words(text: str, other: str) -> None:
-    """Letters and digits of ASCII, whatever the text, and no more of them than characters."""
+def test_tokens_are_ascii_and_at_most_one_per_character(text: str, other: str) -> None:
     tokens = tokens_of(text + other).split(" ")
     assert all(token == "" or (token.isascii() and token.isalnum()) for token in tokens)
     assert len(tokens) <= max(1, len(fold(text + other)))
 
 
 def found_by_tokens(wanted: SearchQuery, text: str) -> bool:
-    """Search as an index does that knows where its tokens are."""
+    """Search like a positional index."""
     tokens = f" {tokens_of(text)} "
     for run in wanted.runs:
         if len(run) > 1:
@@ -59,8 +57,7 @@ few = st.text(alphabet="ab上海A éE\N{COMBINING ACUTE ACCENT}😀.", max_size=
 @given(few, few)
 @example("abc", "ab bc")
 @example("上海", "上 海")
-def test_tokens_find_what_is_there(q: str, text: str) -> None:
-    """Tokens side by side mean characters side by side, and nothing else does."""
+def test_token_match_equals_substring_match(q: str, text: str) -> None:
     try:
         wanted = SearchQuery.read(q)
     except Refused:
@@ -69,8 +66,7 @@ def test_tokens_find_what_is_there(q: str, text: str) -> None:
 
 
 @given(few.filter(str.strip), few, few)
-def test_a_part_of_a_text_finds_it(part: str, before: str, after: str) -> None:
-    """Whatever stands around it."""
+def test_substring_matches_its_text(part: str, before: str, after: str) -> None:
     try:
         wanted = SearchQuery.read(part)
     except Refused:
@@ -88,21 +84,18 @@ def test_a_part_of_a_text_finds_it(part: str, before: str, after: str) -> None:
         ("海" * 101, "101 characters; expected at most 100"),
     ],
 )
-def test_what_cannot_be_searched_for(q: str, words: str) -> None:
-    """It is said why."""
+def test_invalid_query_is_refused_with_reason(q: str, words: str) -> None:
     with pytest.raises(Refused, match=words) as refused:
         SearchQuery.read(q)
     assert refused.value.code is ErrorCode.BAD_ARGUMENT
 
 
-def test_an_index_is_asked_for_what_few_texts_have() -> None:
-    """A letter of an alphabet is only compared."""
+def test_only_selective_runs_use_the_index() -> None:
     wanted = SearchQuery.read("a 海 to a TO")
     assert (wanted.runs, wanted.selective_runs) == (("a", "海", "to"), ["海", "to"])
 
 
-def test_codes_are_not_kept_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Somebody who sends every character there is does not fill the memory."""
+def test_code_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(bigrams, "_MAX_CACHED_CHARS", 50)
     for start in range(0x4E00, 0x4F00):
         assert tokens_of(chr(start)) == f"u{start:x}"

@@ -22,12 +22,12 @@ async def index(store: Store) -> None:
 
 
 async def found(store: Store, q: str) -> list[tuple[str, str]]:
-    """Return who is found, with the address."""
+    """Return the matching customers with their addresses."""
     return [(one.user, one.email) for one in await store.read(customer_search.find, q)]
 
 
-async def come(store: Store, name: str, shown: str, **parts: Any) -> None:
-    """Let a customer write who has a name and perhaps told more."""
+async def add_customer(store: Store, name: str, shown: str, **parts: Any) -> None:
+    """Create a customer with a name, optional details and one message."""
     await store.write(accounts.save_customer, name, shown)
     if parts:
         await store.write(customer_profile.keep, name, parts)
@@ -45,17 +45,15 @@ async def come(store: Store, name: str, shown: str, **parts: Any) -> None:
         (" ... ", set()),
     ],
 )
-def test_where_words_begin(text: str, words: set[str]) -> None:
-    """Behind whatever separates, and at each character of scripts without spaces."""
+def test_word_boundaries(text: str, words: set[str]) -> None:
     assert words_of(text) == words
 
 
-async def test_customers_are_found_by_name_and_address(place: Place) -> None:
-    """By the beginning of any word, those who wrote last first."""
+async def test_customers_are_found_by_name_or_address_prefix(place: Place) -> None:
     async with opened(place) as store:
-        await come(store, "v-1", "Tom Meier", email="T.Meier@Example.com")
-        await come(store, "shop:2", "Zoë Müller", proven=Facts(email="zoe@müller.example"))
-        await come(store, "v-3", "王小明")
+        await add_customer(store, "v-1", "Tom Meier", email="T.Meier@Example.com")
+        await add_customer(store, "shop:2", "Zoë Müller", proven=Facts(email="zoe@müller.example"))
+        await add_customer(store, "v-3", "王小明")
         await store.write(accounts.save_customer, "v-4", "Tom who never wrote")
         await index(store)
         tom, zoe, wang = (
@@ -82,10 +80,9 @@ async def test_customers_are_found_by_name_and_address(place: Place) -> None:
             assert await found(store, q) == expected, q
 
 
-async def test_words_follow_what_changes(place: Place) -> None:
-    """A new name, another address, and nothing of who was erased."""
+async def test_index_follows_changes_and_erasures(place: Place) -> None:
     async with opened(place) as store, opened(place, "n2") as other:
-        await come(store, "v-1", "Tom", email="tom@example.com")
+        await add_customer(store, "v-1", "Tom", email="tom@example.com")
         await index(store)
         await index(other)
         await other.write(accounts.save_customer, "v-1", "Tim")
@@ -98,17 +95,15 @@ async def test_words_follow_what_changes(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM user_word") == [(0,)]
 
 
-async def test_an_index_that_is_up_to_date_is_left_alone(place: Place) -> None:
-    """So that idle nodes leave each other and the disk alone."""
+async def test_current_index_causes_no_writes(place: Place) -> None:
     async with opened(place) as store:
-        await come(store, "v-1", "Tom", email="tom@example.com")
+        await add_customer(store, "v-1", "Tom", email="tom@example.com")
         await index(store)
         with place.held():
             await index(store)
 
 
-async def test_nothing_reads_all_customers(place: Place) -> None:
-    """However many there are, each step of a search goes by an index."""
+async def test_search_uses_indexes(place: Place) -> None:
     async with opened(place) as store:
         place.fill_people(4000)
         place.fill(4000, 4000)

@@ -1,4 +1,4 @@
-"""Migrations: once, whole or not at all, and never backwards."""
+"""Migrations run once, atomically, and only forwards."""
 
 from __future__ import annotations
 
@@ -50,7 +50,6 @@ def scripts(tmp_path: Path) -> Path:
 
 
 def rows(dialect: Dialect, sql: str) -> list[tuple[Any, ...]]:
-    """Ask the file something."""
     connection = sqlite3.connect(dialect.where)
     try:
         return connection.execute(sql).fetchall()
@@ -59,14 +58,13 @@ def rows(dialect: Dialect, sql: str) -> list[tuple[Any, ...]]:
 
 
 def state(dialect: Dialect, scripts: Path = migrate.SCRIPTS) -> SchemaState:
-    """Compare the file with the scripts."""
     database = dialect.database(for_writing=False)
     with database.connection_context():
         return migrate.schema_state(database, scripts)
 
 
-def test_a_script_may_rebuild_a_table_that_others_refer_to(dialect: Dialect, scripts: Path) -> None:
-    """Foreign keys are off meanwhile, so the rows that refer to it stay as they are."""
+def test_migration_can_rebuild_referenced_table(dialect: Dialect, scripts: Path) -> None:
+    """Foreign keys are off during a migration, so the referencing rows survive."""
     migrate.migrate(dialect, scripts)
     connection = sqlite3.connect(dialect.where)
     connection.execute(
@@ -86,15 +84,13 @@ def test_a_script_may_rebuild_a_table_that_others_refer_to(dialect: Dialect, scr
     assert rows(dialect, "SELECT msg FROM message WHERE conversation_id = 5") == [("hi",)]
 
 
-def test_scripts_run_once(dialect: Dialect) -> None:
-    """The first run makes the tables, the second does nothing."""
+def test_migrations_run_once(dialect: Dialect) -> None:
     assert migrate.migrate(dialect) == SCRIPTS
     assert migrate.migrate(dialect) == []
     assert state(dialect) is SchemaState.CURRENT
 
 
-def test_a_script_that_fails_leaves_nothing_behind(dialect: Dialect, scripts: Path) -> None:
-    """Its changes are rolled back, those before it stay, and it is tried again next time."""
+def test_failed_migration_is_rolled_back_and_retried(dialect: Dialect, scripts: Path) -> None:
     (scripts / "9003_later.py").write_text(BROKEN)
     with pytest.raises(LookupError):
         migrate.migrate(dialect, scripts)
@@ -106,8 +102,7 @@ def test_a_script_that_fails_leaves_nothing_behind(dialect: Dialect, scripts: Pa
     assert migrate.migrate(dialect, scripts) == ["9003_later"]
 
 
-def test_a_newer_schema_is_refused(dialect: Dialect, scripts: Path) -> None:
-    """What a newer program made is left alone; the error names what is unknown."""
+def test_newer_schema_is_refused(dialect: Dialect, scripts: Path) -> None:
     (scripts / "9003_later.py").write_text(GOOD)
     migrate.migrate(dialect, scripts)
     assert state(dialect) is SchemaState.NEWER
@@ -115,8 +110,7 @@ def test_a_newer_schema_is_refused(dialect: Dialect, scripts: Path) -> None:
         migrate.migrate(dialect)
 
 
-def test_a_row_that_refers_to_nothing_is_found(dialect: Dialect, scripts: Path) -> None:
-    """Foreign keys are off while a script runs; what it broke is found and undone."""
+def test_foreign_key_violation_rolls_migration_back(dialect: Dialect, scripts: Path) -> None:
     (scripts / "9003_dangling.py").write_text(DANGLING)
     with pytest.raises(StartError, match="row 1 of message refers to a row of conversation"):
         migrate.migrate(dialect, scripts)
@@ -124,8 +118,9 @@ def test_a_row_that_refers_to_nothing_is_found(dialect: Dialect, scripts: Path) 
     assert state(dialect, scripts) is SchemaState.PENDING
 
 
-def test_the_lock_is_waited_for(dialect: Dialect, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Who finds the lock taken migrates when it is free, or gives up after a while."""
+def test_migration_waits_for_lock_until_timeout(
+    dialect: Dialect, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with dialect.migration_lock():
         with monkeypatch.context() as patch:
             patch.setattr(sqlite, "MIGRATION_LOCK_TIMEOUT_S", 0.05)

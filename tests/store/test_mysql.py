@@ -1,4 +1,4 @@
-"""What is MySQL's and MariaDB's own: connections, errors, the clock, and batches side by side."""
+"""MySQL and MariaDB specifics: connections, errors, the clock and concurrent batches."""
 
 from __future__ import annotations
 
@@ -56,8 +56,7 @@ def place(server: Server) -> ServerPlace:
 # -- connections --------------------------------------------------------------------------------
 
 
-def test_connections_are_all_alike(place: ServerPlace) -> None:
-    """Whatever the server's defaults are: UTC, strict, bytes compared, and no long waiting."""
+def test_session_settings_override_server_defaults(place: ServerPlace) -> None:
     database = dialect_of(place.url).database(for_writing=True)
     with database.connection_context():
         asked = (
@@ -80,16 +79,14 @@ def test_connections_are_all_alike(place: ServerPlace) -> None:
         assert {value for _, value in database.execute_sql(isolation)} == {"READ-COMMITTED"}
 
 
-def test_a_server_of_this_machine_may_be_reached_by_its_socket(server: Server) -> None:
-    """The option says where it is."""
+def test_connects_through_unix_socket(server: Server) -> None:
     name = server.fresh().rpartition("/")[2]
     assert migrate(dialect_of(server.socket_url(name))) != []
 
 
-def test_a_database_that_cannot_be_used_is_one_clear_line(
+def test_unusable_database_gives_one_line_error_without_password(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The error names the database and what is wrong, and never the password."""
     monkeypatch.setenv(PASSWORD_VARIABLE, "geheim")
     port = place.server.port
     for url, message in [
@@ -107,10 +104,10 @@ def test_a_database_that_cannot_be_used_is_one_clear_line(
         migrate(dialect_of(place.server.url("chat_none")))
 
 
-def test_a_server_that_does_not_fit_is_refused(
+def test_unsuitable_server_is_refused(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Too old, or with packets too small for a batch; one that may forget is complained of."""
+    """An old version or a small packet limit is an error; weak durability is only a warning."""
     dialect = dialect_of(place.url)
     with monkeypatch.context() as patch:
         patch.setattr(mysql, "MIN_VERSIONS", dict.fromkeys(mysql.MIN_VERSIONS, (99, 1)))
@@ -142,10 +139,9 @@ def test_a_server_that_does_not_fit_is_refused(
         (_GALERA | {"wsrep_cluster_size": "1"}, None),
     ],
 )
-def test_settings_that_may_lose_or_hide_messages_are_told(
+def test_unsafe_cluster_settings_are_reported(
     variables: dict[str, str], warning: str | None
 ) -> None:
-    """What a server alone does not have, as clusters have it."""
     safe = {"innodb_flush_log_at_trx_commit": "1", "log_bin": "OFF"}
     found = list(mysql._unsafe_settings(safe | variables))
     assert len(found) == (warning is not None)
@@ -161,10 +157,9 @@ def _global(server: Server, name: str, value: int, *, otherwise: int) -> Iterato
         server.run(f"SET GLOBAL {name} = {otherwise}")
 
 
-async def test_a_node_may_do_without_the_right_to_make_tables(
+async def test_migrated_database_needs_no_ddl_privileges(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If somebody else has migrated, four rights on the rows are enough for everything."""
     migrate(dialect_of(place.url))
     user = "'clerk'@'127.0.0.1'"
     place.run(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'")
@@ -182,10 +177,9 @@ async def test_a_node_may_do_without_the_right_to_make_tables(
 # -- TLS ----------------------------------------------------------------------------------------
 
 
-def test_a_server_is_known_by_its_certificate(
+def test_server_certificate_is_verified(
     tmp_path: Path, server_type: type[Server], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """TLS is used where it is asked for; a stranger and a wrong name are refused."""
     make_certificates(tmp_path)
     monkeypatch.setenv(PASSWORD_VARIABLE, PASSWORD)
     options = [f"--ssl-{kind}={tmp_path}/server.{end}" for kind, end in _SERVER_FILES]
@@ -207,7 +201,7 @@ def test_a_server_is_known_by_its_certificate(
             with database.connection_context():
                 (_, cipher) = database.execute_sql("SHOW STATUS LIKE 'Ssl_cipher'").fetchone()
             assert cipher
-        # Without an authority, too, but not to this machine itself.
+        # TLS is also used without a CA, except on loopback.
         monkeypatch.setattr(mysql.Address, "is_loopback", False)
         assert migrate(dialect_of(url)) != []
 
@@ -218,8 +212,7 @@ _SERVER_FILES = (("cert", "pem"), ("key", "key"))
 # -- errors -------------------------------------------------------------------------------------
 
 
-def test_errors_are_told_apart(place: ServerPlace) -> None:
-    """Locked, read-only and cut off may pass, a taken key is looked up, the rest is refused."""
+def test_errors_are_classified(place: ServerPlace) -> None:
     dialect = dialect_of(place.url)
     migrate(dialect)
     database = dialect.database(for_writing=True)
@@ -251,7 +244,7 @@ def test_errors_are_told_apart(place: ServerPlace) -> None:
             assert error_kind("UPDATE node SET name = 'n2'") == (ErrorKind.TRANSIENT, True)
         (number,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
         place.server.run(f"KILL {number}")
-        for _ in range(2):  # told by the server, then by the driver
+        for _ in range(2):  # reported by the server, then by the driver
             assert error_kind("SELECT 1") == (ErrorKind.TRANSIENT, True)
     assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.PERMANENT
 
@@ -272,15 +265,13 @@ _REFUSED = (ErrorKind.PERMANENT, False)
         (3572, False),
     ],
 )
-def test_a_cluster_that_changes_its_leader_refuses_nothing(code: int, lost: bool) -> None:
-    """What a member says that may not write now passes; mostly on a new connection only."""
+def test_failover_errors_are_transient(code: int, lost: bool) -> None:
     dialect = mysql.MysqlDialect("mysql://zmqchat@127.0.0.1/zmqchat", "")
     error = pymysql.OperationalError(code, "as the server says it")
     assert (dialect.error_kind(error), dialect.lost(error)) == (ErrorKind.TRANSIENT, lost)
 
 
-async def test_connections_that_the_server_ended_are_made_anew(place: ServerPlace) -> None:
-    """Neither a write nor a read fails for it, as after a night without traffic."""
+async def test_reconnects_after_server_closes_connections(place: ServerPlace) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "one"))
         assert await store.read(conversations.last_seq, "u1") == 1
@@ -291,10 +282,10 @@ async def test_connections_that_the_server_ended_are_made_anew(place: ServerPlac
         assert set((await store.problems()).values()) == {None}
 
 
-async def test_a_server_that_falls_silent_counts_as_lost(
+async def test_unresponsive_server_counts_as_lost(
     tmp_path: Path, server_type: type[Server], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Reads fail, writes wait, and once it goes on they are stored, each once."""
+    """Reads fail; writes wait, and are stored exactly once when the server recovers."""
     monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.3)
     with server_type(tmp_path / "server") as server:
         async with opened(ServerPlace(server)) as store:
@@ -315,10 +306,9 @@ async def test_a_server_that_falls_silent_counts_as_lost(
             ]
 
 
-def test_a_long_statement_ends_only_if_its_server_hangs(
+def test_long_statement_is_aborted_only_if_server_hangs(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A command may wait for hours, but not for a server that answers nobody."""
     monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.3)
     monkeypatch.setattr(mysql_connections, "PROBE_INTERVAL_S", 0.05)
     database = dialect_of(place.url).database(for_writing=False, patient=True)
@@ -340,10 +330,9 @@ def test_a_long_statement_ends_only_if_its_server_hangs(
             place.server.send(signal.SIGCONT)
 
 
-async def test_a_query_that_takes_too_long_is_ended_and_not_repeated(
+async def test_slow_query_is_cancelled_and_not_retried(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Neither here nor by a page at the next node; nothing goes on at the server."""
     monkeypatch.setattr(mysql, "QUERY_TIMEOUT_S", 0.2)
     calls: list[str] = []
     columns = "information_schema.columns"
@@ -368,10 +357,9 @@ async def test_a_query_that_takes_too_long_is_ended_and_not_repeated(
         assert place.run(running) == []
 
 
-async def test_writes_wait_for_a_server_that_takes_them(
+async def test_writes_and_registration_wait_for_writable_server(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Registering a node waits as well, as when another member becomes the one that writes."""
     async with opened(place) as store:
         with _global(place.server, "read_only", 1, otherwise=0):
             with monkeypatch.context() as patch:
@@ -384,8 +372,7 @@ async def test_writes_wait_for_a_server_that_takes_them(
         assert (await registering).name == "n2"
 
 
-def test_a_missing_driver_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    """It comes with an extra, and who lacks it is told which."""
+def test_missing_driver_error_names_the_extra(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "pymysql", None)
     monkeypatch.delitem(sys.modules, "zmqchat.store.dialects.mysql")
     with pytest.raises(StartError, match=r"needs zmqchat\[mysql\]"):
@@ -395,10 +382,9 @@ def test_a_missing_driver_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
 # -- the clock ----------------------------------------------------------------------------------
 
 
-async def test_all_times_are_the_servers(
+async def test_timestamps_use_server_clock(
     place: ServerPlace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What is stored and compared does not depend on the clock of a node."""
     async with opened(place) as store:
         first = await store.register("n1", http="", url="", mesh="")
         now = "SET timestamp = UNIX_TIMESTAMP('2033-05-18 03:33:20.123')"
@@ -413,18 +399,17 @@ async def test_all_times_are_the_servers(
         assert first.incarnation < again.incarnation == 2_000_000_000_123
 
 
-# -- batches side by side -----------------------------------------------------------------------
+# -- concurrent batches -------------------------------------------------------------------------
 
 
-class MeetingCursor:
-    """A cursor that waits a moment for another one when it has raised the heads."""
+class RendezvousCursor:
+    """A cursor that briefly waits for another one after advancing the heads."""
 
     def __init__(self, cursor: Any, meeting: threading.Barrier) -> None:
         self._cursor = cursor
         self._meeting = meeting
 
     def execute(self, sql: str, values: Any = ()) -> None:
-        """Run a statement, and wait after the one that raises heads."""
         self._cursor.execute(sql, values)
         if sql.startswith("INSERT INTO conversation"):
             with contextlib.suppress(threading.BrokenBarrierError):
@@ -434,8 +419,8 @@ class MeetingCursor:
         return getattr(self._cursor, name)
 
 
-async def test_two_batches_never_wait_for_each_other_in_a_circle(place: ServerPlace) -> None:
-    """Each writes where the other has read; rows are held in one order, without a deadlock."""
+async def test_concurrent_batches_do_not_deadlock(place: ServerPlace) -> None:
+    """Each batch writes to the conversation that the other marks as read."""
     meeting = threading.Barrier(2)
     dialect = dialect_of(place.url)
 
@@ -447,7 +432,7 @@ async def test_two_batches_never_wait_for_each_other_in_a_circle(place: ServerPl
             Mark(read, Side.DESK, 1, print, 0),
         ]
         with database.connection_context(), database.atomic():
-            cursor = MeetingCursor(database.cursor(), meeting)
+            cursor = RendezvousCursor(database.cursor(), meeting)
             Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
 
     async with opened(place) as store:
@@ -461,8 +446,7 @@ async def test_two_batches_never_wait_for_each_other_in_a_circle(place: ServerPl
     assert all(head.desk_read_seq >= 1 for head in heads)
 
 
-async def test_an_erasure_waits_for_a_batch_that_knew_nothing_of_it(place: ServerPlace) -> None:
-    """What the batch was about to commit is found, and erased with the rest."""
+async def test_erasure_waits_for_running_batch(place: ServerPlace) -> None:
     async with opened(place) as store:
         await store.write(accounts.save_customer, "u1", "Zoe")
         dialect = dialect_of(place.url)
@@ -478,14 +462,13 @@ async def test_an_erasure_waits_for_a_batch_that_knew_nothing_of_it(place: Serve
 
 
 def _erase(place: ServerPlace, name: str) -> dict[str, int]:
-    """Erase a person; return the tables in which the name is left."""
+    """Erase a person; return the tables that still contain the name."""
     with open_database(place.url) as transactions:
         privacy.erase(transactions, name, desk="super_admin")
         return {table: n for table, n in privacy.left_of(transactions, name).items() if n}
 
 
-async def test_a_batch_waits_for_an_erasure_that_is_under_way(place: ServerPlace) -> None:
-    """It does not begin a conversation anew whose name will be erased when it commits."""
+async def test_batch_waits_for_running_erasure(place: ServerPlace) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "hi"))
         with open_database(place.url) as transactions:
@@ -508,10 +491,9 @@ async def test_a_batch_waits_for_an_erasure_that_is_under_way(place: ServerPlace
             assert not any(privacy.left_of(transactions, "u1").values())
 
 
-async def test_a_name_that_begins_two_lives_at_once_begins_them_in_turn(
+async def test_concurrent_registrations_get_distinct_incarnations(
     place: ServerPlace,
 ) -> None:
-    """Each life has an incarnation of its own, and other nodes keep their rows."""
     async with opened(place, "n1") as store:
         records = await asyncio.gather(
             *(store.register(f"n{n % 3}", http="", url="", mesh="") for n in range(12))
@@ -525,8 +507,8 @@ async def test_a_name_that_begins_two_lives_at_once_begins_them_in_turn(
 # -- migrations ---------------------------------------------------------------------------------
 
 
-def test_a_migration_that_broke_off_is_finished_later(place: ServerPlace) -> None:
-    """Tables and indexes are committed one by one; what is there already is left as it is."""
+def test_interrupted_migration_is_resumed(place: ServerPlace) -> None:
+    """The server commits each table and index separately."""
     whole, half = place, ServerPlace(place.server)
     for each in (whole, half):
         migrate(dialect_of(each.url))
@@ -544,8 +526,9 @@ def _shape(place: ServerPlace, table: str) -> set[str]:
     return {line.rstrip(",") for line in row[1].splitlines()}
 
 
-def test_the_lock_is_waited_for(place: ServerPlace, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Who finds the lock taken migrates when it is free, or gives up after a while."""
+def test_migration_waits_for_lock_until_timeout(
+    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+) -> None:
     dialect: Dialect = dialect_of(place.url)
     with dialect.migration_lock():
         with monkeypatch.context() as patch:
@@ -565,8 +548,7 @@ def test_the_lock_is_waited_for(place: ServerPlace, monkeypatch: pytest.MonkeyPa
     ("password", "hint"),
     [("", "no password was given; set ZMQCHAT_DB_PASSWORD"), ("x", "check ZMQCHAT_DB_PASSWORD")],
 )
-def test_a_refused_password_names_its_variable(password: str, hint: str) -> None:
-    """It stands in no file, so the error is the only place to learn where it belongs."""
+def test_access_denied_error_names_password_variable(password: str, hint: str) -> None:
     dialect = mysql.MysqlDialect("mysql://chat@127.0.0.1/chat", password)
     refused = pymysql.err.OperationalError(1045, "Access denied for user 'chat'")
     assert dialect.explain(refused).endswith(hint)

@@ -1,4 +1,4 @@
-"""Passwords: what they may be, and how they are checked."""
+"""Password rules, hashing and verification."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ from zmqchat.store import passwords
 from zmqchat.store.passwords import check_password, hash_password, verify_password
 
 
-def test_a_password_is_known_by_its_hash() -> None:
-    """The same password has another hash each time, and no other password goes with any."""
+def test_hash_is_salted_and_matches_only_its_password() -> None:
     one, two = hash_password("correct horse"), hash_password("correct horse")
     assert one != two
     assert one.startswith("$argon2id$v=19$m=19456,t=2,p=1$")
@@ -21,16 +20,14 @@ def test_a_password_is_known_by_its_hash() -> None:
     assert not verify_password(one, "Correct horse")
 
 
-def test_it_does_not_matter_how_a_keyboard_writes_an_accent() -> None:
-    """A letter with its accent is the same as the letter and then the accent."""
+def test_composed_and_decomposed_accents_are_equal() -> None:
     known = hash_password(unicodedata.normalize("NFC", "pässwörter"))
     assert verify_password(known, unicodedata.normalize("NFD", "pässwörter"))
 
 
-def test_where_nothing_is_known_the_work_is_done_all_the_same(
+def test_missing_hash_is_computed_but_never_matches(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Nobody gets in, not even by what the dummy was made of, and the hash is computed."""
     checked: list[str] = []
 
     class Watched:
@@ -46,8 +43,7 @@ def test_where_nothing_is_known_the_work_is_done_all_the_same(
     assert not verify_password("no hash at all", "correct horse")
 
 
-def test_a_book_is_not_hashed() -> None:
-    """What is longer than any password may be is wrong without any work."""
+def test_oversized_password_is_not_hashed() -> None:
     assert not verify_password(hash_password("x" * 2000), "x" * 2000)
 
 
@@ -61,14 +57,12 @@ def test_a_book_is_not_hashed() -> None:
         ("Super_Admin", "is the same as the account name"),
     ],
 )
-def test_what_is_no_password(password: str, problem: str) -> None:
-    """Each rule has its own words, which do not repeat the password."""
+def test_invalid_password_is_refused_without_echoing_it(password: str, problem: str) -> None:
     with pytest.raises(Refused, match=problem) as refused:
         check_password(password, "super_admin")
     assert password not in refused.value.text
 
 
-def test_what_is_a_password() -> None:
-    """Any other text, spaces and all of Unicode included."""
+def test_valid_password_is_accepted() -> None:
     for password in ("correct horse", "12345679", "密码密码密码密马", "x" * 1023 + "y"):
         assert check_password(password, "Ann") == password

@@ -1,4 +1,4 @@
-"""The queue of the writer: its order and its bounds."""
+"""Order and limits of the writer's queue."""
 
 from __future__ import annotations
 
@@ -10,12 +10,11 @@ from zmqchat.store.records import Side
 
 
 def job(seq: int, size: int = 10) -> Mark:
-    """A job that is told from others by its seq."""
+    """Return a job that is identified by its seq."""
     return Mark("u1", Side.DESK, seq, print, size)
 
 
 def seqs(jobs: list[Job]) -> list[int]:
-    """Tell jobs by their seqs."""
     return [each.seq for each in jobs if isinstance(each, Mark)]
 
 
@@ -29,8 +28,7 @@ def test_jobs_are_taken_in_order_and_in_batches() -> None:
     assert seqs(queue.take(100, 1000)) == [5, 6]
 
 
-def test_what_was_taken_counts_until_it_is_finished() -> None:
-    """The bounds hold for all jobs in memory, not only for those that wait."""
+def test_taken_jobs_count_until_finished() -> None:
     queue = JobQueue(max_jobs=2, max_bytes=1000)
     assert [queue.put(job(seq)) for seq in range(3)] == [True, True, False]
     taken = queue.take(1, 1000)
@@ -40,16 +38,14 @@ def test_what_was_taken_counts_until_it_is_finished() -> None:
     assert queue.put(job(4))
 
 
-def test_the_bytes_are_bounded_too() -> None:
-    """A large job is refused where a small one still fits."""
+def test_queue_is_bounded_in_bytes() -> None:
     queue = JobQueue(max_jobs=100, max_bytes=100)
     assert queue.put(job(1, size=60))
     assert not queue.put(job(2, size=41))
     assert queue.put(job(3, size=40))
 
 
-def test_a_closed_queue_is_taken_to_its_end() -> None:
-    """What waited can be taken, then comes nothing, again and again."""
+def test_closed_queue_can_be_drained() -> None:
     queue = JobQueue(max_jobs=100, max_bytes=1000)
     queue.put(job(1))
     queue.close()
@@ -60,8 +56,7 @@ def test_a_closed_queue_is_taken_to_its_end() -> None:
     assert queue.take(100, 1000) == []
 
 
-def test_take_waits_for_the_first_job() -> None:
-    """A thread that takes sleeps until there is something, or the queue is closed."""
+def test_take_blocks_until_job_or_close() -> None:
     queue = JobQueue(max_jobs=100, max_bytes=1000)
     taken: list[list[Job]] = []
     thread = threading.Thread(target=lambda: taken.extend(iter(lambda: queue.take(100, 1000), [])))

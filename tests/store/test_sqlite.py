@@ -1,4 +1,4 @@
-"""What is SQLite's own: where the file may be, how it is opened, and whose turn it is."""
+"""SQLite specifics: opening the file, errors and lock fairness."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from zmqchat.store.dialects.base import ErrorKind
 from zmqchat.store.dialects.sqlite import SqliteDialect
 from zmqchat.store.migrate import migrate
 
-# Commits as fast as it can for two seconds, then prints how often it could.
+# Commits as fast as it can for two seconds, then prints the number of commits.
 GREEDY = """
 import sys, time
 from zmqchat.store.dialects import dialect_of
@@ -56,10 +56,7 @@ print(turns)
         ),
     ],
 )
-def test_a_database_that_cannot_be_used_is_one_clear_line(
-    tmp_path: Path, url: str, message: str
-) -> None:
-    """The error names the database and what is wrong with it."""
+def test_unusable_database_gives_one_line_error(tmp_path: Path, url: str, message: str) -> None:
     (tmp_path / "folder").mkdir()
     (tmp_path / "text.db").write_text("this is not a database " * 100)
     with pytest.raises(StartError) as caught:
@@ -68,30 +65,25 @@ def test_a_database_that_cannot_be_used_is_one_clear_line(
     assert "\n" not in str(caught.value)
 
 
-def test_a_file_that_may_only_be_read_is_found_at_the_start(
+def test_read_only_file_is_detected_at_startup(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Opening takes the write lock once, so that a node does not start without being able to."""
     dialect = SqliteDialect(str(tmp_path / "chat.db"))
     migrate(dialect)
-    # The tests may run as root, whom permissions do not stop; so the connection is told.
+    # The tests may run as root, which ignores permissions, so make the connection read-only.
     monkeypatch.setitem(sqlite._PRAGMAS, "query_only", "ON")
     with pytest.raises(StartError, match=r"chat\.db: attempt to write a readonly database"):
         migrate(dialect)
 
 
-def test_an_sqlite_that_is_too_old_is_named(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Statements that it does not know would fail much later, and less clearly."""
+def test_old_sqlite_version_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sqlite, "MIN_SQLITE_VERSION", (99, 1))
     with pytest.raises(StartError, match=r"expected 99\.1 or later"):
         migrate(SqliteDialect(str(tmp_path / "chat.db")))
 
 
 @pytest.mark.parametrize("for_writing", [True, False])
-def test_connections_are_safe(tmp_path: Path, for_writing: bool) -> None:
-    """A commit is on the disk when it is answered, and foreign keys are checked."""
+def test_connections_sync_commits_and_check_foreign_keys(tmp_path: Path, for_writing: bool) -> None:
     dialect = SqliteDialect(str(tmp_path / "chat.db"))
     migrate(dialect)
     database = dialect.database(for_writing=for_writing)
@@ -109,8 +101,7 @@ def test_connections_are_safe(tmp_path: Path, for_writing: bool) -> None:
     }
 
 
-def test_errors_are_told_apart(tmp_path: Path) -> None:
-    """Busy may pass, a taken key is looked up, anything else is the batch's own fault."""
+def test_errors_are_classified(tmp_path: Path) -> None:
     dialect = SqliteDialect(str(tmp_path / "chat.db"))
     migrate(dialect)
     database = dialect.database(for_writing=False)
@@ -138,8 +129,8 @@ def test_errors_are_told_apart(tmp_path: Path) -> None:
     assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.PERMANENT
 
 
-def test_another_copy_of_sqlite_is_not_used(tmp_path: Path) -> None:
-    """Peewee would take the package pysqlite3, whose errors tell less."""
+def test_pysqlite3_is_not_used(tmp_path: Path) -> None:
+    """Peewee prefers it, but its errors have no codes."""
     (tmp_path / "pysqlite3").mkdir()
     (tmp_path / "pysqlite3" / "__init__.py").touch()
     other = "from sqlite3.dbapi2 import *\nsqlite_version_info = (99, 0)\nconnect = None\n"
@@ -154,8 +145,7 @@ def test_another_copy_of_sqlite_is_not_used(tmp_path: Path) -> None:
     subprocess.run([sys.executable, "-c", code], check=True, env=os.environ | {"PYTHONPATH": path})
 
 
-def test_nobody_waits_for_ever(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A transaction that gets no turn gives up with the database's own error."""
+def test_write_lock_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sqlite, "LOCK_TIMEOUT_S", 0.05)
     dialect = SqliteDialect(str(tmp_path / "chat.db"))
     migrate(dialect)
@@ -169,8 +159,7 @@ def test_nobody_waits_for_ever(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
         waiter.begin()
 
 
-def test_three_greedy_processes_get_fair_turns(tmp_path: Path) -> None:
-    """Of three processes that write without a pause, none is left out."""
+def test_write_lock_is_fair_among_busy_processes(tmp_path: Path) -> None:
     url = f"sqlite:///{tmp_path}/chat.db"
     migrate(dialect_of(url))
     connection = sqlite3.connect(tmp_path / "chat.db")
@@ -204,12 +193,12 @@ def test_three_greedy_processes_get_fair_turns(tmp_path: Path) -> None:
             process.kill()
             process.wait()
     turns = sorted(map(int, answers))
-    # Behind SQLite's own handler one of them gets a turn in a hundred.
+    # With SQLite's own busy handler, one of them gets only 1% of the commits.
     assert turns[0] > sum(turns) / 20, turns
 
 
-def test_who_connects_waits_while_another_has_the_file_for_itself(tmp_path: Path) -> None:
-    """As long as somebody recovers the write-ahead log, others find the file locked."""
+def test_connect_waits_for_exclusive_lock(tmp_path: Path) -> None:
+    """The file is locked while another process recovers the write-ahead log."""
     path = tmp_path / "chat.db"
     dialect = SqliteDialect(str(path))
     dialect.prepare()
@@ -227,8 +216,7 @@ def test_who_connects_waits_while_another_has_the_file_for_itself(tmp_path: Path
         released.join()
 
 
-def test_what_was_deleted_is_free(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Though the file stays as large as it was."""
+def test_unused_pages_count_as_free_space(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
     dialect = dialect_of(f"sqlite:///{tmp_path}/chat.db")
     dialect.prepare()
@@ -243,8 +231,7 @@ def test_what_was_deleted_is_free(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
         assert 1_000_000 < free < 1_010_000
 
 
-def test_files_that_cannot_be_written() -> None:
-    """The path and both accounts are named at once, also for a folder that must not be entered."""
+def test_permission_error_names_path_and_accounts() -> None:
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
         folder = Path(name)
         folder.chmod(0o777)
@@ -274,8 +261,8 @@ def test_files_that_cannot_be_written() -> None:
             folder.chmod(0o700)
 
 
-def test_a_full_disk_is_named_as_the_cause(tmp_path: Path) -> None:
-    """SQLite rolls back by itself then; that there is nothing left to roll back is no news."""
+def test_full_disk_is_reported_as_cause(tmp_path: Path) -> None:
+    """SQLite has already rolled back; a failing second rollback must not hide the cause."""
     database = SqliteDialect(str(tmp_path / "chat.db")).database(for_writing=True)
     with database.connection_context():
         database.execute_sql("CREATE TABLE t (text)")

@@ -1,4 +1,4 @@
-"""What becomes of a case, whoever writes and whatever agents do: the table of `protocol.cases`."""
+"""Case state transitions, as specified by the table in `protocol.cases`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ ANNA, BEN = ("anna", "Anna"), ("ben", "Ben")
 OPEN, DONE = Status.OPEN, Status.DONE
 BOT = "faq"
 
-# What is done, and how the case stands after it: status, since which step somebody waits, assignee.
+# Each action and the state after it: status, the step at which the wait began, assignee.
 Step = str | Act
 STORIES: dict[str, tuple[tuple[Step, tuple[Status, int | None, str | None]], ...]] = {
     "who writes again waits since the first time": (
@@ -85,8 +85,7 @@ def _shown(case: Case) -> tuple[Status, str | None, str | None]:
 
 
 @pytest.mark.parametrize("story", STORIES)
-async def test_a_case_goes_by_the_table(place: Place, story: str) -> None:
-    """After each step the database, and what is told to agents, have the state of the table."""
+async def test_transitions_match_the_table(place: Place, story: str) -> None:
     time_ms = itertools.count(1_000_000, 1000)
     now = [next(time_ms)]
     async with opened(place, clock=lambda: now[0]) as store:
@@ -119,8 +118,7 @@ async def test_a_case_goes_by_the_table(place: Place, story: str) -> None:
             assignee = whose
 
 
-async def test_answers_within_a_batch_count_in_their_order(place: Place) -> None:
-    """Question, answer, question in one transaction: the customer waits; the answer took it."""
+async def test_messages_in_one_batch_change_case_in_order(place: Place) -> None:
     async with opened(place) as store:
         async with one_batch(store, place):
             sent = [send(store, draft("u1", "x", agent=by)) for by in (None, "anna", None)]
@@ -130,8 +128,7 @@ async def test_answers_within_a_batch_count_in_their_order(place: Place) -> None
         assert _shown(last.case) == (OPEN, last.message.create_time, "anna")
 
 
-async def test_of_two_who_take_a_case_one_has_it(place: Place) -> None:
-    """The second is told so, and neither the case nor its entries know of the attempt."""
+async def test_only_one_of_two_agents_takes_a_case(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "help"))
         case, _ = await store.write(cases.act, "u1", Act.TAKE, ANNA)
@@ -149,8 +146,7 @@ async def test_of_two_who_take_a_case_one_has_it(place: Place) -> None:
         ]
 
 
-async def test_what_the_agent_has_not_seen_is_not_done(place: Place) -> None:
-    """Done again after it succeeded, or after a colleague has answered, it is no question lost."""
+async def test_case_with_unseen_question_cannot_be_closed(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "help"))
         await store_it(store, draft("u1", "and this?"))
@@ -166,8 +162,7 @@ async def test_what_the_agent_has_not_seen_is_not_done(place: Place) -> None:
             await store.write(cases.act, "u1", Act.DONE, ANNA, seq=2)
 
 
-async def test_a_case_is_given_to_agents_only(place: Place) -> None:
-    """Not to a customer, to nobody, or about somebody who never wrote."""
+async def test_case_can_be_assigned_only_to_agents(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "help"))
         for to in (None, "u1", "nobody"):
@@ -177,8 +172,7 @@ async def test_a_case_is_given_to_agents_only(place: Place) -> None:
             await store.write(cases.act, "u2", Act.DONE, ANNA)
 
 
-async def test_a_note_is_kept_once_and_changes_nothing_else(place: Place) -> None:
-    """Sent again under its client id it is the same one; the customer goes on to wait."""
+async def test_note_is_idempotent_and_does_not_end_wait(place: Place) -> None:
     async with opened(place) as store:
         before = (await store_it(store, draft("u1", "help"))).case
         assert before is not None
@@ -190,8 +184,7 @@ async def test_a_note_is_kept_once_and_changes_nothing_else(place: Place) -> Non
         assert await store.read(cases.entries, "u1", entry.id) == []
 
 
-async def test_who_waits_longest_stands_first(place: Place) -> None:
-    """Page by page, each once; who was answered is not there, and mine are those I have."""
+async def test_waiting_list_has_longest_wait_first(place: Place) -> None:
     time_ms = itertools.count(1_000_000, 1000)
     async with opened(place, clock=lambda: next(time_ms)) as store:
         for name in ("u3", "u1", "u2", "u4", "u1"):
@@ -206,8 +199,7 @@ async def test_who_waits_longest_stands_first(place: Place) -> None:
         assert await store.read(conversations.heads, before=None, limit=9, assignee="anna") == []
 
 
-async def test_what_an_older_node_stored_lets_its_customer_wait(place: Place) -> None:
-    """It knew of no cases: whoever wrote last waits, whoever was answered does not."""
+async def test_messages_from_older_nodes_mark_customers_waiting(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "help"))
         await store_it(store, draft("u2", "help"))
@@ -220,8 +212,7 @@ async def test_what_an_older_node_stored_lets_its_customer_wait(place: Place) ->
             assert (case.status, case.waiting_since is None) == (status, status is DONE)
 
 
-async def test_who_is_blocked_writes_on_no_node(place: Place) -> None:
-    """At once, until somebody unblocks them; others write on, and the audit tells who did it."""
+async def test_blocked_customer_cannot_write_on_any_node(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         for name in ("u1", "u2"):
             await store_it(one, draft(name, "hi"))
@@ -242,8 +233,7 @@ async def test_who_is_blocked_writes_on_no_node(place: Place) -> None:
         ]
 
 
-async def test_an_agent_is_not_blocked(place: Place) -> None:
-    """Nor the case changed of somebody who is one."""
+async def test_agent_cannot_be_blocked(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("ben", "hi"))
         await store.write(
@@ -255,8 +245,7 @@ async def test_an_agent_is_not_blocked(place: Place) -> None:
         assert state.case.status is OPEN
 
 
-async def test_what_is_urgent_is_so_until_it_is_done(place: Place) -> None:
-    """An answer does not end it."""
+async def test_case_stays_urgent_until_closed(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "the stove leaks gas"))
 
@@ -274,8 +263,7 @@ async def test_what_is_urgent_is_so_until_it_is_done(place: Place) -> None:
         assert not await after(Act.NOT_URGENT)
 
 
-async def test_what_is_addressed_to_an_agent(place: Place) -> None:
-    """Assigned conversations and notes with an @, until the agent has acted there."""
+async def test_assignments_and_mentions_are_listed_until_agent_acts(place: Place) -> None:
     async with opened(place) as store:
         for customer in ("u1", "u2", "u3"):
             await store_it(store, draft(customer, "hello"))

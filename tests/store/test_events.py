@@ -1,4 +1,4 @@
-"""What is kept for receivers outside, and who delivers it."""
+"""The event queue for webhooks and e-mail, and its delivery lease."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from collections.abc import Callable
 import pytest
 
 from tests.store.stores import Place, draft, one_batch, opened, send, store_it
-from tests.store.test_store_cost import WatchedCursor, some_jobs
-from tests.store.test_store_erasing import erase, exported
+from tests.store.test_cost import WatchedCursor, some_jobs
+from tests.store.test_privacy import erase, exported
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind
 from zmqchat.store import audit_log, cases, event_queue
@@ -26,27 +26,26 @@ ANSWERS = Receiver("answers", frozenset({EventKind.ANSWER}), delay_ms=500)
 
 
 def clock() -> tuple[Callable[[], int], list[int]]:
-    """A clock that a test sets, and where."""
+    """Return a settable clock together with its state."""
     now = [1_000_000]
     return lambda: now[0], now
 
 
 async def waiting(store: Store, receiver: str, now_ms: int = 2**60) -> list[list[QueuedEvent]]:
-    """What is to be told now, by conversation."""
+    """Return the due events by conversation."""
     due = await store.read(event_queue.due, receiver, now_ms, [], 9)
     return [await store.read(event_queue.first_of, receiver, one) for one in sorted(due)]
 
 
 async def kinds(store: Store, receiver: str = "all") -> list[str]:
-    """The kinds of events that wait, and forget them."""
+    """Remove the queued events and return their kinds."""
     found = [event for some in await waiting(store, receiver) for event in some]
     rows = [event.row for event in found]
     await store.write(event_queue.settle, receiver, rows, [])
     return [str(event.event and event.event.kind) for event in found]
 
 
-async def test_what_happens_is_kept_once(place: Place) -> None:
-    """Each change by whoever makes it, in its order; what changes nothing is no event."""
+async def test_each_change_queues_one_event_in_order(place: Place) -> None:
     tell, now = clock()
     async with opened(place, clock=tell, receivers=[ALL, ANSWERS]) as store:
 
@@ -87,8 +86,7 @@ async def test_what_happens_is_kept_once(place: Place) -> None:
         assert await kinds(store) == [*["opened", "waiting", "message"] * 2, *["message"] * 2]
 
 
-async def test_messages_cost_one_more_statement(place: Place) -> None:
-    """However many there are, and none where nobody wants to know."""
+async def test_events_cost_one_statement_per_batch(place: Place) -> None:
     async with opened(place):
         place.fill(50, 1000)
         dialect = dialect_of(place.url)
@@ -107,8 +105,7 @@ async def test_messages_cost_one_more_statement(place: Place) -> None:
         assert asked[1] - asked[0] == 1
 
 
-async def test_after_a_failure_a_conversation_pauses(place: Place) -> None:
-    """With what comes meanwhile, longer each time; others go on. After a day it is given up."""
+async def test_failed_conversation_backs_off_and_expires_after_a_day(place: Place) -> None:
     tell, now = clock()
     async with opened(place, clock=tell, receivers=[ALL]) as store:
         for name in ("u1", "u2"):
@@ -133,8 +130,7 @@ async def test_after_a_failure_a_conversation_pauses(place: Place) -> None:
         assert [event.tries for event in left] == [0] * 4
 
 
-async def test_one_node_delivers_until_it_leaves_or_dies(place: Place) -> None:
-    """Of two only the one with the lease, which the other gets when it is given back or ends."""
+async def test_lease_is_exclusive_until_released_or_expired(place: Place) -> None:
     tell, now = clock()
     async with opened(place, clock=tell) as store:
 
@@ -151,8 +147,8 @@ async def test_one_node_delivers_until_it_leaves_or_dies(place: Place) -> None:
         assert [await holds(owner) for owner in ("n1", "n2")] == [True, False]
 
 
-async def test_the_id_of_an_event_is_never_given_again(place: Place) -> None:
-    """Not even when nothing waits any more: whoever was slow would delete another event."""
+async def test_event_ids_are_never_reused(place: Place) -> None:
+    """Otherwise a slow node could delete a different event."""
     async with opened(place, receivers=[ALL]) as store:
         seen: list[str] = []
         for number in range(3):
@@ -163,8 +159,7 @@ async def test_the_id_of_an_event_is_never_given_again(place: Place) -> None:
         assert all(before < after for before, after in itertools.pairwise(rows))
 
 
-async def test_nothing_is_told_of_who_was_erased(place: Place) -> None:
-    """What waits goes with the person; until then it is exported."""
+async def test_queued_events_are_exported_and_erased(place: Place) -> None:
     async with opened(place, receivers=[ALL]) as store:
         for name in ("u1", "u2"):
             await store_it(store, draft(name, "hi"))
@@ -176,6 +171,5 @@ async def test_nothing_is_told_of_who_was_erased(place: Place) -> None:
 
 
 @pytest.mark.parametrize("tries", [1, 11, 99])
-def test_pauses_grow_to_ten_minutes(tries: int) -> None:
-    """And never to more."""
+def test_backoff_is_capped_at_ten_minutes(tries: int) -> None:
     assert event_queue.pause_ms(tries) == min(500 * 2**tries, 600_000)

@@ -1,4 +1,4 @@
-"""What every store promises of backups: nobody comes back who was erased, and damage is found."""
+"""Backup, verification and restore."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.store.stores import Place, draft, opened, store_it
-from tests.store.test_store_files import CHUNK, upload, with_file
+from tests.store.test_files import CHUNK, upload, with_file
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.store import accounts, backup, files, privacy
 from zmqchat.store.transactions import open_database
@@ -17,8 +17,7 @@ from zmqchat.store.transactions import open_database
 DESK = "super_admin"
 
 
-async def test_who_was_erased_since_does_not_come_back(place: Place, tmp_path: Path) -> None:
-    """Their name stays used up as well; everybody else is there again, and can be found."""
+async def test_restore_repeats_later_erasures(place: Place, tmp_path: Path) -> None:
     file = tmp_path / "chat.backup"
     async with opened(place) as store:
         for user in ("u1", "u2"):
@@ -53,8 +52,7 @@ async def test_who_was_erased_since_does_not_come_back(place: Place, tmp_path: P
             assert refused.value.code is ErrorCode.ERASED
 
 
-async def test_damage_is_found(place: Place, tmp_path: Path) -> None:
-    """A changed text, a lost message and half a file are each told."""
+async def test_verify_detects_corruption(place: Place, tmp_path: Path) -> None:
     file = tmp_path / "chat.backup"
     async with opened(place) as store:
         for text in ("one", "two", "three"):

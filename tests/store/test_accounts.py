@@ -1,4 +1,4 @@
-"""What every store promises of accounts, one-time links, the audit, and who is kept out."""
+"""Accounts, one-time links, disabled and erased users, and the audit log."""
 
 from __future__ import annotations
 
@@ -34,28 +34,27 @@ def add(place: Place, name: str, role: Role = Role.AGENT, password: str | None =
 
 
 def disable(place: Place, name: str) -> None:
-    """Shut somebody out as a command does."""
+    """Disable an account as a command does."""
     with open_database(place.url) as transactions:
         accounts.disable_user(transactions, name)
 
 
-def bury(place: Place, store: Store, name: str) -> None:
-    """Note that a person was erased."""
+def add_tombstone(place: Place, store: Store, name: str) -> None:
+    """Record that a person was erased."""
     place.run(
         f"INSERT INTO erasure (name_hash, erased_at) VALUES ('{store.name_hash(name)}', 1000)"
     )
 
 
 def code_of(outcome: Outcome) -> ErrorCode | None:
-    """Tell how a message was refused, if it was."""
+    """Return the error code if the message was refused."""
     return outcome.code if isinstance(outcome, Refused) else None
 
 
 # -- accounts -----------------------------------------------------------------------------------
 
 
-async def test_a_customer_is_kept_and_renamed(place: Place) -> None:
-    """The account is made once; another display name is shown from then on."""
+async def test_customer_is_created_and_renamed(place: Place) -> None:
     async with opened(place, clock=lambda: 5000) as store:
         assert await store.read(accounts.find, "v-1") is None
         made = await store.write(accounts.save_customer, "v-1", "Zoe")
@@ -69,8 +68,7 @@ async def test_a_customer_is_kept_and_renamed(place: Place) -> None:
     assert place.run("SELECT name FROM user") == [("v-1",)]
 
 
-async def test_a_customer_who_comes_twice_at_once_is_one(place: Place) -> None:
-    """Twenty requests of a new visitor at the same moment make one account."""
+async def test_concurrent_saves_create_one_customer(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         both = [store for store in (one, two) for _ in range(10)]
         found = await asyncio.gather(
@@ -79,13 +77,12 @@ async def test_a_customer_who_comes_twice_at_once_is_one(place: Place) -> None:
         assert len(set(found)) == 1
 
 
-async def test_who_is_not_kept_as_a_customer(place: Place) -> None:
-    """Neither a disabled account, nor an erased name, nor an agent's account, nor half a name."""
+async def test_save_customer_refuses_disabled_erased_agent_and_invalid_names(place: Place) -> None:
     async with opened(place) as store:
         add(place, "Ann")
         add(place, "v-1", Role.CUSTOMER, None)
         disable(place, "v-1")
-        bury(place, store, "v-2")
+        add_tombstone(place, store, "v-2")
         for name, shown, code in [
             ("v-1", "Zoe", ErrorCode.DISABLED),
             ("v-2", "Zoe", ErrorCode.ERASED),
@@ -99,8 +96,7 @@ async def test_who_is_not_kept_as_a_customer(place: Place) -> None:
         assert (await store.is_erased("v-2"), await store.is_erased("v-1")) == (True, False)
 
 
-async def test_the_desk_has_an_account_of_its_own(place: Place) -> None:
-    """It is made once, as an admin's, and a customer of that name becomes one."""
+async def test_desk_account_is_created_once_as_admin(place: Place) -> None:
     async with opened(place) as store:
         made = await store.write(accounts.make_desk, "super_admin", "Support")
         assert (made.role, made.display_name) == (Role.ADMIN, "Support")
@@ -109,8 +105,7 @@ async def test_the_desk_has_an_account_of_its_own(place: Place) -> None:
         assert (await store.write(accounts.make_desk, "desk", "Desk")).role is Role.ADMIN
 
 
-async def test_display_names_are_told_where_they_differ(place: Place) -> None:
-    """Who has no account, or is shown by the account's own name, is left out."""
+async def test_display_names_are_returned_only_if_different(place: Place) -> None:
     async with opened(place) as store:
         for name, shown in [("v-1", "Zoe"), ("v-2", "v-2"), ("V-1", "Other")]:
             await store.write(accounts.save_customer, name, shown)
@@ -118,8 +113,7 @@ async def test_display_names_are_told_where_they_differ(place: Place) -> None:
         assert await store.read(accounts.display_names, many) == {"v-1": "Zoe", "V-1": "Other"}
 
 
-async def test_changes_are_found_and_new_accounts_are_not(place: Place) -> None:
-    """Thousands of new visitors are no news; a new password, a disabling and a rename are."""
+async def test_changed_since_excludes_new_accounts(place: Place) -> None:
     async with opened(place) as store:
         for name in ("Ann", "Bob", "Cid"):
             add(place, name)
@@ -142,8 +136,7 @@ async def test_changes_are_found_and_new_accounts_are_not(place: Place) -> None:
 # -- one-time links -----------------------------------------------------------------------------
 
 
-async def test_a_link_lets_in_once(place: Place) -> None:
-    """Of many who use it at the same moment one gets in; it is nowhere stored as it is."""
+async def test_link_works_once_and_is_stored_hashed(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         add(place, "Ann")
         with open_database(place.url) as transactions:
@@ -156,8 +149,7 @@ async def test_a_link_lets_in_once(place: Place) -> None:
         assert await one.write(accounts.use_link, link) is None
 
 
-async def test_a_link_ends(place: Place) -> None:
-    """After a quarter of an hour, with a new password, and when the account is disabled."""
+async def test_link_is_invalidated_by_time_new_password_or_disabling(place: Place) -> None:
     async with opened(place) as store:
         add(place, "Ann")
         with open_database(place.url) as transactions:
@@ -179,8 +171,7 @@ async def test_a_link_ends(place: Place) -> None:
 # -- admins -------------------------------------------------------------------------------------
 
 
-async def test_the_last_admin_stays(place: Place) -> None:
-    """Whoever could sign in as the last admin is not shut out by another, but by a command."""
+async def test_only_a_command_can_lock_out_last_admin(place: Place) -> None:
     async with opened(place) as store:
         add(place, "Ann", Role.ADMIN)
         add(place, "Bob", Role.ADMIN, password=None)
@@ -206,8 +197,7 @@ async def test_the_last_admin_stays(place: Place) -> None:
         assert [one.name for one in await store.read(accounts.agents)] == ["Bob"]
 
 
-async def test_two_admins_disable_each_other(place: Place) -> None:
-    """At the same moment, on two nodes: one of them stays."""
+async def test_one_admin_remains_when_two_disable_each_other(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         for name in ("Ann", "Bob"):
             add(place, name, Role.ADMIN)
@@ -221,8 +211,7 @@ async def test_two_admins_disable_each_other(place: Place) -> None:
         assert len(await one.read(accounts.agents)) == 1
 
 
-async def test_an_invitation_replaces_the_password(place: Place) -> None:
-    """It works for a day; with it another password is set, as after the first link."""
+async def test_invitation_replaces_password_and_lasts_a_day(place: Place) -> None:
     async with opened(place) as store:
         add(place, "Ann")
         link = await store.write(accounts.invite, "Ann", by="root")
@@ -234,11 +223,10 @@ async def test_an_invitation_replaces_the_password(place: Place) -> None:
         assert (account.password_hash, account.password_version) == ("a hash", 3)
 
 
-# -- who is kept out of what is written ---------------------------------------------------------
+# -- disabled and erased users ------------------------------------------------------------------
 
 
-async def test_what_disabled_people_write_is_refused(place: Place) -> None:
-    """Customers and agents alike, others of the batch are stored; once enabled they may again."""
+async def test_messages_from_disabled_users_are_refused(place: Place) -> None:
     async with opened(place) as store:
         add(place, "Ann")
         await store.write(accounts.save_customer, "u1", "Zoe")
@@ -270,10 +258,9 @@ async def test_what_disabled_people_write_is_refused(place: Place) -> None:
         await store_it(store, draft("u1", "again", client_id="c1"))
 
 
-async def test_a_conversation_of_an_erased_name_is_never_begun(place: Place) -> None:
-    """Whoever writes to it is refused, copies too, and no row is left; others are stored."""
+async def test_no_conversation_is_created_for_erased_name(place: Place) -> None:
     async with opened(place) as store:
-        bury(place, store, "u1")
+        add_tombstone(place, store, "u1")
         async with one_batch(store, place):
             sent = [
                 send(store, draft("u1", "a")),
@@ -293,11 +280,10 @@ async def test_a_conversation_of_an_erased_name_is_never_begun(place: Place) -> 
     assert (store.counts.stored, store.counts.refused) == (2, 4)
 
 
-async def test_an_erased_agent_writes_and_logs_in_no_more(place: Place) -> None:
-    """Also into conversations that go on, and no login is left behind."""
+async def test_erased_agent_cannot_write_or_log_in(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "hi"))
-        bury(place, store, "Ann")
+        add_tombstone(place, store, "Ann")
         async with one_batch(store, place):
             sent = send(store, draft("u1", "a", agent="Ann"))
             login = asyncio.ensure_future(log_in(store, "Ann", "s1"))
@@ -311,13 +297,12 @@ async def test_an_erased_agent_writes_and_logs_in_no_more(place: Place) -> None:
     assert place.run("SELECT user FROM login") == [("Bob",)]
 
 
-async def test_erasures_are_known_by_a_hash_that_all_nodes_share(place: Place) -> None:
-    """It tells names apart, and does not depend on who asks; the newest are found by their time."""
+async def test_all_nodes_hash_erased_names_alike(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         hashes = {name: one.name_hash(name) for name in ("u1", "U1", "你好")}
         assert len(set(hashes.values())) == 3
         assert all(two.name_hash(name) == known for name, known in hashes.items())
-        bury(place, one, "u1")
+        add_tombstone(place, one, "u1")
         (found,) = await two.read(erased_names.erased_since, 1000)
         assert (found.name_hash, found.erased_at_ms) == (hashes["u1"], 1000)
         assert await two.read(erased_names.erased_since, 1001) == []
@@ -326,8 +311,7 @@ async def test_erasures_are_known_by_a_hash_that_all_nodes_share(place: Place) -
 # -- the audit ----------------------------------------------------------------------------------
 
 
-async def test_entries_are_kept_with_their_time_and_node(place: Place) -> None:
-    """The newest come first, all of them or those that name a person."""
+async def test_audit_entries_have_time_and_node(place: Place) -> None:
     async with opened(place, clock=lambda: 7000) as store:
         await store.write(audit_log.note, AuditEntry("sign_in", "Ann", address="10.0.0.1"))
         await store.write(
@@ -342,8 +326,7 @@ async def test_entries_are_kept_with_their_time_and_node(place: Place) -> None:
         assert [one.detail for one in anns] == ["disabled"]
 
 
-async def test_an_entry_takes_whatever_somebody_called_themselves(place: Place) -> None:
-    """What is too long is cut off, what is no text is replaced; nothing is lost for it."""
+async def test_audit_log_truncates_and_sanitizes_names(place: Place) -> None:
     async with opened(place) as store:
         await store.write(
             audit_log.note, AuditEntry("a" * 99, "你" * 99, "\ud800", "x" * 99, "y" * 999)
@@ -354,10 +337,9 @@ async def test_an_entry_takes_whatever_somebody_called_themselves(place: Place) 
     assert (entry.address, entry.detail) == ("x" * 64, "y" * 255)
 
 
-async def test_erased_people_are_noted_by_a_pseudonym(place: Place) -> None:
-    """An entry that comes late does not bring the name back."""
+async def test_audit_log_uses_pseudonym_for_erased_person(place: Place) -> None:
     async with opened(place) as store:
-        bury(place, store, "Ann")
+        add_tombstone(place, store, "Ann")
         await store.write(audit_log.note, AuditEntry("session_closed", "n1", subject="Ann"))
         await store.write(audit_log.note, AuditEntry("sign_in_failed", "Ann"))
     pseudonym = f"erased-{store.name_hash('Ann')[:8]}"
@@ -365,8 +347,7 @@ async def test_erased_people_are_noted_by_a_pseudonym(place: Place) -> None:
     assert rows == [("n1", pseudonym), (pseudonym, None)]
 
 
-async def test_what_an_operator_does_is_noted(place: Place) -> None:
-    """Every change of an account leaves an entry; what fails leaves none."""
+async def test_only_successful_account_changes_are_audited(place: Place) -> None:
     async with opened(place):
         add(place, "Ann")
         with open_database(place.url) as transactions:

@@ -1,4 +1,4 @@
-"""What every store promises of writing."""
+"""Batched writes: order, deduplication, retries and shutdown."""
 
 from __future__ import annotations
 
@@ -27,8 +27,7 @@ from zmqchat.store.ids import EPOCH_MS, MessageIds
 from zmqchat.store.records import Side, Stored
 
 
-async def test_a_message_comes_back_as_it_was_stored(place: Place) -> None:
-    """The answer to a write and the history show the same message, with all its fields."""
+async def test_message_round_trip(place: Place) -> None:
     text = "你好 <b>hi</b>\n\0 👋"
     async with opened(place, clock=lambda: 1_684_224_000_123) as store:
         stored = await store_it(store, draft("u1", text, client_id="c1", agent="Ann"))
@@ -42,8 +41,7 @@ async def test_a_message_comes_back_as_it_was_stored(place: Place) -> None:
         assert (await store.read(conversations.page, "u1")).messages == [message]
 
 
-async def test_the_longest_message_is_stored_whole(place: Place) -> None:
-    """64 KiB of UTF-8, in characters of one byte and of four."""
+async def test_largest_message_is_not_truncated(place: Place) -> None:
     async with opened(place) as store:
         texts = ["x" * 65_536, "👋" * 16_384]
         for text in texts:
@@ -53,8 +51,7 @@ async def test_the_longest_message_is_stored_whole(place: Place) -> None:
         ] == texts
 
 
-async def test_each_conversation_counts_for_itself(place: Place) -> None:
-    """Seqs are 1, 2, 3 in each conversation, in the order the messages were queued."""
+async def test_seqs_are_per_conversation(place: Place) -> None:
     async with opened(place) as store:
         sent = [draft(f"u{n % 3}", f"text {n}") for n in range(90)]
         outcomes = await asyncio.gather(*(send(store, message) for message in sent))
@@ -70,8 +67,7 @@ async def test_each_conversation_counts_for_itself(place: Place) -> None:
     assert store.counts.stored == 90
 
 
-async def test_the_same_client_id_twice_in_one_batch_is_one_message(place: Place) -> None:
-    """A copy in the same batch gets the first one's message, as a duplicate."""
+async def test_duplicate_in_same_batch_is_stored_once(place: Place) -> None:
     async with opened(place) as store:
         async with one_batch(store, place):
             pair = [send(store, draft("u1", "hi", client_id="c")) for _ in range(2)]
@@ -84,8 +80,7 @@ async def test_the_same_client_id_twice_in_one_batch_is_one_message(place: Place
     assert (store.counts.batches, store.counts.stored, store.counts.duplicates) == (2, 2, 1)
 
 
-async def test_the_same_client_id_later_is_the_same_message(place: Place) -> None:
-    """A message sent again, also in another life of the node, is answered with the first one."""
+async def test_duplicate_is_detected_later_and_after_restart(place: Place) -> None:
     async with opened(place) as store:
         first = await store_it(store, draft("u1", "hi", client_id="c"))
     async with opened(place) as store:
@@ -94,8 +89,7 @@ async def test_the_same_client_id_later_is_the_same_message(place: Place) -> Non
         assert await store.read(conversations.last_seq, "u1") == 1
 
 
-async def test_a_client_id_with_another_text_is_refused(place: Place) -> None:
-    """In one batch as later, the first text stays, and its copies are told from others."""
+async def test_reused_client_id_with_different_text_is_refused(place: Place) -> None:
     async with opened(place) as store:
         async with one_batch(store, place):
             sent = [send(store, draft("u1", text, client_id="c")) for text in ("hi", "ho", "hi")]
@@ -109,8 +103,8 @@ async def test_a_client_id_with_another_text_is_refused(place: Place) -> None:
     assert store.counts.refused == 3
 
 
-async def test_a_copy_behind_another_text_still_finds_the_stored_one(place: Place) -> None:
-    """Copies in a batch are compared with what the database has, not with the batch's first."""
+async def test_duplicates_are_compared_with_stored_message(place: Place) -> None:
+    """They are not compared with the first draft of their batch, whose text may differ."""
     async with opened(place) as store:
         first = await store_it(store, draft("u1", "hi", client_id="c"))
         async with one_batch(store, place):
@@ -136,8 +130,7 @@ async def test_a_client_id_belongs_to_its_author_and_conversation(place: Place) 
         ]
 
 
-async def test_names_and_client_ids_are_compared_byte_by_byte(place: Place) -> None:
-    """What differs in case or accent only stays apart."""
+async def test_names_and_client_ids_are_case_and_accent_sensitive(place: Place) -> None:
     names = ["Zoe", "zoe", "zoé"]
     async with opened(place) as store:
         for name in names:
@@ -151,8 +144,7 @@ async def test_names_and_client_ids_are_compared_byte_by_byte(place: Place) -> N
 
 
 @pytest.mark.parametrize("bad", ["surrogate \ud800", "unwanted"])
-async def test_only_the_row_that_the_database_refuses_is_refused(place: Place, bad: str) -> None:
-    """The others of its batch are stored in their order, without a hole where it stood."""
+async def test_rejected_row_does_not_affect_its_batch(place: Place, bad: str) -> None:
     async with opened(place) as store:
         place.refuse_text("unwanted")
         async with one_batch(store, place):
@@ -171,10 +163,9 @@ async def test_only_the_row_that_the_database_refuses_is_refused(place: Place, b
     assert (store.counts.stored, store.counts.refused) == (20, 1)
 
 
-async def test_a_commit_whose_answer_is_lost_is_no_duplicate(
+async def test_lost_commit_response_causes_no_duplicate(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The batch is tried again, finds itself, and answers as if nothing had happened."""
     async with opened(place) as store:
         database = store._writer.database
         commit = database.commit
@@ -182,7 +173,7 @@ async def test_a_commit_whose_answer_is_lost_is_no_duplicate(
 
         def commit_and_lose_the_answer() -> None:
             commit()
-            if next(commits) == 2:  # the first one belongs to what holds the batch up
+            if next(commits) == 2:  # the first commit is that of the job that stalls the writer
                 raise place.lost_answer()
 
         old = await store_it(store, draft("u1", "old", client_id="old"))
@@ -206,10 +197,9 @@ async def test_a_commit_whose_answer_is_lost_is_no_duplicate(
     assert (store.counts.retries, store.counts.stored, store.counts.duplicates) == (1, 4, 2)
 
 
-async def test_no_commit_holds_the_event_loop_up(
+async def test_slow_commit_does_not_block_event_loop(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """However slow the disk is: here each one lasts until the loop has had a hundred turns."""
     async with opened(place) as store:
         loop, database = asyncio.get_running_loop(), store._writer.database
         commit = database.commit
@@ -236,10 +226,7 @@ async def test_no_commit_holds_the_event_loop_up(
         assert went_on == [True] * 3, "an account"
 
 
-async def test_a_connection_that_breaks_is_opened_again(
-    place: Place, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """A transaction that cannot even begin is tried again on another connection."""
+async def test_broken_connection_is_reopened(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "one"))
         database = store._writer.database
@@ -258,8 +245,7 @@ async def test_a_connection_that_breaks_is_opened_again(
     assert store.counts.retries == 1
 
 
-async def test_writes_wait_for_a_database_that_is_busy(place: Place) -> None:
-    """While the database takes no writes they wait in the queue, then all are stored in order."""
+async def test_writes_wait_for_busy_database(place: Place) -> None:
     async with opened(place) as store:
         with place.held():
             sent = [send(store, draft("u1", f"text {n}")) for n in range(50)]
@@ -273,8 +259,7 @@ async def test_writes_wait_for_a_database_that_is_busy(place: Place) -> None:
         assert [isinstance(o, Stored) and o.message.seq for o in outcomes] == list(range(1, 51))
 
 
-async def test_a_full_queue_takes_no_more(place: Place) -> None:
-    """Past its number of jobs or its bytes the queue says no, and yes again later."""
+async def test_full_queue_rejects_jobs_until_drained(place: Place) -> None:
     async with opened(place, max_queued_jobs=3, max_queued_bytes=10_000) as store:
         with place.held():
             few = [send(store, draft("u1", "short")) for _ in range(3)]
@@ -291,8 +276,7 @@ async def test_a_full_queue_takes_no_more(place: Place) -> None:
     assert store.counts.stored == 5
 
 
-async def test_closing_finishes_what_is_queued(place: Place) -> None:
-    """Everything queued before the close is stored and answered; nothing is taken after it."""
+async def test_close_finishes_queued_writes(place: Place) -> None:
     async with opened(place) as store:
         sent = [send(store, draft("u1", f"text {n}")) for n in range(1200)]
         await store.close()
@@ -302,8 +286,7 @@ async def test_closing_finishes_what_is_queued(place: Place) -> None:
         assert await store.read(conversations.last_seq, "u1") == 1200
 
 
-async def test_what_cannot_be_stored_by_the_deadline_is_refused_as_busy(place: Place) -> None:
-    """A close does not wait for ever: what is left may be sent to another node."""
+async def test_writes_past_close_deadline_are_refused_as_busy(place: Place) -> None:
     async with opened(place) as store:
         with place.held():
             sent = [send(store, draft("u1", f"text {n}", client_id=f"c{n}")) for n in range(600)]
@@ -315,11 +298,9 @@ async def test_what_cannot_be_stored_by_the_deadline_is_refused_as_busy(place: P
         assert answer.result() is None
 
 
-async def test_a_receiver_that_fails_costs_nobody_else_an_answer(
+async def test_failing_callback_does_not_affect_others(
     place: Place, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """A mistake in one callback is logged, and the callbacks behind it are called."""
-
     def fail(_: object) -> None:
         raise LookupError("a mistake")
 
@@ -331,8 +312,7 @@ async def test_a_receiver_that_fails_costs_nobody_else_an_answer(
     assert "LookupError: a mistake" in caplog.text
 
 
-async def test_appending_before_registering_is_a_mistake(place: Place) -> None:
-    """Message ids need the number of the node, so the order of calls matters."""
+async def test_append_before_register_raises(place: Place) -> None:
     store = Store.open(place.url, asyncio.get_running_loop())
     try:
         with pytest.raises(RuntimeError, match="append before register"):
@@ -341,8 +321,7 @@ async def test_appending_before_registering_is_a_mistake(place: Place) -> None:
         await store.close()
 
 
-async def test_ids_and_times_only_grow(place: Place) -> None:
-    """Neither a clock that is set back nor a new life of the node brings an old id or time."""
+async def test_ids_and_times_increase_despite_clock_reset_and_restart(place: Place) -> None:
     now = [2_000_000_000_000]
     async with opened(place, clock=lambda: now[0]) as store:
         one = await store_it(store, draft("u1", "one"))
@@ -361,8 +340,8 @@ class StoppedClock(MessageIds):
         return super().take(EPOCH_MS + 1, count)
 
 
-async def test_a_message_whose_id_is_taken_gets_another(place: Place) -> None:
-    """Two instances of one node may make the same ids until the older one stops."""
+async def test_colliding_message_id_is_replaced(place: Place) -> None:
+    """Two instances of one node may generate the same ids until the older one stops."""
     async with opened(place) as one, opened(place) as two:
         for store in (one, two):
             store._writer.ids = StoppedClock(1)

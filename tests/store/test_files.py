@@ -1,4 +1,4 @@
-"""What every store promises of files: whole, sent once by whose they are, and gone when they go."""
+"""File storage: uploads, attachments, quotas and deletion."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ import pytest
 from peewee import Value
 
 from tests.store.stores import Place, draft, one_batch, opened, send, store_it
-from tests.store.test_store_cost import WatchedCursor
-from tests.store.test_store_erasing import erase, exported, left
+from tests.store.test_cost import WatchedCursor
+from tests.store.test_privacy import erase, exported, left
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import File, Role
 from zmqchat.store import accounts, conversations, files, purge
@@ -26,7 +26,7 @@ from zmqchat.store.records import Draft, Outcome, Stored
 from zmqchat.store.transactions import open_database
 
 HOUR_MS = 3600 * 1000
-CHUNK = bytes(range(256)) * 1024  # as large as chunks are
+CHUNK = bytes(range(256)) * 1024  # the maximum chunk size
 
 
 async def upload(
@@ -47,12 +47,11 @@ def with_file(message: Draft, file: File | str) -> Draft:
 
 
 def code_of(outcome: Outcome) -> ErrorCode | None:
-    """Tell how a message was refused, if it was."""
+    """Return the error code if the message was refused."""
     return outcome.code if isinstance(outcome, Refused) else None
 
 
-async def test_a_file_is_read_as_it_was_written(place: Place) -> None:
-    """Chunk by chunk, by its id and in its conversation only."""
+async def test_file_round_trip(place: Place) -> None:
     async with opened(place) as store:
         file = await upload(store, "u1", chunks=3)
         found = await store.read(files.find, "u1", file.id)
@@ -65,8 +64,7 @@ async def test_a_file_is_read_as_it_was_written(place: Place) -> None:
         assert await store.read(files.find, "u1", "0" * 32) is None
 
 
-async def test_a_file_is_there_when_it_is_whole(place: Place) -> None:
-    """Until then it is neither found nor sent, and what is dropped leaves nothing behind."""
+async def test_incomplete_upload_cannot_be_read_or_sent(place: Place) -> None:
     async with opened(place) as store:
         begun = await store.write(files.begin, "u1", "u1")
         await store.add_chunk(begun, 0, CHUNK)
@@ -87,8 +85,8 @@ async def test_a_file_is_there_when_it_is_whole(place: Place) -> None:
         assert await store.read(files.find, "u1", whole.id) is not None
 
 
-async def test_a_deleted_file_is_not_taken_for_a_newer_one(place: Place) -> None:
-    """Neither by who reads it, nor by who uploads it; SQLite gives its id again."""
+async def test_deleted_file_is_not_confused_with_newer_one(place: Place) -> None:
+    """SQLite reuses row ids."""
     async with opened(place) as store:
         old = await store.read(files.find, "u1", (await upload(store, "u1")).id)
         assert old is not None
@@ -102,8 +100,7 @@ async def test_a_deleted_file_is_not_taken_for_a_newer_one(place: Place) -> None
             await store.add_chunk(dropped, 0, CHUNK)
 
 
-async def test_a_message_has_its_file_wherever_it_is_read(place: Place) -> None:
-    """In the answer, in the history and the list; without words its text is the file's name."""
+async def test_every_read_of_a_message_includes_its_file(place: Place) -> None:
     async with opened(place) as store:
         first, second = await upload(store, "u1"), await upload(store, "u1", "Ann")
         stored = (await store_it(store, with_file(draft("u1", ""), first))).message
@@ -119,8 +116,7 @@ async def test_a_message_has_its_file_wherever_it_is_read(place: Place) -> None:
         assert found.message == spoken
 
 
-async def test_a_message_that_is_sent_again_keeps_its_file(place: Place) -> None:
-    """The same client id with the same file is the same message, with another one it is not."""
+async def test_resent_message_must_have_same_file(place: Place) -> None:
     async with opened(place) as store:
         file, other = await upload(store, "u1"), await upload(store, "u1")
         message = with_file(draft("u1", "", client_id="c1"), file)
@@ -137,8 +133,7 @@ async def test_a_message_that_is_sent_again_keeps_its_file(place: Place) -> None
         assert code_of(elsewhere) is ErrorCode.NO_FILE
 
 
-async def test_a_file_is_sent_by_whose_it_is(place: Place) -> None:
-    """In its own conversation, by its uploader, once; one batch makes no difference."""
+async def test_file_is_sent_once_by_its_uploader_in_its_conversation(place: Place) -> None:
     async with opened(place) as store:
         file = await upload(store, "u1", "Ann")
         async with one_batch(store, place):
@@ -161,10 +156,9 @@ async def test_a_file_is_sent_by_whose_it_is(place: Place) -> None:
         assert [(one.seq, one.msg) for one in messages] == [(1, "yes"), (2, "just text")]
 
 
-async def test_a_lost_answer_stores_a_file_once(
+async def test_lost_commit_response_stores_file_once(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The commit is found by its own rows, though its file is taken by then."""
     async with opened(place) as store:
         file = await upload(store, "u1")
         database = store._writer.database
@@ -181,8 +175,7 @@ async def test_a_lost_answer_stores_a_file_once(
         assert len((await store.read(conversations.page, "u1")).messages) == 1
 
 
-async def test_files_cost_a_batch_two_statements_and_texts_none(place: Place) -> None:
-    """However many there are, and all of them find their rows by an index."""
+async def test_attachments_cost_two_statements_per_batch(place: Place) -> None:
     async with opened(place) as store:
         keys = [(await upload(store, "u1")).id for _ in range(20)]
         dialect = dialect_of(place.url)
@@ -211,8 +204,7 @@ async def test_files_cost_a_batch_two_statements_and_texts_none(place: Place) ->
         assert numbers == [numbers[0], numbers[0] + 2, numbers[0] + 2]
 
 
-async def test_what_nobody_sends_is_deleted_after_an_hour(place: Place) -> None:
-    """Whole or not, and nothing else is, by nodes and by the command."""
+async def test_unattached_uploads_are_deleted_after_an_hour(place: Place) -> None:
     now_ms = 10 * HOUR_MS
     async with opened(place, clock=lambda: now_ms) as store:
         sent, unsent = await upload(store, "u1"), await upload(store, "u1")
@@ -234,8 +226,7 @@ async def test_what_nobody_sends_is_deleted_after_an_hour(place: Place) -> None:
     assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-async def test_a_purge_takes_the_files_of_old_messages(place: Place) -> None:
-    """With all that is in them."""
+async def test_purge_deletes_files_of_old_messages(place: Place) -> None:
     async with opened(place, clock=lambda: HOUR_MS) as store:
         old = await upload(store, "u1")
         await store_it(store, with_file(draft("u1", "old"), old))
@@ -249,8 +240,7 @@ async def test_a_purge_takes_the_files_of_old_messages(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-async def test_an_erasure_takes_the_files(place: Place) -> None:
-    """Those of the customer's conversation; an agent's elsewhere stay, without the name."""
+async def test_erasure_deletes_customer_files_and_anonymizes_agent_files(place: Place) -> None:
     async with opened(place) as store:
         with open_database(place.url) as transactions:
             accounts.add_user(
@@ -281,8 +271,7 @@ async def test_an_erasure_takes_the_files(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-async def test_a_conversation_has_room_for_so_many_bytes(place: Place) -> None:
-    """Whoever uploads them, on whatever node, sent or not; what is gone leaves room for others."""
+async def test_conversation_quota_covers_all_uploads(place: Place) -> None:
     room = 4 * len(CHUNK)
     async with opened(place, file_room=room) as one, opened(place, file_room=room) as other:
         await upload(one, "u1", chunks=2)
@@ -302,8 +291,8 @@ async def test_a_conversation_has_room_for_so_many_bytes(place: Place) -> None:
         await one.add_chunk(late, 1, CHUNK)
 
 
-async def test_files_leave_room_for_messages(place: Place) -> None:
-    """Where the disk is this machine's; elsewhere nobody here knows how full it is."""
+async def test_uploads_leave_disk_space_for_messages(place: Place) -> None:
+    """Only with SQLite: the free space of a server is unknown."""
     async with opened(place, left_free=10**15) as store:
         if dialect_of(place.url).free_bytes(store._writer.database) is None:
             await upload(store, "u1")
@@ -314,8 +303,8 @@ async def test_files_leave_room_for_messages(place: Place) -> None:
         await store_it(store, draft("u1", "text"))
 
 
-async def test_small_files_take_room_as_well(place: Place) -> None:
-    """So that nobody can have more of them than are added up quickly."""
+async def test_small_files_count_with_minimum_size(place: Place) -> None:
+    """This limits their number, so that summing their sizes stays fast."""
     async with opened(place, file_room=3 * MIN_BYTES) as store:
         for _ in range(3):
             begun = await store.write(files.begin, "u1", "u1")
@@ -326,8 +315,7 @@ async def test_small_files_take_room_as_well(place: Place) -> None:
             await store.add_chunk(begun, 0, b"1")
 
 
-async def test_room_is_found_by_an_index(place: Place) -> None:
-    """However many files others have."""
+async def test_quota_check_uses_indexes(place: Place) -> None:
     async with opened(place, file_room=10**9) as store:
         database = store._transactions.database
         row = {"uploader": "u", "name": "a", "type": "text/plain", "created_at": 1}
@@ -351,8 +339,7 @@ async def test_room_is_found_by_an_index(place: Place) -> None:
         assert not any(scans), scans
 
 
-async def test_who_is_disabled_uploads_nothing(place: Place) -> None:
-    """It is said why."""
+async def test_disabled_user_cannot_upload(place: Place) -> None:
     async with opened(place) as store:
         await store.write(accounts.save_customer, "v-1", "Zoe")
         with open_database(place.url) as transactions:
@@ -362,8 +349,7 @@ async def test_who_is_disabled_uploads_nothing(place: Place) -> None:
         assert refused.value.code is ErrorCode.DISABLED
 
 
-async def test_a_message_and_the_deletion_of_its_file_do_not_meet(place: Place) -> None:
-    """Either it is sent with all that is in it, or it is gone."""
+async def test_sending_and_deleting_a_file_do_not_race(place: Place) -> None:
     now_ms = HOUR_MS
     async with opened(place, clock=lambda: now_ms) as store:
         uploaded = [await upload(store, "u1") for _ in range(30)]

@@ -1,4 +1,4 @@
-"""The database's clock, as a node reckons it."""
+"""A node's estimate of the database's clock."""
 
 from __future__ import annotations
 
@@ -12,8 +12,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 
 
-async def test_a_node_tells_the_time_of_the_database(tmp_path: Path) -> None:
-    """Its own clock is corrected by what was measured last, also while nobody answers."""
+async def test_clock_uses_last_measured_offset_even_during_outage(tmp_path: Path) -> None:
     wall = ahead = 0
     loop = asyncio.get_running_loop()
     store = Store.open(f"sqlite:///{tmp_path}/chat.db", loop, clock=lambda: wall + ahead)

@@ -1,4 +1,4 @@
-"""What every store promises of exports, erasures and purges."""
+"""Privacy exports, erasures and purges."""
 
 from __future__ import annotations
 
@@ -45,21 +45,21 @@ def erase(place: Place, name: str) -> dict[str, int]:
 
 
 def left(place: Place, name: str) -> dict[str, int]:
-    """Count the rows that hold a name, by the tables that have some."""
+    """Count the rows that contain a name, by table."""
     with open_database(place.url) as transactions:
         found = privacy.left_of(transactions, name)
     return {table: count for table, count in found.items() if count}
 
 
 def refusal(place: Place, name: str) -> ErrorCode:
-    """Tell why somebody cannot be erased."""
+    """Return the reason why an erasure is refused."""
     with pytest.raises(Refused) as refused:
         erase(place, name)
     return refused.value.code
 
 
-async def everything_of(store: Store, place: Place) -> None:
-    """Store all kinds of what is kept of a customer ``u1`` and of an agent ``Ann``."""
+async def store_personal_data(store: Store, place: Place) -> None:
+    """Store every kind of data about the customer ``u1`` and the agent ``Ann``."""
     with open_database(place.url) as transactions:
         accounts.add_user(transactions, "Ann", role=Role.AGENT, display_name="A.", password=None)
     await store.write(accounts.save_customer, "u1", "Zoe")
@@ -76,10 +76,9 @@ async def everything_of(store: Store, place: Place) -> None:
 # -- export -------------------------------------------------------------------------------------
 
 
-async def test_an_export_has_all_that_is_kept(place: Place) -> None:
-    """Account, conversation with every message, login and audit, each an object with its kind."""
+async def test_export_contains_all_personal_data(place: Place) -> None:
     async with opened(place) as store:
-        await everything_of(store, place)
+        await store_personal_data(store, place)
     records = exported(place, "u1")
     assert [one["kind"] for one in records] == [
         "account",
@@ -113,8 +112,7 @@ async def test_an_export_has_all_that_is_kept(place: Place) -> None:
     assert (newest.action, newest.actor, newest.subject) == ("export", "operator", "Ann")
 
 
-async def test_an_export_of_many_messages_leaves_none_out(place: Place) -> None:
-    """They are read some hundred at a time, in their order."""
+async def test_large_export_is_complete_and_ordered(place: Place) -> None:
     async with opened(place) as store:
         sent = [send(store, draft("u1", f"text {n}")) for n in range(1203)]
         await asyncio.gather(*sent)
@@ -123,8 +121,7 @@ async def test_an_export_of_many_messages_leaves_none_out(place: Place) -> None:
     assert texts == [f"text {n}" for n in range(1203)]
 
 
-async def test_nobody_is_exported(place: Place) -> None:
-    """Who is not known is told so, and leaves no trace in the audit."""
+async def test_export_of_unknown_person_is_refused_and_not_audited(place: Place) -> None:
     async with opened(place):
         with pytest.raises(Refused, match="no data is stored about 'u1'"):
             exported(place, "u1")
@@ -134,10 +131,9 @@ async def test_nobody_is_exported(place: Place) -> None:
 # -- erase --------------------------------------------------------------------------------------
 
 
-async def test_nothing_is_left_of_an_erased_customer(place: Place) -> None:
-    """No row holds the name, the name cannot be taken again, and others keep all of theirs."""
+async def test_erasure_removes_all_customer_data(place: Place) -> None:
     async with opened(place) as store:
-        await everything_of(store, place)
+        await store_personal_data(store, place)
         others = (await store.read(conversations.page, "u2")).messages
         assert left(place, "u1").keys() == {
             "conversation",
@@ -168,10 +164,9 @@ async def test_nothing_is_left_of_an_erased_customer(place: Place) -> None:
     assert (entry.action, entry.subject) == ("erase", f"erased-{found.name_hash[:8]}")
 
 
-async def test_an_erased_agent_loses_the_name_in_all_conversations(place: Place) -> None:
-    """What was written stays, as nobody's; customers' seqs and client ids stay as they are."""
+async def test_erased_agent_is_anonymized_in_all_conversations(place: Place) -> None:
     async with opened(place) as store:
-        await everything_of(store, place)
+        await store_personal_data(store, place)
         erase(place, "Ann")
         assert left(place, "Ann") == {}
         for name in ("u1", "u2"):
@@ -188,8 +183,7 @@ async def test_an_erased_agent_loses_the_name_in_all_conversations(place: Place)
     assert entries["user_added"].subject == pseudonym
 
 
-async def test_who_cannot_be_erased(place: Place) -> None:
-    """The desk, for which all others write, and who is not known; neither leaves a tombstone."""
+async def test_desk_and_unknown_person_cannot_be_erased(place: Place) -> None:
     async with opened(place) as store:
         await store.write(accounts.make_desk, DESK, "Support")
         assert refusal(place, DESK) is ErrorCode.FORBIDDEN
@@ -197,12 +191,10 @@ async def test_who_cannot_be_erased(place: Place) -> None:
         assert await store.read(erased_names.erased_since, 0) == []
 
 
-async def test_an_erasure_that_fails_can_be_done_again(
-    place: Place, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """It is one transaction, but for an agent's messages, which may be too many for one."""
+async def test_failed_erasure_can_be_retried(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
+    """It is one transaction, except for an agent's messages, which may be too many."""
     async with opened(place) as store:
-        await everything_of(store, place)
+        await store_personal_data(store, place)
         before = left(place, "u1")
         add = audit_log.add
 
@@ -224,8 +216,7 @@ async def test_an_erasure_that_fails_can_be_done_again(
             assert left(place, name) == {}
 
 
-async def test_an_erasure_in_the_middle_of_a_stream_leaves_no_row(place: Place) -> None:
-    """Two nodes write as fast as they can: after it nothing of the person is stored any more."""
+async def test_customer_erased_during_writes_leaves_no_rows(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         stop = asyncio.Event()
         outcomes: dict[str, list[Outcome]] = {"u1": [], "u2": []}
@@ -258,8 +249,7 @@ async def test_an_erasure_in_the_middle_of_a_stream_leaves_no_row(place: Place) 
         assert await one.read(conversations.last_seq, "u2") == len(outcomes["u2"])
 
 
-async def test_an_agent_erased_in_the_middle_of_a_stream_leaves_no_name(place: Place) -> None:
-    """What they write until then is nobody's, what they write after it is refused."""
+async def test_agent_erased_during_writes_leaves_no_name(place: Place) -> None:
     async with opened(place) as store:
         with open_database(place.url) as transactions:
             accounts.add_user(transactions, "Ann", role=Role.AGENT, password=None)
@@ -291,7 +281,7 @@ async def test_an_agent_erased_in_the_middle_of_a_stream_leaves_no_name(place: P
 
 # -- verify -------------------------------------------------------------------------------------
 
-# Where a name may stand, a row that holds it, with as little else as the table takes.
+# A minimal row for each place where a name can occur.
 PLANTED = {
     "conversation": "INSERT INTO conversation (customer, last_seq, customer_read_seq, "
     "desk_read_seq, updated_at) VALUES ('u1', 0, 0, 0, 0)",
@@ -317,10 +307,9 @@ PLANTED = {
 }
 
 
-async def test_a_row_that_was_left_is_found(place: Place) -> None:
-    """In every table that may hold a name; a table of the future is looked into by itself."""
+async def test_leftover_row_is_detected_in_every_table(place: Place) -> None:
     async with opened(place) as store:
-        await store_it(store, draft("u2", "u1"))  # what others write is theirs
+        await store_it(store, draft("u2", "u1"))  # other people's messages belong to them
         await store.write(accounts.save_customer, "u2", "u1")
         assert left(place, "u1") == {}
         for table, planting in PLANTED.items():
@@ -331,8 +320,7 @@ async def test_a_row_that_was_left_is_found(place: Place) -> None:
     assert looked_into == PLANTED.keys(), "a table with names needs a planted row here"
 
 
-def test_nothing_is_looked_for_where_there_is_no_database(place: Place) -> None:
-    """A command that only reads makes no tables, and says what is wrong in a line."""
+def test_read_only_command_does_not_create_database(place: Place) -> None:
     with (
         pytest.raises(StartError, match=r"does not exist yet|its schema is pending"),
         open_database(place.url),
@@ -350,7 +338,7 @@ def purged(place: Place, days: int = 30, *, dry_run: bool = False) -> dict[str, 
 
 
 async def old_and_new(place: Place) -> None:
-    """Store messages, notes and customers that are 40 days old, and some of today."""
+    """Store messages, audit entries and customers, some 40 days old and some new."""
     async with opened(place) as store:
         today_ms = await store.time_ms()
     async with opened(place, clock=lambda: today_ms - 40 * DAY_MS) as store:
@@ -367,8 +355,7 @@ async def old_and_new(place: Place) -> None:
         await store_it(store, draft("u2", "new"))
 
 
-async def test_a_purge_deletes_what_is_old(place: Place) -> None:
-    """Messages, notes and customers who never wrote; a dry run counts the same and does nothing."""
+async def test_purge_deletes_old_data_and_dry_run_only_counts(place: Place) -> None:
     await old_and_new(place)
     rows = {
         "messages": 2503,
@@ -395,8 +382,7 @@ async def test_a_purge_deletes_what_is_old(place: Place) -> None:
     assert notes[0] == f"older than 30 days: {counts}"
 
 
-async def test_after_a_purge_a_conversation_goes_on_with_its_next_number(place: Place) -> None:
-    """Its head stays, also where agents begin: nothing is looked for that is gone."""
+async def test_seqs_continue_after_purge(place: Place) -> None:
     await old_and_new(place)
     async with opened(place) as store:
         now_ms = await store.time_ms()
@@ -419,8 +405,7 @@ async def test_after_a_purge_a_conversation_goes_on_with_its_next_number(place: 
         assert [one.seq for one in (await store.read(conversations.page, "u1")).messages] == [2501]
 
 
-async def test_nodes_write_on_while_a_purge_runs(place: Place) -> None:
-    """Between its transactions, of a thousand rows at most, everybody else has a turn."""
+async def test_nodes_can_write_during_purge(place: Place) -> None:
     await old_and_new(place)
     left_over = [2503]
     async with opened(place) as store:
@@ -438,7 +423,7 @@ async def test_nodes_write_on_while_a_purge_runs(place: Place) -> None:
 
 
 async def test_long_messages_are_purged_one_by_one(place: Place) -> None:
-    """What they are found by takes long to delete, and nobody writes to SQLite meanwhile."""
+    """Deleting their search tokens is slow, and blocks all other SQLite writers."""
     async with opened(place, clock=lambda: DAY_MS) as store:
         for _ in range(5):
             await store_it(store, draft("u1", "x" * 19_000))

@@ -1,4 +1,4 @@
-"""Where SQLite's file may not be."""
+"""SQLite files on network file systems are refused."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ MOUNTS = r"""
 33 22 0:42 / /home/me/far rw,nosuid - fuse.sshfs me@server:/ rw
 34 22 0:43 / /covered rw - nfs server:/old rw
 35 22 8:2 / /covered rw - ext4 /dev/sdb rw
-a line that nobody understands
+a line that no parser understands
 """
 
 
@@ -36,8 +36,7 @@ a line that nobody understands
         ("/covered/chat.db", None),
     ],
 )
-def test_the_nearest_mount_tells_the_file_system(path: str, kind: str | None) -> None:
-    """The deepest mount point above the file counts, and of equal ones the last."""
+def test_deepest_and_latest_mount_determines_file_system(path: str, kind: str | None) -> None:
     assert network_file_system(Path(path), MOUNTS) == kind
 
 
@@ -56,19 +55,18 @@ def test_the_nearest_mount_tells_the_file_system(path: str, kind: str | None) ->
         ("btrfs", False),
     ],
 )
-def test_fuse_is_refused_unless_it_is_known_to_be_local(kind: str, refused: bool) -> None:
-    """There are more network file systems than anybody could list."""
+def test_fuse_is_refused_unless_known_to_be_local(kind: str, refused: bool) -> None:
     found = network_file_system(Path("/data/chat.db"), f"30 22 0:40 / /data rw - {kind} x rw")
     assert found == (kind if refused else None)
 
 
-def test_where_nothing_is_known_nothing_is_refused() -> None:
-    """Systems without the list of mounts go on."""
+def test_missing_mount_table_is_accepted() -> None:
     assert network_file_system(Path("/chat.db"), "") is None
 
 
-def test_a_file_on_a_network_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Also behind a link, in one clear line, and before anything is made there."""
+def test_network_file_is_refused_even_through_symlink(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     far = tmp_path / "far"
     far.mkdir()
     (tmp_path / "link").symlink_to(far)

@@ -1,4 +1,4 @@
-"""What a store promises when several processes share the database."""
+"""Several processes that share one database."""
 
 from __future__ import annotations
 
@@ -47,8 +47,7 @@ def run_together(place: Place, drafts_of: dict[str, list[Any]]) -> dict[str, lis
         return answers
 
 
-async def test_the_same_client_ids_from_two_processes_at_once(place: Place) -> None:
-    """Each message is stored once; both get it, one of them as a duplicate."""
+async def test_concurrent_duplicates_are_stored_once(place: Place) -> None:
     drafts = [["u1", f"text {n}", f"c{n}"] for n in range(300)]
     answers = run_together(place, {"n1": drafts, "n2": drafts})
     for (one_id, one_seq, one_again), (two_id, two_seq, two_again) in zip(
@@ -61,8 +60,7 @@ async def test_the_same_client_ids_from_two_processes_at_once(place: Place) -> N
     assert [message.seq for message in messages] == list(range(1, 301))
 
 
-async def test_two_processes_leave_no_hole_in_what_both_write(place: Place) -> None:
-    """Seqs of shared conversations are 1, 2, 3; each writer's own stay in its order."""
+async def test_concurrent_writers_leave_no_seq_gaps(place: Place) -> None:
     answers = run_together(
         place,
         {
@@ -81,8 +79,7 @@ async def test_two_processes_leave_no_hole_in_what_both_write(place: Place) -> N
                 assert own == [f"{name} {n}" for n in range(conversation, EACH, 4)]
 
 
-def test_epochs_from_two_processes_at_once_are_each_given_once(place: Place) -> None:
-    """Each process sees the epochs of its logins rise, and together they are 1, 2, 3."""
+def test_concurrent_logins_get_unique_epochs(place: Place) -> None:
     answers = run_together(place, {name: ["agent"] * EACH for name in ("n1", "n2")})
     assert all(epochs == sorted(epochs) for epochs in answers.values())
     assert sorted(answers["n1"] + answers["n2"]) == list(range(1, 2 * EACH + 1))

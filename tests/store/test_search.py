@@ -1,4 +1,4 @@
-"""What every store promises of a search: it finds what is there, at once, and nothing else."""
+"""Message search and its index."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ async def index(store: Store) -> int:
 
 
 async def texts(store: Store, q: str, limit: int = 100) -> list[str]:
-    """Texts that are found."""
+    """Return the texts of the hits."""
     page = await store.search(q, None, limit)
     assert (page.complete, page.next) == (True, None)
     return [hit.message.msg for hit in page.hits]
@@ -96,8 +96,7 @@ FOUND = [
 
 
 @pytest.mark.parametrize("indexed", [False, True])
-async def test_what_is_found(place: Place, indexed: bool) -> None:
-    """Parts of words of any script, without case; nobody's operators; before and after indexing."""
+async def test_matches_before_and_after_indexing(place: Place, indexed: bool) -> None:
     async with opened(place) as store:
         for text in SAID:
             await store_it(store, draft("u1", text))
@@ -111,8 +110,9 @@ async def test_what_is_found(place: Place, indexed: bool) -> None:
                 assert await texts(store, q) == expected, q
 
 
-async def test_an_index_alone_finds_the_same(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Also where nothing is looked through beside it."""
+async def test_index_alone_gives_same_matches(
+    place: Place, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async with opened(place) as store:
         for text in SAID:
             await store_it(store, draft("u1", text))
@@ -123,8 +123,7 @@ async def test_an_index_alone_finds_the_same(place: Place, monkeypatch: pytest.M
                 assert await texts(store, q) == expected, q
 
 
-async def test_a_hit_tells_where_it_is(place: Place) -> None:
-    """The message as everybody sees it, and its conversation."""
+async def test_hit_has_message_and_conversation(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "hello", client_id="c1"))
         stored = await store_it(store, draft("张三", "hello 上海", agent="Ann"))
@@ -132,8 +131,7 @@ async def test_a_hit_tells_where_it_is(place: Place) -> None:
         assert (hit.message, hit.conversation) == (stored.message, "张三")
 
 
-async def test_pages_go_from_the_newest_back(place: Place) -> None:
-    """Each message once, also while some of them get indexed and others arrive in between."""
+async def test_paging_is_stable_during_indexing_and_writes(place: Place) -> None:
     async with opened(place) as store:
         for number in range(30):
             await store_it(store, draft(f"u{number % 3}", f"hello {number}"))
@@ -153,8 +151,7 @@ async def test_pages_go_from_the_newest_back(place: Place) -> None:
         assert seen == [f"hello {number}" for number in reversed(range(30))]
 
 
-async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
-    """And the search goes on after the last of them."""
+async def test_long_messages_shorten_the_page(place: Place) -> None:
     async with opened(place) as store:
         for _ in range(5):
             await store_it(store, draft("u1", "hello " + "x" * (PAGE_BYTES // 5)))
@@ -165,7 +162,7 @@ async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
 
 
 async def test_long_messages_are_indexed_one_by_one(place: Place) -> None:
-    """With SQLite nobody writes meanwhile."""
+    """Indexing blocks all other SQLite writers."""
     async with opened(place) as store:
         for _ in range(5):
             await store_it(store, draft("u1", "hello " + "x" * 19_000))
@@ -173,10 +170,10 @@ async def test_long_messages_are_indexed_one_by_one(place: Place) -> None:
         assert len(await texts(store, "hello")) == 5
 
 
-async def test_what_has_no_tokens_is_looked_through_piece_by_piece(
+async def test_unindexed_messages_are_scanned_in_batches(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever writes long messages faster than they are indexed does not fill the memory."""
+    """This bounds memory when long messages arrive faster than they are indexed."""
     monkeypatch.setattr(paging, "MAX_PARAMETERS", 4)
     async with opened(place) as store:
         for _ in range(40):
@@ -189,10 +186,9 @@ async def test_what_has_no_tokens_is_looked_through_piece_by_piece(
             tracemalloc.stop()
 
 
-async def test_a_page_that_compares_much_goes_on_where_it_stopped(
+async def test_search_resumes_after_candidate_limit(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Where candidates do not match, pages are empty, and the last one still comes."""
     monkeypatch.setattr(search, "MAX_CANDIDATES", 4)
     monkeypatch.setattr(search, "BATCH_CANDIDATES", 2)
     async with opened(place) as store:
@@ -217,18 +213,16 @@ async def test_a_page_that_compares_much_goes_on_where_it_stopped(
 @pytest.mark.parametrize(
     "cursor", ["x", "0" * 15, "f" * 16, "0x00000000000000", "000000000000000_"]
 )
-async def test_a_cursor_that_is_none_is_refused(place: Place, cursor: str) -> None:
-    """By its name."""
+async def test_invalid_cursor_is_refused(place: Place, cursor: str) -> None:
     async with opened(place) as store:
         with pytest.raises(Refused, match="invalid cursor") as refused:
             await store.search("hello", cursor, 5)
         assert refused.value.code is ErrorCode.BAD_ARGUMENT
 
 
-async def test_what_is_not_indexed_is_looked_through_up_to_a_bound(
+async def test_result_is_incomplete_beyond_scan_limit(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Beyond that the answer says that it may not be all."""
     monkeypatch.setattr(search, "MAX_UNINDEXED", 3)
     async with opened(place) as store:
         monkeypatch.setattr(store._search._statements, "scans_first", 0)
@@ -241,17 +235,15 @@ async def test_what_is_not_indexed_is_looked_through_up_to_a_bound(
         assert len(await texts(store, "hello")) == 5
 
 
-async def test_a_crowd_of_conversations_that_are_not_indexed(place: Place) -> None:
-    """They are looked through as a few are."""
+async def test_many_unindexed_conversations_are_scanned(place: Place) -> None:
     async with opened(place) as store:
         place.fill(500, 500)
         assert len((await store.search("an old message", None, 100)).hits) == 100
 
 
-async def test_messages_from_before_are_indexed_step_by_step(
+async def test_existing_messages_are_indexed_incrementally(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Many in one conversation, and one in each of many, by two nodes in turn."""
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 7)
     monkeypatch.setattr(search_index, "SWEEP_CONVERSATIONS", 5)
     async with opened(place) as one, opened(place, "n2") as two:
@@ -270,8 +262,7 @@ async def test_messages_from_before_are_indexed_step_by_step(
         assert await index(one) == 1
 
 
-async def test_a_look_that_finds_nothing_writes_nothing(place: Place) -> None:
-    """So that idle nodes leave each other and the disk alone."""
+async def test_idle_indexer_writes_nothing(place: Place) -> None:
     async with opened(place) as store:
         await store_it(store, draft("u1", "hello"))
         await index(store)
@@ -280,10 +271,9 @@ async def test_a_look_that_finds_nothing_writes_nothing(place: Place) -> None:
             assert await store.index_some() >= 1
 
 
-async def test_the_index_waits_while_many_messages_are_stored(
+async def test_indexing_pauses_under_load_for_limited_time(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """They are found all the same, and after a while they are indexed however many come."""
     monkeypatch.setattr(search_index, "BUSY_MESSAGES", 5)
     monkeypatch.setattr(search_index, "BUSY_MS", 3_600_000)
     count = "SELECT COUNT(*) FROM search_text"
@@ -299,8 +289,7 @@ async def test_the_index_waits_while_many_messages_are_stored(
         assert place.run(count) == [(5,)]
 
 
-async def test_progress_is_shown(place: Place) -> None:
-    """`db status` counts what is left, for as long as anything is."""
+async def test_db_status_counts_unindexed_messages(place: Place) -> None:
     async with opened(place) as store:
         place.fill(10, 100)
         left = "messages to index for search"
@@ -309,8 +298,7 @@ async def test_progress_is_shown(place: Place) -> None:
         assert left not in inspect_database(place.url).rows
 
 
-async def test_an_idle_machine_is_used(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
-    """After the first new message the index rests between its steps, and takes smaller ones."""
+async def test_indexing_is_faster_when_idle(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search_index, "IDLE_SHARE", 1)
     count = "SELECT COUNT(*) FROM search_text"
     async with opened(place) as store:
@@ -330,8 +318,7 @@ async def test_two_nodes_index_at_the_same_time(place: Place) -> None:
         assert place.run("SELECT COUNT(*) FROM search_text") == [(2000,)]
 
 
-async def test_what_was_erased_or_purged_is_not_found(place: Place) -> None:
-    """Nothing of it is left in the index either."""
+async def test_erased_and_purged_messages_leave_the_index(place: Place) -> None:
     day_ms = 24 * 3600 * 1000
     async with opened(place, clock=lambda: day_ms) as store:
         await store_it(store, draft("u1", "hello old"))
@@ -354,8 +341,7 @@ async def test_what_was_erased_or_purged_is_not_found(place: Place) -> None:
         assert await texts(store, "hello") == ["hello u3", "hello new"]
 
 
-async def test_a_node_of_the_previous_release_may_delete_messages(place: Place) -> None:
-    """It knows other tables than this one, and nothing is left in either."""
+async def test_deletion_by_previous_release_cleans_both_indexes(place: Place) -> None:
     async with opened(place) as store:
         for text in ("hello one", "hello two"):
             await store_it(store, draft("u1", text))
@@ -376,10 +362,9 @@ async def test_a_node_of_the_previous_release_may_delete_messages(place: Place) 
 
 
 @pytest.mark.long
-async def test_a_search_is_quick_among_many_messages(
+async def test_search_is_fast_among_200_000_messages(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Two characters among 200,000 messages, rare or frequent: nothing reads them all."""
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 5000)
     async with opened(place) as store:
         place.fill(500, MANY)
@@ -390,7 +375,7 @@ async def test_a_search_is_quick_among_many_messages(
             took: list[float] = []
             page: Any = None
             for _ in range(5):
-                started = place.cpu_s()  # the moods of the machine do not count
+                started = place.cpu_s()  # ignore timing noise
                 page = await store.search(q, None, 20)
                 took.append(place.cpu_s() - started)
             assert len(page.hits) == count

@@ -1,4 +1,4 @@
-"""What every store promises of logins: epochs, who goes on with one, and whose drafts are late."""
+"""Login epochs, resumed logins, and drafts from superseded logins."""
 
 from __future__ import annotations
 
@@ -39,8 +39,7 @@ async def test_each_login_takes_the_next_epoch_of_its_user(place: Place) -> None
         ]
 
 
-async def test_going_on_with_a_login_ends_when_somebody_else_logs_in(place: Place) -> None:
-    """It takes the next epoch under the same name; once replaced, it gets the other's login."""
+async def test_login_cannot_be_resumed_after_newer_login(place: Place) -> None:
     async with opened(place) as store:
         await log_in(store, "Ann", "s1")
         for epoch in (2, 3):
@@ -51,8 +50,7 @@ async def test_going_on_with_a_login_ends_when_somebody_else_logs_in(place: Plac
         assert await store.read(logins.newest, ["Ann"]) == [other]
 
 
-async def test_going_on_in_the_batch_of_another_login(place: Place) -> None:
-    """The order of the queue decides, as if each login had a batch of its own."""
+async def test_logins_in_one_batch_apply_in_order(place: Place) -> None:
     async with opened(place) as store:
         await log_in(store, "Ann", "s1")
         async with one_batch(store, place):
@@ -70,14 +68,13 @@ async def test_going_on_in_the_batch_of_another_login(place: Place) -> None:
         ]
 
 
-async def test_who_goes_on_where_no_login_is_known_logs_in(place: Place) -> None:
-    """After a restore an old proof is as good as a new login."""
+async def test_resuming_unknown_login_logs_in(place: Place) -> None:
+    """This happens after a restore."""
     async with opened(place) as store:
         assert await log_in(store, "Ann", "s1", continues=True) == Login("Ann", 1, "s1", 7)
 
 
-async def test_late_authors_are_refused_inside_the_batch(place: Place) -> None:
-    """Who has logged in since writes nothing under the old epoch; the others are stored."""
+async def test_drafts_from_superseded_login_are_refused(place: Place) -> None:
     async with opened(place) as store:
         for number in range(2):
             await log_in(store, "Ann", f"s{number}")
@@ -105,8 +102,7 @@ async def test_late_authors_are_refused_inside_the_batch(place: Place) -> None:
     assert store.counts.refused == 2
 
 
-async def test_what_is_written_in_the_batch_of_the_next_login_is_not_late(place: Place) -> None:
-    """A login ends what comes after it, not what is committed together with it."""
+async def test_draft_in_same_batch_as_next_login_is_stored(place: Place) -> None:
     async with opened(place) as store:
         await log_in(store, "Ann", "s1")
         async with one_batch(store, place):
@@ -119,10 +115,9 @@ async def test_what_is_written_in_the_batch_of_the_next_login_is_not_late(place:
         assert isinstance(late, Refused)
 
 
-async def test_what_was_stored_before_a_lost_answer_is_not_late(
+async def test_retried_batch_is_not_superseded_by_its_own_login(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A batch that is tried again knows its own messages, though its login made them old."""
     async with opened(place) as store:
         await log_in(store, "Ann", "s1")
         database = store._writer.database
@@ -131,7 +126,7 @@ async def test_what_was_stored_before_a_lost_answer_is_not_late(
 
         def commit_and_lose_the_answer() -> None:
             commit()
-            if next(commits) == 2:  # the first one belongs to what holds the batch up
+            if next(commits) == 2:  # the first commit is that of the job that stalls the writer
                 raise place.lost_answer()
 
         async with one_batch(store, place):
@@ -146,8 +141,7 @@ async def test_what_was_stored_before_a_lost_answer_is_not_late(
         assert await store.read(conversations.last_seq, "u1") == 1
 
 
-async def test_who_may_have_many_sessions_leaves_no_login(place: Place) -> None:
-    """A draft without an epoch is stored whoever has logged in, and makes no row."""
+async def test_draft_without_epoch_ignores_logins(place: Place) -> None:
     async with opened(place) as store:
         await log_in(store, "Ann", "s1")
         await store_it(store, draft("u1", "hi", agent="Ann"))
@@ -155,8 +149,7 @@ async def test_who_may_have_many_sessions_leaves_no_login(place: Place) -> None:
     assert place.run("SELECT user FROM login") == [("Ann",)]
 
 
-async def test_a_login_is_given_up_when_the_store_closes(place: Place) -> None:
-    """Neither a full queue nor a database that is busy to the end leaves anybody waiting."""
+async def test_login_fails_when_queue_is_full_or_store_closes(place: Place) -> None:
     async with opened(place, max_queued_jobs=2) as store:
         with place.held():
             tasks = [asyncio.ensure_future(log_in(store, "Ann", f"s{n}")) for n in range(3)]
@@ -167,8 +160,7 @@ async def test_a_login_is_given_up_when_the_store_closes(place: Place) -> None:
                 await task
 
 
-async def test_the_cluster_has_one_secret(place: Place) -> None:
-    """Who asks first makes it, and all others get the same, in another life too."""
+async def test_cluster_secret_is_shared_and_persistent(place: Place) -> None:
     async with opened(place) as one, opened(place, "n2") as two:
         secrets = await asyncio.gather(
             *(store.write(nodes.cluster_secret) for store in (one, two, one))

@@ -1,4 +1,4 @@
-"""What a store promises of its cost: it does not grow with what is stored."""
+"""The cost of reads and writes does not grow with the size of the database."""
 
 from __future__ import annotations
 
@@ -22,14 +22,13 @@ BATCH = 200
 
 
 class WatchedCursor:
-    """A cursor that keeps what it is asked."""
+    """A cursor that records its statements."""
 
     def __init__(self, cursor: Any) -> None:
         self._cursor = cursor
         self.asked: list[tuple[str, Any]] = []
 
     def execute(self, sql: str, values: Any = ()) -> None:
-        """Keep a statement and run it."""
         self.asked.append((sql, values))
         self._cursor.execute(sql, values)
 
@@ -50,8 +49,7 @@ def some_jobs(count: int) -> list[Job]:
     return jobs + [Mark(f"c{n}", Side.DESK, 3, print, 0) for n in range(1, 4)]
 
 
-async def test_a_batch_finds_everything_by_an_index(place: Place) -> None:
-    """No statement of a batch reads a whole table, and their number hardly grows."""
+async def test_batch_uses_indexes_and_few_statements(place: Place) -> None:
     async with opened(place):
         place.fill(50, 1000)
         place.fill_people(50)
@@ -71,11 +69,10 @@ async def test_a_batch_finds_everything_by_an_index(place: Place) -> None:
     assert numbers[-1] < 4 * numbers[0], "many times the drafts"
 
 
-async def test_reads_find_everything_by_an_index(place: Place) -> None:
-    """Neither a page nor a head nor a list reads a whole table or sorts it."""
+async def test_reads_use_indexes(place: Place) -> None:
     async with opened(place) as store:
         place.fill_people(4000)
-        place.fill(4000, 16_000)  # of a few rows MariaDB reads all, and rightly
+        place.fill(4000, 16_000)  # MariaDB rightly scans small tables
         asked: list[tuple[str, Any]] = []
         store._database.query_hooks.append(
             lambda event: asked.append((event.sql, event.params or ()))
@@ -108,10 +105,10 @@ async def test_reads_find_everything_by_an_index(place: Place) -> None:
 
 
 @pytest.mark.long
-async def test_a_batch_costs_the_same_however_much_is_stored(
+async def test_batch_cost_is_independent_of_database_size(
     make_place: Callable[[Path], Place], tmp_path: Path
 ) -> None:
-    """With 500,000 stored messages a batch takes at most twice the time it takes with 1,000."""
+    """With 500,000 stored messages a batch takes at most twice as long as with 1,000."""
     small, large = (make_place(tmp_path / name) for name in ("small", "large"))
     for folder in ("small", "large"):
         (tmp_path / folder).mkdir()
@@ -128,11 +125,11 @@ async def test_a_batch_costs_the_same_however_much_is_stored(
 
 
 async def _cost(store: Store, place: Place, number: int) -> float:
-    """CPU seconds of storing `BATCH` messages: the disk's own moods do not count."""
+    """Return the CPU seconds for storing `BATCH` messages, which excludes disk latency."""
     drafts = [
         draft(f"c{n % 10 + 1}", "a new message", client_id=f"{number}-{n}") for n in range(BATCH)
     ]
-    # One future for all: asyncio's debug mode makes them dearer than a message.
+    # One future for all: in asyncio's debug mode a future costs more than a message.
     outcomes: list[Outcome] = []
     before = place.cpu_s()
     for message in drafts[:-1]:

@@ -1,4 +1,4 @@
-"""What every store promises of announcements."""
+"""Storing and polling announcements."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ from zmqchat.store import announcements, audit_log, purge
 from zmqchat.store.transactions import open_database
 
 
-async def test_who_announced_what_is_noted(place: Place) -> None:
-    """And nothing of what is refused."""
+async def test_only_accepted_announcements_are_audited(place: Place) -> None:
     async with opened(place) as store:
         made = await store.write(announcements.add, "Closed <today>", To.CUSTOMERS, by="root")
         assert await store.read(announcements.unknown, []) == [(made, To.CUSTOMERS)]
@@ -28,8 +27,7 @@ async def test_who_announced_what_is_noted(place: Place) -> None:
         assert entry.detail == "to customers: Closed <today>"
 
 
-async def test_what_was_stored_late_is_found(place: Place) -> None:
-    """Of two transactions the one that began first may end last."""
+async def test_announcement_committed_out_of_order_is_found(place: Place) -> None:
     async with opened(place) as store:
         made = [await store.write(announcements.add, f"{n}", To.ALL) for n in range(60)]
         known = await store.read(announcements.newest)
@@ -39,8 +37,7 @@ async def test_what_was_stored_late_is_found(place: Place) -> None:
         assert [one.id for one, _ in await store.read(announcements.unknown, known)] == [late]
 
 
-async def test_after_a_purge_a_new_one_is_found(place: Place) -> None:
-    """It gets no id that nodes know."""
+async def test_ids_are_not_reused_after_purge(place: Place) -> None:
     async with opened(place, clock=lambda: 0) as store:
         for text in ("old", "newer"):
             await store.write(announcements.add, text, To.ALL)

@@ -1,4 +1,4 @@
-"""What every store promises of reading: history, heads, read marks, and the directory."""
+"""Reading history, heads and read marks, and the node registry."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.paging import PAGE_BYTES
 from zmqchat.store.records import NodeRecord, Page, Side
 
-FAR = 2**64  # more than any database can count
+FAR = 2**64  # exceeds every database's integer range
 
 
 async def write(store: Store, conversation: str, count: int, *, agent: str | None = None) -> None:
@@ -35,12 +35,12 @@ async def write(store: Store, conversation: str, count: int, *, agent: str | Non
 async def pass_a_moment(store: Store) -> None:
     """Wait until the store's clock has moved on."""
     start = await store.time_ms()
-    while await store.time_ms() <= start + 1:  # noqa: ASYNC110 - nobody tells of a clock
+    while await store.time_ms() <= start + 1:  # noqa: ASYNC110 - a clock must be polled
         await asyncio.sleep(0.001)
 
 
 def shown(page: Page) -> tuple[list[int], bool]:
-    """What matters of a page."""
+    """Summarize a page for comparison."""
     return [message.seq for message in page.messages], page.has_more
 
 
@@ -62,8 +62,7 @@ PAGES: list[tuple[dict[str, int], list[int], bool]] = [
 ]
 
 
-async def test_a_page_is_next_to_its_bound_and_tells_if_there_is_more(place: Place) -> None:
-    """Pages are oldest first, and ``has_more`` is exact in the direction asked."""
+async def test_page_is_adjacent_to_bound_and_has_more_is_exact(place: Place) -> None:
     async with opened(place) as store:
         await write(store, "u1", 9)
         await write(store, "u2", 5)
@@ -74,8 +73,7 @@ async def test_a_page_is_next_to_its_bound_and_tells_if_there_is_more(place: Pla
             ), bounds
 
 
-async def test_a_page_is_as_long_as_it_is_asked_for(place: Place) -> None:
-    """However many rows are read at a time."""
+async def test_page_size_is_independent_of_batch_size(place: Place) -> None:
     async with opened(place) as store:
         await write(store, "u1", 120)
         assert shown(await store.read(conversations.page, "u1", limit=110)) == (
@@ -96,8 +94,7 @@ async def test_a_page_is_as_long_as_it_is_asked_for(place: Place) -> None:
         )
 
 
-async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
-    """At least one, however long it is as JSON; and who goes on gets them all, both ways."""
+async def test_long_messages_shorten_the_page(place: Place) -> None:
     lengths = [MAX_MESSAGE_BYTES, 1, *[PAGE_BYTES // 24] * 9]  # a control character is 6 bytes
     async with opened(place) as store:
         for length in lengths:
@@ -111,16 +108,14 @@ async def test_of_long_messages_a_page_has_fewer(place: Place) -> None:
         assert shown(await store.read(conversations.page, "u1", after=8)) == ([9, 10, 11], False)
 
 
-async def test_a_page_of_nothing_is_a_mistake(place: Place) -> None:
-    """A limit below one is refused, a conversation that does not exist has an empty page."""
+async def test_zero_limit_is_refused_and_unknown_conversation_is_empty(place: Place) -> None:
     async with opened(place) as store:
         assert shown(await store.read(conversations.page, "nobody")) == ([], False)
         with pytest.raises(ValueError, match="limit 0; expected at least 1"):
             await store.read(conversations.page, "nobody", limit=0)
 
 
-async def test_a_range_holds_what_exists_of_it(place: Place) -> None:
-    """A ranged read includes both ends and leaves out what is not there."""
+async def test_range_is_inclusive_and_skips_missing_messages(place: Place) -> None:
     async with opened(place) as store:
         await write(store, "u1", 5)
         assert [m.seq for m in await store.read(conversations.between, "u1", 2, 4)] == [2, 3, 4]
@@ -129,8 +124,7 @@ async def test_a_range_holds_what_exists_of_it(place: Place) -> None:
         assert await store.read(conversations.between, "nobody", 1, 9) == []
 
 
-async def test_the_head_may_be_that_of_an_earlier_time(place: Place) -> None:
-    """Without a time the head is the newest seq, with one the newest of what is older."""
+async def test_last_seq_at_earlier_time(place: Place) -> None:
     now = [1_000_000_000_000]
     async with opened(place, clock=lambda: now[0]) as store:
         for _ in range(3):
@@ -146,10 +140,9 @@ async def test_the_head_may_be_that_of_an_earlier_time(place: Place) -> None:
         assert await store.read(conversations.last_seq, "nobody", 1_000_000_000_000) == 0
 
 
-async def test_what_changed_comes_oldest_first_from_a_moment_of_the_stores_clock(
+async def test_changed_conversations_are_listed_oldest_first(
     place: Place,
 ) -> None:
-    """Conversations with a newer message are told with head and marks, and no others."""
     async with opened(place) as store:
         before = await store.time_ms()
         await write(store, "u1", 2)
@@ -172,8 +165,7 @@ async def test_what_changed_comes_oldest_first_from_a_moment_of_the_stores_clock
         assert await store.read(conversations.changed, FAR, 10) == []
 
 
-async def test_states_are_of_the_conversations_asked_for(place: Place) -> None:
-    """More of them than one statement takes are found, and strangers are not."""
+async def test_states_returns_only_requested_conversations(place: Place) -> None:
     async with opened(place) as store:
         names = [f"u{n}" for n in range(1, 1201)]
         await asyncio.gather(*(send(store, draft(name, "text")) for name in names))
@@ -183,8 +175,7 @@ async def test_states_are_of_the_conversations_asked_for(place: Place) -> None:
         assert await store.read(conversations.states, []) == []
 
 
-async def test_read_marks_only_rise_and_never_pass_the_head(place: Place) -> None:
-    """A mark answers where it stands now, or nothing when it did not move."""
+async def test_read_marks_only_advance_and_never_pass_head(place: Place) -> None:
     async with opened(place) as store:
         await write(store, "u1", 5)
         answers = [
@@ -196,8 +187,7 @@ async def test_read_marks_only_rise_and_never_pass_the_head(place: Place) -> Non
         assert (row.customer_read_seq, row.desk_read_seq, row.unread) == (5, 5, 0)
 
 
-async def test_read_marks_in_one_batch_are_taken_one_after_the_other(place: Place) -> None:
-    """Marks of both sides and of several conversations in a batch do not mix."""
+async def test_read_marks_in_one_batch_apply_in_order(place: Place) -> None:
     async with opened(place) as store:
         await write(store, "u1", 4, agent="Ann")
         await write(store, "u2", 4)
@@ -218,9 +208,7 @@ async def test_read_marks_in_one_batch_are_taken_one_after_the_other(place: Plac
         assert (rows["u2"].customer_read_seq, rows["u2"].desk_read_seq) == (4, 3)
 
 
-async def test_ones_own_message_is_no_news(place: Place) -> None:
-    """Who had read everything has read what they write, and nobody else has."""
-
+async def test_own_message_is_not_unread(place: Place) -> None:
     async def marks() -> tuple[int, int, int]:
         (row,) = await store.read(conversations.heads, before=None, limit=1)
         return row.customer_read_seq, row.desk_read_seq, row.unread
@@ -264,13 +252,12 @@ async def test_reading_and_answering_at_once_leaves_nothing_unread(place: Place)
         assert [row.unread for row in rows if row.conversation == "u1"] == [0]
 
 
-async def test_conversations_come_in_pages_newest_first(place: Place) -> None:
-    """Pages meet exactly, also among rows that changed in the same millisecond."""
+async def test_conversations_are_paged_newest_first(place: Place) -> None:
     now = [1_000_000_000_000]
     async with opened(place, clock=lambda: now[0]) as store:
         for n in range(10):
             await store_it(store, draft(f"u{n}", f"first of u{n}"))
-            now[0] += n % 2  # every two in one millisecond
+            now[0] += n % 2  # two per millisecond
         await store_it(store, draft("u3", "the newest", agent="Ann"))
         found, cursor = [], None
         for expected in (4, 4, 2, 0):
@@ -292,8 +279,7 @@ async def test_conversations_come_in_pages_newest_first(place: Place) -> None:
         assert found[0].last_message.msg == "the newest"
 
 
-async def test_a_foreign_cursor_is_refused(place: Place) -> None:
-    """What is not a row's cursor is the client's mistake."""
+async def test_invalid_cursor_is_refused(place: Place) -> None:
     async with opened(place) as store:
         for cursor in ("", "-", "1", "1-", "-1", "1-x", "1-2-3", "²-1", "9" * 30 + "-1"):
             with pytest.raises(Refused, match="invalid cursor"):
@@ -312,8 +298,7 @@ async def test_customers_are_those_who_wrote_newest_first(place: Place) -> None:
         assert await store.read(conversations.customers, limit=0) == ["u1", "u3"]
 
 
-async def test_a_node_keeps_its_number_and_begins_a_higher_incarnation(place: Place) -> None:
-    """Numbers belong to names; a life is newer than the last one whatever the clock says."""
+async def test_restarted_node_keeps_number_and_gets_higher_incarnation(place: Place) -> None:
     now = 2_000_000_000_000
     async with opened(place, clock=lambda: now) as store:
         two = await store.register("n2", http="h:2", url="http://h:2", mesh="tcp://h:7")
@@ -330,8 +315,7 @@ async def test_a_node_keeps_its_number_and_begins_a_higher_incarnation(place: Pl
         ]
 
 
-async def test_a_life_that_is_over_is_marked_and_a_newer_one_is_not(place: Place) -> None:
-    """Who has left listens nowhere; a late word about an earlier life changes nothing."""
+async def test_leave_affects_only_its_own_incarnation(place: Place) -> None:
     async with opened(place) as store:
         first = await store.register("n2", http="h:2", url="http://h:2", mesh="")
         second = await store.register("n2", http="h:2", url="http://h:2", mesh="")
@@ -358,10 +342,9 @@ async def test_a_replaced_instance_of_any_name_is_remembered(place: Place) -> No
             assert found.http == f"h:{number}"
 
 
-async def test_when_no_number_is_left_that_of_a_node_that_is_gone_is_given(
+async def test_oldest_stopped_node_number_is_reused_when_none_is_free(
     place: Place, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The one that started longest ago; its incarnations go on, so that both are told apart."""
     monkeypatch.setattr(nodes, "MAX_NODE", 4)
     now = [2_000_000_000_000]
     async with opened(place, clock=lambda: now[0]) as store:
@@ -384,8 +367,7 @@ async def test_when_no_number_is_left_that_of_a_node_that_is_gone_is_given(
         ]
 
 
-async def test_a_database_that_fails_is_unavailable_and_may_come_back(place: Place) -> None:
-    """Reads raise `StoreUnavailable` while they cannot be answered, and work again later."""
+async def test_reads_fail_during_outage_and_recover(place: Place) -> None:
     async with opened(place) as store:
         assert set((await store.problems()).values()) == {None}
         place.run("ALTER TABLE node RENAME TO gone")

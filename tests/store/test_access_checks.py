@@ -1,4 +1,4 @@
-"""What every store promises of sign-ins that were ended."""
+"""Revoked sign-ins."""
 
 from __future__ import annotations
 
@@ -10,13 +10,12 @@ from zmqchat.web.auth.authentication import COOKIE_S, RENEWAL_S
 
 
 async def ended(store: Store, *sign_ins: str) -> list[str]:
-    """Which of these sign-ins were ended, as the gate asks it."""
+    """Return which of these sign-ins are revoked."""
     standings = {one: await store.read(accounts.token_status, "v-1", "", one) for one in sign_ins}
     return [one for one, standing in standings.items() if standing.is_signed_out]
 
 
-async def test_a_sign_in_is_ended_for_all_nodes(place: Place) -> None:
-    """At once, however often it is said, and no other one."""
+async def test_sign_out_is_idempotent_and_visible_to_all_nodes(place: Place) -> None:
     async with opened(place, "n1") as one, opened(place, "n2") as other:
         before_ms = await other.time_ms()
         for _ in range(2):
@@ -26,8 +25,7 @@ async def test_a_sign_in_is_ended_for_all_nodes(place: Place) -> None:
         assert await other.read(accounts.signed_out_since, await other.time_ms() + 1000) == set()
 
 
-async def test_a_sign_out_is_kept_until_all_tokens_have_ended(place: Place) -> None:
-    """The next one takes away what is not needed any more."""
+async def test_sign_out_is_retained_until_tokens_expire(place: Place) -> None:
     assert 1000 * (max(COOKIE_S, RENEWAL_S) + 60) < SIGN_OUT_RETENTION_MS
     now_ms = SIGN_OUT_RETENTION_MS
     async with opened(place, clock=lambda: now_ms) as store:

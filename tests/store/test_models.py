@@ -1,4 +1,4 @@
-"""What every store's tables are like."""
+"""The models match the schema that the migrations create."""
 
 from __future__ import annotations
 
@@ -14,8 +14,7 @@ NOT_OF_MODELS = {
 }
 
 
-def test_the_models_are_what_the_scripts_make(place: Place) -> None:
-    """Columns, keys and indexes of the models and of the migrated tables are the same."""
+def test_models_match_migrated_columns_keys_and_indexes(place: Place) -> None:
     dialect = dialect_of(place.url)
     migrate.migrate(dialect)
     database = dialect.database(for_writing=False)

@@ -1,4 +1,4 @@
-"""A team's numbers are what somebody finds who goes through everything that happened."""
+"""Team statistics, compared with a direct count over a random history."""
 
 from __future__ import annotations
 
@@ -42,12 +42,12 @@ class Event(NamedTuple):
 
 
 def ms(date: str) -> int:
-    """When a day begins in UTC."""
+    """Return the start of a UTC day in milliseconds."""
     return int(datetime.datetime.fromisoformat(f"{date}T00:00:00+00:00").timestamp() * 1000)
 
 
-async def live(place: Place, rng: random.Random) -> list[Event]:
-    """Let customers and agents do by chance what they do, from September to November."""
+async def simulate(place: Place, rng: random.Random) -> list[Event]:
+    """Simulate random actions of customers and agents from September to November."""
     now = ms("2026-09-20")
     events = []
     async with opened(place, clock=lambda: now) as store:
@@ -55,7 +55,7 @@ async def live(place: Place, rng: random.Random) -> list[Event]:
             now += rng.randrange(DAY_MS // 3)
             customer, agent = rng.choice(NAMES), rng.choice(AGENTS)
             what = rng.choice(["asks", "asks", "answers", "answers", "done", "good", "bad"])
-            with contextlib.suppress(Refused):  # nobody wrote yet, or it is not done
+            with contextlib.suppress(Refused):  # no message yet, or the case is still open
                 if what == "asks":
                     await store_it(store, draft(customer, "?"))
                 elif what == "answers":
@@ -68,8 +68,8 @@ async def live(place: Place, rng: random.Random) -> list[Event]:
     return events
 
 
-def counted(events: list[Event], first: str, last: str, zone: str) -> dict[str, Any]:
-    """Go through all events, in order, and count those of the span."""
+def expected_statistics(events: list[Event], first: str, last: str, zone: str) -> dict[str, Any]:
+    """Replay all events in order, and count those in the range."""
     since: dict[str, int] = {}
     whose: dict[str, str] = {}
     rated: dict[str, tuple[int, str, str]] = {}  # by whom: when first, how, whose
@@ -122,8 +122,8 @@ def counted(events: list[Event], first: str, last: str, zone: str) -> dict[str, 
     }
 
 
-def told(found: statistics.Numbers, now: int) -> dict[str, Any]:
-    """Put what the database says into the same form."""
+def actual_statistics(found: statistics.Numbers, now: int) -> dict[str, Any]:
+    """Convert the database's statistics to the same form."""
 
     def rows(figures: list[statistics.Figures]) -> dict[str, Any]:
         columns = [(one.conversations, one.answers, one.good, one.bad) for one in figures]
@@ -144,9 +144,8 @@ def told(found: statistics.Numbers, now: int) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-async def test_the_numbers_are_what_happened(place: Place, seed: int) -> None:
-    """In any span of days, wherever that is, also where clocks are changed meanwhile."""
-    events = await live(place, random.Random(seed))
+async def test_statistics_match_history_in_any_range_and_time_zone(place: Place, seed: int) -> None:
+    events = await simulate(place, random.Random(seed))
     now = events[-1].at + 1000
     async with opened(place) as store:
         for first, last, zone in SPANS:
@@ -154,13 +153,12 @@ async def test_the_numbers_are_what_happened(place: Place, seed: int) -> None:
             days = statistics.days_between(dates[0], dates[1], zoneinfo.ZoneInfo(zone))
             found = await store.read(statistics.read, days, now)
             assert len(found.days) == (dates[1] - dates[0]).days + 1
-            expected = counted(events, first, last, zone)
+            expected = expected_statistics(events, first, last, zone)
             assert expected["total"], "the span has something to count"
-            assert told(found, now) == expected
+            assert actual_statistics(found, now) == expected
 
 
-async def test_waits_that_end_in_one_batch(place: Place) -> None:
-    """Who waited before it is noted once, with who answered first, whatever else is said in it."""
+async def test_wait_ended_in_a_batch_is_credited_to_first_answer(place: Place) -> None:
     now = 1000
     async with opened(place, clock=lambda: now) as store:
         await store_it(store, draft("u1", "help"))
@@ -179,8 +177,7 @@ async def test_waits_that_end_in_one_batch(place: Place) -> None:
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")]
 
 
-async def test_a_rating_can_be_changed_while_the_case_is_done(place: Place) -> None:
-    """Each time that it was done has one; nobody rates what is open."""
+async def test_rating_can_be_changed_while_case_is_closed(place: Place) -> None:
     async with opened(place) as store:
         await store.write(accounts.save_customer, "u1", "Zoe")
         await store_it(store, draft("u1", "help"))
@@ -201,8 +198,7 @@ async def test_a_rating_can_be_changed_while_the_case_is_done(place: Place) -> N
         assert [(one.kind, one.msg) for one in entries] == [("done", ""), ("good", "sorry")] * 2
 
 
-async def test_a_wait_that_goes_on_counts_once(place: Place) -> None:
-    """An answer that was none, or a case that is reopened, ends no wait; a handover begins none."""
+async def test_resumed_wait_counts_once(place: Place) -> None:
     now = 1000
     async with opened(place, clock=lambda: now) as store:
         await store.write(

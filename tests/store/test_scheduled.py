@@ -1,4 +1,4 @@
-"""What every store promises of messages to come."""
+"""Scheduled and held messages."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from tests.store.stores import Place, draft, opened, store_it
-from tests.store.test_store_files import upload, with_file
+from tests.store.test_files import upload, with_file
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_frames import Receipt
 from zmqchat.store import files, privacy, scheduled
@@ -30,19 +30,18 @@ async def add(
 
 
 async def refusal(store: Store, message: Draft, *, most: int = 99) -> ErrorCode:
-    """Tell why a message is not scheduled."""
+    """Return the reason why scheduling is refused."""
     with pytest.raises(Refused) as refused:
         await add(store, message, most=most)
     return refused.value.code
 
 
-def took(found: list[Due]) -> list[Draft]:
-    """What a node has to deliver."""
+def take_due(found: list[Due]) -> list[Draft]:
+    """Take the messages that a node must deliver."""
     return [due.draft for due in found]
 
 
-async def test_its_node_delivers_a_message_and_others_do_if_it_is_late(place: Place) -> None:
-    """Not before its time; whoever takes it has as long as the first one had."""
+async def test_other_nodes_take_over_late_message(place: Place) -> None:
     now_ms = DUE_MS - 2000
     async with opened(place, clock=lambda: now_ms) as store:
         assert await store.scheduled_in_s(1) == float("inf")
@@ -53,30 +52,29 @@ async def test_its_node_delivers_a_message_and_others_do_if_it_is_late(place: Pl
         now_ms = DUE_MS - 1
         assert await store.write(scheduled.take, 1, []) == []
         now_ms = DUE_MS
-        assert took(await store.write(scheduled.take, 1, [])) == [LATER]
+        assert take_due(await store.write(scheduled.take, 1, [])) == [LATER]
         for node in (1, 3):
             assert await store.write(scheduled.take, node, []) == []
         now_ms += TAKEOVER_DELAY_MS
         both = await store.write(scheduled.take, 3, [])
-        assert sorted(took(both), key=lambda one: one.by_desk) == [LATER, ANSWER]
+        assert sorted(take_due(both), key=lambda one: one.by_desk) == [LATER, ANSWER]
         assert await store.write(scheduled.take, 2, []) == []
         now_ms += TAKEOVER_DELAY_MS
         assert await store.write(scheduled.take, 2, both) == []
     assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
-async def test_what_is_overdue_comes_in_its_order(place: Place) -> None:
-    """Whichever was scheduled first; what is due at the same time as it was scheduled."""
+async def test_overdue_messages_are_ordered_by_due_time(place: Place) -> None:
     async with opened(place, clock=lambda: DUE_MS) as store:
         for text, due_at in (("2", 20), ("3", 20), ("1", 10)):
             message = draft("u1", text, client_id=f"c{text}")
             await store.write(scheduled.add, message, due_at, is_held=False, node=1, most=9)
         found = await store.write(scheduled.take, 1, [])
-        assert [one.msg for one in took(found)] == ["1", "2", "3"]
+        assert [one.msg for one in take_due(found)] == ["1", "2", "3"]
 
 
-async def test_who_deletes_what_was_delivered_deletes_nothing_new(place: Place) -> None:
-    """Another node may have deleted it before, and SQLite given its id again."""
+async def test_deleting_delivered_rows_spares_new_ones(place: Place) -> None:
+    """Another node may have deleted the row already, and SQLite reuses its id."""
     now_ms = DUE_MS
     async with opened(place, clock=lambda: now_ms) as store:
         await add(store)
@@ -88,11 +86,10 @@ async def test_who_deletes_what_was_delivered_deletes_nothing_new(place: Place) 
         assert await store.write(scheduled.take, 2, [due]) == []
         assert answer.draft == ANSWER
         now_ms += TAKEOVER_DELAY_MS
-        assert took(await store.write(scheduled.take, 1, [])) == [ANSWER]
+        assert take_due(await store.write(scheduled.take, 1, [])) == [ANSWER]
 
 
-async def test_nodes_that_look_at_the_same_time_share_what_is_due(place: Place) -> None:
-    """Each message is taken by one of them."""
+async def test_each_due_message_is_taken_by_one_node(place: Place) -> None:
     now_ms = DUE_MS + TAKEOVER_DELAY_MS
     async with (
         opened(place, clock=lambda: now_ms) as one,
@@ -104,12 +101,11 @@ async def test_nodes_that_look_at_the_same_time_share_what_is_due(place: Place) 
         found = await asyncio.gather(
             *(store.write(scheduled.take, node, []) for node, store in enumerate((one, two), 2))
         )
-        texts = [message.msg for some in found for message in took(some)]
+        texts = [message.msg for some in found for message in take_due(some)]
         assert sorted(texts) == sorted(message.msg for message in sent)
 
 
-async def test_a_client_id_stands_for_one_message(place: Place) -> None:
-    """Whether it is to come or was delivered; others of its author and of other people do not."""
+async def test_client_id_identifies_one_scheduled_or_delivered_message(place: Place) -> None:
     async with opened(place, clock=lambda: 0) as store:
         first = await add(store)
         assert first == Receipt("c1", due_at="1970-01-01T00:16:40.000Z")
@@ -127,8 +123,7 @@ async def test_a_client_id_stands_for_one_message(place: Place) -> None:
         assert await store.read(scheduled.of_author, "u1", "c1", 9) == []
 
 
-async def test_what_is_held_is_let_go_or_given_up(place: Place) -> None:
-    """Nobody delivers it by themselves."""
+async def test_held_message_is_released_or_discarded(place: Place) -> None:
     now_ms = 0
     async with opened(place, clock=lambda: now_ms) as store:
         for client_id in ("c1", "c2"):
@@ -147,29 +142,27 @@ async def test_what_is_held_is_let_go_or_given_up(place: Place) -> None:
     assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
-async def test_nothing_is_cancelled_that_is_on_its_way(place: Place) -> None:
-    """Nor what was delivered; what is not there any more is cancelled."""
+async def test_message_cannot_be_cancelled_once_delivery_starts(place: Place) -> None:
     async with opened(place, clock=lambda: DUE_MS) as store:
         await add(store)
         for _ in range(2):
             await store.write(scheduled.cancel, "u1", "c1")
         await add(store)
         (due,) = await store.write(scheduled.take, 1, [])
-        assert await cancelling(store) is ErrorCode.DELIVERED
+        assert await cancel_error(store) is ErrorCode.DELIVERED
         await store_it(store, due.draft)
         await store.write(scheduled.take, 1, [due])
-        assert await cancelling(store) is ErrorCode.DELIVERED
+        assert await cancel_error(store) is ErrorCode.DELIVERED
 
 
-async def cancelling(store: Store) -> ErrorCode:
-    """Tell why a message cannot be cancelled."""
+async def cancel_error(store: Store) -> ErrorCode:
+    """Return the reason why cancelling is refused."""
     with pytest.raises(Refused) as refused:
         await store.write(scheduled.cancel, "u1", "c1")
     return refused.value.code
 
 
-async def test_a_file_waits_with_its_message(place: Place) -> None:
-    """It is not deleted as one that nobody sends; only who uploaded it can schedule it."""
+async def test_file_of_scheduled_message_is_retained(place: Place) -> None:
     now_ms = 0
     async with opened(place, clock=lambda: now_ms) as store:
         sent = await upload(store, "u1")
@@ -178,11 +171,10 @@ async def test_a_file_waits_with_its_message(place: Place) -> None:
         await add(store, message)
         now_ms = 2 * files.UNSENT_RETENTION_MS
         assert await store.write(files.delete_unsent) == 0
-        assert took(await store.write(scheduled.take, 1, [])) == [message]
+        assert take_due(await store.write(scheduled.take, 1, [])) == [message]
 
 
-async def test_who_is_erased_has_nothing_to_come(place: Place) -> None:
-    """Neither of theirs nor for them, and nothing can be scheduled any more."""
+async def test_erasure_deletes_and_prevents_scheduled_messages(place: Place) -> None:
     async with opened(place, clock=lambda: 0) as store:
         await add(store)
         await add(store, ANSWER)
