@@ -1,6 +1,6 @@
 /**
- * The customer's page: chats with the desk, and asks for a name later; where accounts are not kept,
- * the name is the account, and has to come first.
+ * The customer page. The chat starts immediately and asks for a name later. In open mode the name
+ * is the account, so it is asked for first.
  *
  * @typedef {{user: string, displayName: string}} Person
  */
@@ -29,9 +29,9 @@ import { Hints, Telling } from "./chat/typing.js";
 import { deskHintWords } from "./chat/typing-text.js";
 import { say, watchLanguage } from "./i18n.js";
 
-const IS_GONE = "zmqchat-gone"; // what was here before a reload, which the page has to say
+const IS_GONE = "zmqchat-gone"; // set to report a deleted conversation after a reload
 
-/** @type {() => import("./chat/timeline.js").Aside} the first thing in a conversation */
+/** @type {() => import("./chat/timeline.js").Aside} the first row of a conversation */
 const greeting = () => ({
   key: "greeting",
   kind: "greeting",
@@ -62,7 +62,7 @@ activateSettings();
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
   const person = await admitted(field.value.normalize("NFC").trim());
-  if (form.hidden) return; // Enter was pressed twice, and the first one is in
+  if (form.hidden) return; // submitted twice, and the first attempt succeeded
   if (person) enter(person, person.displayName);
   else field.focus();
 });
@@ -74,13 +74,13 @@ else if (accounts && identityMode === "required") byId("elsewhere", HTMLElement)
 else if (accounts) await beginUnnamed();
 else askForName();
 
-/** Let somebody new write at once. */
+/** Start the chat for a new visitor without asking for a name. */
 async function beginUnnamed() {
   const number = String(Math.floor(1e5 + 9e5 * Math.random()));
   field.value = around.who?.name || say("name.visitor", { number });
   const person = await admitted(field.value.normalize("NFC").trim());
   if (person) enter(person, around.who?.name);
-  else form.hidden = false; // with what is wrong, and a button to try again
+  else form.hidden = false; // shows the error and a retry button
 }
 
 function askForName() {
@@ -90,7 +90,7 @@ function askForName() {
 
 /**
  * @param {string} name
- * @returns {Promise<Person | null>} null if nobody can chat under this name; the page tells why
+ * @returns {Promise<Person | null>} null on failure, after showing the error
  */
 async function admitted(name) {
   problem.textContent = "";
@@ -109,19 +109,19 @@ async function admitted(name) {
   }
 }
 
-/** @param {Person} person who was here before */
+/** @param {Person} person a returning customer */
 async function welcomeBack(person) {
   try {
     await door.renew();
   } catch (error) {
-    if (!(error instanceof Refused)) throw error; // what is refused here ends the connection, too
+    if (!(error instanceof Refused)) throw error; // the connection will report the refusal
   }
   enter(door.known ?? person);
 }
 
 /**
  * @param {Person} person
- * @param {string} [chosenName] by which the customer wants to be called
+ * @param {string} [chosenName] the name given by the customer or the site
  */
 function enter({ user, displayName }, chosenName = "") {
   form.hidden = true;
@@ -186,13 +186,13 @@ function enter({ user, displayName }, chosenName = "") {
       [KEY.TYPING]: ({ data }) => hints.told(data),
       [KEY.ERASED]: ({ data }) => {
         if (data.conversation === user) connection.stop("erased");
-        else chat.reopen(); // whoever was erased: a node tells if it was this one
+        else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
     asides: () => [greeting(), ...lostBefore, ...availability.asides],
     onRead: (_conversation, seq) => read(seq),
     onEnded: (ending, cause) => {
-      // What a site's user has written is there again once the site has vouched anew.
+      // A site's user gets their conversation back once the site identifies them again.
       const isOutlived = ending === "unknown" && cause !== "erased" && user.includes(VOUCHED);
       if (isOutlived && around.who?.token) around.outlived();
       else if (ending === "unknown") startAnew(user, !(isOutlived && around.who));
@@ -212,13 +212,13 @@ function enter({ user, displayName }, chosenName = "") {
     names.learn({ [user]: name });
   }
 
-  /** @param {boolean} isHere whether anybody is at the desk */
+  /** @param {boolean} isHere whether an agent is available */
   function told(isHere) {
     availability.told(isHere);
     reach.told(!isHere);
   }
 
-  /** Nothing more can be written. Who it is stays known: else a reload would make it undone. */
+  /** Disable writing. Keep the identity, or a reload would lift the block. */
   function endForGood() {
     forgetWritten(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;
@@ -229,7 +229,7 @@ function enter({ user, displayName }, chosenName = "") {
     setText(byId("typing", HTMLElement), deskHintWords(hints.of(user)));
   }
 
-  /** @param {number} seq what was read here, or in another tab */
+  /** @param {number} seq the read mark, from this tab or another */
   function read(seq) {
     unread.read(seq);
     showTitle();
@@ -264,7 +264,7 @@ function mayBeLost(hasUnsent) {
 }
 
 /**
- * Nothing of a person stays in this browser, nor on this page.
+ * Remove the user's data from this browser and reload the page.
  * @param {string} user
  * @param {boolean} isGone whether the conversation is gone too
  */

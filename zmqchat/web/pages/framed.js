@@ -1,8 +1,8 @@
 /**
- * The customer's page in a frame of a site: the same page, but that the site's page keeps what is to
- * be kept, says who its visitor is, shows and hides the frame, and is told what happens.
+ * The customer page inside the widget's frame. The host page provides storage, identifies the
+ * visitor, shows and hides the frame, and receives events.
  *
- * Opened by itself, or in a frame that somebody wrote by hand, it is the customer's page.
+ * When opened directly or in a plain iframe, it behaves like the normal customer page.
  *
  * @typedef {import("./customer/host.js").Who} Who
  */
@@ -14,9 +14,9 @@ import { watchComposition } from "./ui/ime.js";
 import { setShown } from "./ui/visibility.js";
 import { ofBrowser, ofTab } from "./ui/storage.js";
 
-const LANGUAGE = "zmqchat-language"; // where the pages remember which one a person chose
-const TOUCH = "(pointer: coarse)"; // a keyboard on the screen covers what was opened
-const IN_FRONT = "dialog[open], [aria-expanded='true']"; // what Escape closes before the chat
+const LANGUAGE = "zmqchat-language"; // storage key of the chosen language
+const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the chat
+const IN_FRONT = "dialog[open], [aria-expanded='true']"; // Escape closes these before the chat
 
 const siteLook = () => JSON.parse(metaContent("zmqchat-look")); // from nodes.yaml
 
@@ -30,14 +30,14 @@ if (isHosted()) {
 
 /** @param {Host} host */
 async function liveWith(host) {
-  // The widget of 0.1, which browsers may have in their cache, sends no look and no focus.
+  // The 0.1 widget, which browsers may have cached, sends neither "look" nor "hasFocus".
   const { lang, kept, who, isOpen, hasFocus = true, look } = await host.begin();
   keepWith(host, { ...kept, browser: { [LANGUAGE]: lang, ...kept.browser } });
   const closing = closeButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
   setShown(isOpen);
-  let isWanted = isOpen && hasFocus; // by the keyboard
+  let isWanted = isOpen && hasFocus;
   host.on("open", () => {
     setShown(true);
     isWanted = true;
@@ -46,7 +46,7 @@ async function liveWith(host) {
     around.changed();
   });
   host.on("close", () => setShown(false));
-  // What follows reads what is kept as soon as it is loaded.
+  // Imported late, because these modules read storage when they load.
   const { wear } = await import("./customer/appearance.js");
   wear(look ?? siteLook());
   host.say("filled");
@@ -59,7 +59,7 @@ async function liveWith(host) {
     else host.say("error", { code, message });
   };
   if (look) {
-    // The widget of 0.1 would never answer.
+    // The 0.1 widget would never reply.
     around.place = () => {
       return new Promise((resolve) => {
         host.on("place", resolve);
@@ -73,7 +73,7 @@ async function liveWith(host) {
     if (isTrading) return;
     isOutlived = isTrading = true;
     if (around.who && (await admitted(around.who))) return location.reload();
-    isTrading = false; // the site knows why, and the person may try again
+    isTrading = false; // the host has received the error, and the user can retry
   };
   host.on("identify", async ({ who: known }) => {
     if ((isOutlived || !isVouchedFor()) && (await admitted(known))) return location.reload();
@@ -83,7 +83,7 @@ async function liveWith(host) {
   if (who && !isVouchedFor()) await admitted(who);
   classList.toggle("vouched", Boolean(who?.token));
   onlookers.push(new News(host, api, desk));
-  document.body.inert = isOpen && !isWanted; // who writes elsewhere on the page goes on with it
+  document.body.inert = isOpen && !isWanted; // do not steal the focus from the host page
   await import("./customer.js");
   document.body.inert = false;
   if (isWanted) focusOn(closing);
@@ -102,7 +102,7 @@ function keepWith(host, kept) {
   host.on("elsewhere", ({ key, text }) => {
     const oldValue = ofBrowser.recall(key) || null;
     ofBrowser.learn(key, text);
-    // The event that browsers send to pages with storage of their own.
+    // Emulate the event that native storage would fire.
     dispatchEvent(new StorageEvent("storage", { key, oldValue, newValue: text || null }));
   });
 }
@@ -121,7 +121,7 @@ function closeButton(host) {
     if (event.key !== "Escape" || isComposing(event) || document.querySelector(IN_FRONT)) return;
     close();
   };
-  addEventListener("keydown", escape, { capture: true }); // before what is in front has closed
+  addEventListener("keydown", escape, { capture: true }); // before an overlay closes
   return button;
 }
 
@@ -130,7 +130,7 @@ function focusOn(otherwise) {
   const fields = [byId("text", HTMLTextAreaElement), byId("name", HTMLInputElement)];
   const field = fields.find((one) => one.getClientRects().length > 0);
   const chosen = field === undefined || matchMedia(TOUCH).matches ? otherwise : field;
-  // A tap gives no ring to what it focuses; what a script focuses in a new page has one.
+  // Hide the focus ring, which appears for programmatic focus in a new page even after a tap.
   chosen.classList.toggle("tapped", chosen === otherwise);
   chosen.focus();
 }

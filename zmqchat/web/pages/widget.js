@@ -1,27 +1,27 @@
 /**
- * Puts the chat on any page: a launcher, and the chat itself in a frame of the server's origin.
+ * Embeds the chat in any page: a launcher, and an iframe served by a node.
  *
- * What a frame of another site may not keep, this page keeps for it. Both talk by postMessage, each
- * to the exact origin of the other.
+ * The host page stores data for the frame, since browsers restrict third-party storage. Both sides
+ * use postMessage with an exact target origin.
  *
- * The node serves it as one classic script, with widget/*.js before it and styles/widget.css in it.
+ * Served as one classic script, with widget/*.js prepended and styles/widget.css inlined.
  */
 (() => {
   const script = /** @type {HTMLScriptElement} */ (document.currentScript);
   const { boot, ...given } = script.dataset;
   const page = /** @type {any} */ (window);
-  const RUNNING = "zmqchat:running"; // the page has this script already: a second tag starts no chat
+  const RUNNING = "zmqchat:running"; // keeps a second script tag from starting another chat
   if (page[RUNNING]) return page[RUNNING](boot, given);
   const ORIGIN = new URL(script.src).origin;
-  const NODES = ["{{nodes}}"]; // which the server fills in
+  const NODES = ["{{nodes}}"]; // filled in by the server
   const ORIGINS = [...new Set([ORIGIN, ...NODES.map((url) => new URL(url, ORIGIN).origin)])];
-  const PREFIX = `zmqchat:${ORIGIN}/`; // of what is kept
-  const IDENTITY = "zmqchat-identity"; // what the frame proves with who it is for
-  const PERSON = "person"; // who that is, as this site calls its users; nothing for visitors
+  const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
+  const IDENTITY = "zmqchat-identity"; // storage key of the frame's identity
+  const PERSON = "person"; // storage key of the site's user id; unset for anonymous visitors
   const PHONE = "(max-width: 667.98px), (max-height: 500px) and (pointer: coarse)";
-  const NAVIGATION_MS = 3000; // between looks at whether the page has another address or title
+  const NAVIGATION_MS = 3000; // polling interval for URL and title changes
   /** @type {Record<string, any>} */
-  const LOOKS = {}; // of the sites: the server fills them in
+  const LOOKS = {}; // appearance by site, filled in by the server
   const STYLE = "{{style}}"; // styles/widget.css
 
   const browser = new Keeper(() => localStorage, PREFIX);
@@ -31,22 +31,22 @@
   /** @type {Record<string, any[]>} */
   const listeners = {};
   /** @type {any} */
-  let who = null; // is here, as far as the page has told
+  let who = null; // the user passed to `identify`
   /** @type {any} */
-  let former = null; // who was here until another tab ended that
+  let former = null; // the previous user, if another tab signed them out
   /** @type {HTMLIFrameElement | null} */
   let frame = null;
   /** @type {any} */
-  let opener; // what had the focus
+  let opener; // the previously focused element
   let isMet = false; // whether the frame has answered
   let isBlank = false; // whether it has nothing to show yet
   let isOpen = false;
   let unread = 0;
   let tries = 0;
-  let node = 0; // which of the origins the frame is of
-  let problem = ""; // why there is no chat
+  let node = 0; // selects the frame's origin from ORIGINS
+  let problem = ""; // error code if the chat is unavailable
   let timer = 0;
-  let place = ""; // where the page was when the frame was last told
+  let place = ""; // the URL and title last reported to the frame
 
   const backButton = new BackButton(() => methods.close());
   const view = window.visualViewport;
@@ -55,7 +55,7 @@
   const panel = make("div");
   const launcher = make("button");
   const badge = make("span");
-  // In front of the frame until that has answered: it has the only other button that closes it.
+  // Covers the frame until it responds, and provides a close button in the meantime.
   const cover = make("section");
   const heading = make("b");
   const closer = make("button");
@@ -70,7 +70,7 @@
     line.setAttribute("role", "status");
     again.className = "again";
     again.addEventListener("click", () => {
-      if (frame) node += 1; // which has not answered so far
+      if (frame) node += 1; // the current node has not responded
       tries = 0;
       closer.focus();
       unload();
@@ -95,12 +95,12 @@
     new MutationObserver(returnToPage).observe(document, { childList: true });
   }
 
-  /** A child of <html>: sites replace <body>, or give it a transform that would move the launcher. */
+  /** Append to <html>: sites may replace <body>, or transform it, which moves the launcher. */
   function enterPage() {
     document.documentElement.append(root);
   }
 
-  /** The site has replaced all of the page; who removes the chat itself wants it to be gone. */
+  /** Mount again if the site replaced the document, but not if it removed only the widget. */
   function returnToPage() {
     if (root.parentNode && !root.isConnected) enterPage();
   }
@@ -110,14 +110,14 @@
     return wanted.map((code) => code.slice(0, 2).toLowerCase()).find((code) => code in WORDS) || "en";
   }
 
-  /** @param {Record<string, any>} given of the tag, or of a call */
+  /** @param {Record<string, any>} given from the script tag or a `boot` call */
   function choose(given) {
     Object.assign(settings, settingsOf(given));
     const asked = settings.site.toLowerCase();
     settings.site = Object.keys(LOOKS).find((site) => site.toLowerCase() === asked) || settings.site;
   }
 
-  /** What the page asks for, else what nodes.yaml has for its site. */
+  /** Merge the page's settings over the site's defaults from nodes.yaml. */
   function look() {
     const chosen = Object.entries(settings).filter(([, value]) => value);
     const { greeting, ...rest } = Object.assign({}, LOOKS[settings.site], Object.fromEntries(chosen));
@@ -138,7 +138,7 @@
     panel.hidden = !isOpen;
     cover.hidden = isMet && !isBlank;
     heading.textContent = words.title;
-    cover.setAttribute("aria-label", words.title); // which makes it a landmark
+    cover.setAttribute("aria-label", words.title); // makes it a landmark
     closer.setAttribute("aria-label", words.close);
     const said = words[problem || "connecting"].replace("#", location.origin);
     line.textContent = said.replace("@", settings.site);
@@ -149,7 +149,7 @@
     fit();
   }
 
-  /** On a phone the chat has what the keyboard leaves of the screen. */
+  /** On phones, fit the chat into the area above the on-screen keyboard. */
   function fit() {
     const isPhone = matchMedia(PHONE).matches;
     root.toggleAttribute("phone", isPhone);
@@ -173,7 +173,7 @@
     if (event === "error" && !told.length) console.error("zmqchat:", detail);
   }
 
-  /** Whether what is kept is a visitor's, or of who is here. */
+  /** Whether the stored data belongs to an anonymous visitor or the current user. */
   function isOurs() {
     const person = browser.all()[PERSON];
     return !person || (who && who.id === person);
@@ -183,12 +183,12 @@
     return ORIGINS[node % ORIGINS.length];
   }
 
-  /** Load the chat once it is wanted, or somebody may have unread messages in it. */
+  /** Load the frame if the chat is open or a known user may have unread messages. */
   function load() {
     const isKnown = (who && who.token) || (browser.all()[IDENTITY] && isOurs());
     if (frame || !root.isConnected || !(isOpen || isKnown)) return;
     if (location.protocol === "file:") return give("file", "a page from a file has no origin");
-    if (!isOurs()) forget(); // of somebody who left without a word
+    if (!isOurs()) forget(); // the previous user left without `shutdown`
     frame = make("iframe");
     const asked = new URLSearchParams({ site: settings.site });
     if (location.origin !== origin()) asked.set("host", location.origin);
@@ -224,7 +224,7 @@
     give("unreachable", `no answer from ${origin()}; does your policy allow frames of it?`);
     node += 1;
     tries += 1;
-    if (tries < 5) later(1000 * (2 ** tries - 2), load); // the next node at once
+    if (tries < 5) later(1000 * (2 ** tries - 2), load); // the first retry is immediate
   }
 
   /** @param {string} code @param {string} message */
@@ -273,7 +273,7 @@
     message: ({ message }) => emit("message", message),
     status: ({ status }) => emit("status", { status }),
     error: ({ code, message }) => emit("error", { code, message }),
-    // Without the query: what is in there may be secret.
+    // Omit the query string, which may contain secrets.
     place: () =>
       say("place", { title: document.title, address: location.origin + location.pathname }),
   };
@@ -283,13 +283,13 @@
     if (data && data.zmqchat === 1 && heard[data.type]) heard[data.type](data);
   });
 
-  // Another tab of this site keeps something, or has another person.
+  // Another tab of this site stored a value or changed the user.
   addEventListener("storage", ({ key, newValue }) => {
     if (key === null || key === PREFIX + PERSON) {
       if (who && who.id === newValue) return;
       former = who || former;
       who = null;
-      if (former && former.id === newValue) [who, former] = [former, null]; // is back, by that tab
+      if (former && former.id === newValue) [who, former] = [former, null]; // signed in again
       methods.close();
       unload();
     } else if (key.startsWith(PREFIX)) {
@@ -297,7 +297,7 @@
     }
   });
 
-  /** Sites that navigate without loading a page tell nobody. */
+  /** Detect client-side navigation, which fires no event. */
   function followPage() {
     const now = `${location.href} ${document.title}`;
     if (!isMet || now === place) return;
@@ -305,7 +305,7 @@
     say("moved");
   }
 
-  // What the page may ask for.
+  // The public JavaScript API.
 
   /** @type {Record<string, (...given: any[]) => void>} */
   const methods = {
@@ -342,7 +342,7 @@
       else closer.focus();
       say("open");
       emit("open");
-      // Not at once: the answer of this page would end the chat in the other tab.
+      // Reported only on opening: the page's reaction would end the chat in the other tab.
       if (former) emit("error", { code: "unauthenticated", message: "another tab ended it" });
       former = null;
     },
@@ -383,12 +383,12 @@
   function begin() {
     const queued = (page.zmqchat && page.zmqchat.q) || [];
     page.zmqchat = (/** @type {any} */ ...call) => take(call);
-    page.zmqchat.q = { push: take }; // by who kept the function of the page
+    page.zmqchat.q = { push: take }; // for callers that still hold the stub function
     if (boot !== "manual") methods.boot();
     for (const call of queued) take(call);
   }
 
-  /** A site that navigates without loading runs its tag again, also after `shutdown`. */
+  /** Client-side navigation can run the script tag again, even after `shutdown`. */
   page[RUNNING] = (/** @type {string | undefined} */ mode, /** @type {object} */ again) => {
     if (mode !== "manual" && document.body && !root.isConnected) methods.boot(again);
   };

@@ -1,6 +1,6 @@
 /**
- * What of a message is no text: a picture, or a card with the name of a file and a button to save
- * it, and how much of it has gone while it is on its way.
+ * Renders a message's attachment: a picture, or a card with the file name and a download button,
+ * plus a progress bar during the upload.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../net/protocol.js").SentFile} SentFile
@@ -8,10 +8,10 @@
  *
  * @typedef {object} Attachment
  * @property {SentFile} file
- * @property {(() => Promise<Blob>) | null} load null if it cannot be had
- * @property {number | null} part that has gone, from 0 to 1; null if it is not on its way
+ * @property {(() => Promise<Blob>) | null} load null if the content is unavailable
+ * @property {number | null} part uploaded so far, from 0 to 1; null if not uploading
  *
- * @typedef {object} Source Where the bytes are.
+ * @typedef {object} Source Provides the content of files.
  * @property {(conversation: string, id: string) => Promise<Blob>} stored
  * @property {(clientId: string) => {file: File | null, part: number}} unsent
  */
@@ -46,14 +46,14 @@ export function unsentAttachment({ clientId, file, state }, source) {
 }
 
 /**
- * What was written with a file: the name is there for clients that show nothing else.
+ * Return the caption. Without one, `msg` holds the file name for text-only clients.
  * @param {{msg: string, file?: SentFile | null}} message
  */
 export function captionOf({ msg, file }) {
   return file && msg === file.name ? "" : msg;
 }
 
-/** Make what tells that a line in a list stands for a file, also to who hears it. */
+/** Create the icon and screen reader label that mark a list row as a file. */
 export function makeFileSign() {
   return make("span", "file-sign", icon("file"), make("span", "unseen"));
 }

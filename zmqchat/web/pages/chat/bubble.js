@@ -1,35 +1,35 @@
 /**
- * How one message looks: a list item with its author, text, time, and what became of it.
+ * Renders one message: a list item with its author, text, time and delivery status.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../compose/unsent.js").Unsent} Unsent
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  *
- * @typedef {Unsent["state"] | "unanswered" | "lost"} Fate as it is shown
+ * @typedef {Unsent["state"] | "unanswered" | "lost"} Fate
  *
- * @typedef {object} View Whose page it is.
+ * @typedef {object} View The viewer's side of the conversation.
  * @property {string} desk the desk's account
  * @property {string} side the account that this side of the conversation writes as
- * @property {string | null} agent display name of the agent whose page this is
+ * @property {string | null} agent display name of the signed-in agent
  * @property {DisplayNames} names
  * @property {import("./attachment.js").Source} files
  * @property {number} otherRead seq up to which the other side has read
  *
- * @typedef {object} Entry What the thread shows, stored or not.
+ * @typedef {object} Entry A message in the thread, stored or unsent.
  * @property {string} key
- * @property {string} author as people call who wrote it
- * @property {string} account of who wrote it
+ * @property {string} author the author's display name
+ * @property {string} account the author's account
  * @property {boolean} byDesk
  * @property {boolean} own whether it was written on this side of the conversation
- * @property {string} text "" for a file alone
+ * @property {string} text "" for a file without a caption
  * @property {import("./attachment.js").Attachment | null} attachment
  * @property {number} seq 0 while it is not stored
  * @property {Date} moment when it was stored, or written
  * @property {Fate | "stored"} state
- * @property {boolean} read whether it is one's own and the other side has read it
- * @property {string} note what became of it, in words
+ * @property {boolean} read whether this side wrote it and the other side has read it
+ * @property {string} note delivery status text
  * @property {string} clientId "" when it is stored
- * @property {number | null} after seq of the message that an unsent one stands below; null for the end
+ * @property {number | null} after seq of the message that an unsent one follows; null for the end
  */
 
 import {
@@ -57,7 +57,7 @@ const NOTES = Object.freeze({
   lost: () => say("message.lost"),
 });
 
-/** @type {Readonly<Record<string, readonly string[]>>} what a person can do about it */
+/** @type {Readonly<Record<string, readonly string[]>>} the actions offered in each state */
 const ACTIONS_OF = Object.freeze({
   uploading: ["cancel"],
   unanswered: ["retry", "discard"],
@@ -132,7 +132,7 @@ function fateOf({ state, overdue, refusal }) {
 }
 
 /**
- * Say under the newest of one's own messages what became of it, and under the newest that was read.
+ * Label this side's newest message as sent, and its newest read message as read.
  * @param {Entry[]} entries in order; changed in place
  */
 export function markOwn(entries) {
@@ -151,7 +151,7 @@ export function makeBubble(entry) {
   return make("li", "message", makeFace(), by, ...attachment, ...makeText(entry.text), foot);
 }
 
-// Of a longer text only so much is shown at first: it may have thousands of lines.
+// Longer texts start collapsed: a message can have thousands of lines.
 const MOST_LINES = 40;
 const MOST_CHARS = 4000;
 
@@ -169,7 +169,7 @@ function makeText(text) {
   more.addEventListener("click", () => {
     const rest = make("span", "", ...withLinks(text.slice(end)));
     rest.tabIndex = -1;
-    rest.ariaLive = "off"; // it is read out since it gets the focus, and not once more as news
+    rest.ariaLive = "off"; // focusing already announces it, so avoid a second announcement
     shown.append(rest);
     rest.focus({ preventScroll: true });
     more.remove();
@@ -179,7 +179,7 @@ function makeText(text) {
 
 /**
  * @param {string} text
- * @returns {number} where the part ends that is shown at first
+ * @returns {number} the end of the initially visible part
  */
 function foldAt(text) {
   let end = 0;
@@ -187,7 +187,7 @@ function foldAt(text) {
     end = text.indexOf("\n", end) + 1 || text.length;
   }
   if (end <= MOST_CHARS) return end;
-  const space = text.lastIndexOf(" ", MOST_CHARS) + 1; // in the midst of a word only if it is long
+  const space = text.lastIndexOf(" ", MOST_CHARS) + 1; // split only very long words
   if (space > MOST_CHARS / 2) return space;
   return MOST_CHARS + Number(/^[\uDC00-\uDFFF]/.test(text.slice(MOST_CHARS, MOST_CHARS + 1)));
 }
@@ -196,7 +196,7 @@ function foldAt(text) {
  * Bring a bubble up to date.
  * @param {HTMLElement} bubble
  * @param {Entry} entry
- * @param {boolean} continued whether it belongs to the one above it
+ * @param {boolean} continued whether it is grouped with the previous message
  */
 export function updateBubble(bubble, entry, continued) {
   const shown = appearance(entry, continued);
@@ -217,7 +217,7 @@ export function updateBubble(bubble, entry, continued) {
   if (more) setText(more, say("message.more"));
   const failed = ["unanswered", "refused", "lost"].includes(entry.state);
   const note = part(bubble, ".note");
-  // What else becomes of a message is not worth interrupting anybody.
+  // Only failures are worth interrupting a screen reader.
   if (failed) note.setAttribute("role", "alert");
   else note.removeAttribute("role");
   setText(note, entry.note);
@@ -226,14 +226,14 @@ export function updateBubble(bubble, entry, continued) {
 }
 
 /**
- * What each bubble was drawn as: of a thousand few change, and each costs as much as to draw it.
+ * The last render key of each bubble. Updates are expensive and few bubbles change between renders.
  *
  * @type {WeakMap<HTMLElement, string>}
  */
 const drawn = new WeakMap();
 
 /**
- * Write down all that a bubble's look comes from, but for its attachment and what never changes.
+ * Serialize the mutable values that affect a bubble, except its attachment.
  * @param {Entry} entry
  * @param {boolean} continued
  */
@@ -244,7 +244,7 @@ function appearance(entry, continued) {
 }
 
 /**
- * Have a button for each of these actions, and for no other: most messages need none.
+ * Show buttons for exactly these actions. They are created on demand, as most messages need none.
  * @param {HTMLElement} foot
  * @param {readonly string[]} actions
  */

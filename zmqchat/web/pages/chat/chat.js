@@ -1,7 +1,7 @@
 /**
- * The conversation that is open on the page: what is stored in it, what is still unsent, what has
- * been read. The customer's page has one; the desk's changes it with each selection. Unsent messages
- * of other conversations stay and are sent all the same.
+ * Controls the open conversation: its stored messages, unsent messages and read marks. The customer
+ * page has one conversation; the desk switches with each selection. Unsent messages of other
+ * conversations are still delivered.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
@@ -28,7 +28,7 @@ import { Tray } from "../compose/attachment-preview.js";
 import { Watermarks } from "./watermarks.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const MOST_NEW = 500; // that are worth reading back for; more would keep the person waiting
+const MOST_NEW = 500; // loading more to reach the first unread would take too long
 
 export class Chat {
   #view;
@@ -45,23 +45,24 @@ export class Chat {
   composer;
   /** @type {OpenConversation | null} */
   #open = null;
-  #answered = false; // whether something was written since it was opened
-  #readUpTo = 0; // what the node was told is read of the open conversation
+  #answered = false; // whether the user has written since opening the conversation
+  #readUpTo = 0; // the last read mark sent for the open conversation
   #render = gathered(() => this.#show());
 
   /**
    * @param {object} parts
-   * @param {string} parts.user whose page this is
-   * @param {string | null} parts.agent display name of the agent whose page this is
+   * @param {string} parts.user the current user's account
+   * @param {string | null} parts.agent display name of the signed-in agent
    * @param {string} parts.side the account that this side of the conversation writes as
    * @param {string} parts.desk the desk's account
    * @param {DisplayNames} parts.names
    * @param {Api} parts.api
    * @param {(event: object) => boolean} parts.send
-   * @param {(refused: Refused, conversation: string) => void} parts.onRefused by the history
+   * @param {(refused: Refused, conversation: string) => void} parts.onRefused loading history
+   *   failed
    * @param {(text: string) => void} parts.onProblem
-   * @param {(conversation: string, seq: number) => void} [parts.onRead] this page read so far
-   * @param {() => import("./timeline.js").Aside[]} [parts.asides] what stands beside what is open
+   * @param {(conversation: string, seq: number) => void} [parts.onRead] a read mark was sent
+   * @param {() => import("./timeline.js").Aside[]} [parts.asides] extra rows for the thread
    */
   constructor(parts) {
     const { user, agent, side, desk, names, api, send, onRefused, onProblem } = parts;
@@ -76,7 +77,7 @@ export class Chat {
       onPage: (/** @type {Message[]} */ messages) => this.#onPage(messages),
       onChanged: this.#render,
       onRefused: (/** @type {Refused} */ refused, /** @type {string} */ conversation) => {
-        this.#thread.begin(); // what is older is not to be had
+        this.#thread.begin(); // older messages are unavailable
         onRefused(refused, conversation);
       },
       onUnreachable: () => {
@@ -136,16 +137,16 @@ export class Chat {
     return this.#open?.name ?? null;
   }
 
-  /** @returns {string} what the other side wrote last, "" if that is not here */
+  /** @returns {string} the other side's latest text, "" if none is loaded */
   get heardLast() {
     const messages = this.#open?.known.messages ?? [];
     const texts = messages.filter(({ sender, msg, file }) => {
-      return sender !== this.#view.side && msg !== file?.name; // which is no text of theirs
+      return sender !== this.#view.side && msg !== file?.name; // skip files without a caption
     });
     return texts[texts.length - 1]?.msg ?? "";
   }
 
-  /** Whether something was written that would be lost with this page. */
+  /** Whether there are drafts, unsent messages or selected files. */
   get hasUnsent() {
     return !this.#outgoing.isEmpty || this.#tray.holdsAny;
   }
@@ -153,7 +154,7 @@ export class Chat {
   /**
    * Show another conversation.
    * @param {string} name
-   * @param {number} [from] seq of the message to begin with, in place of the newest
+   * @param {number} [from] seq of the message to start at instead of the newest
    */
   open(name, from = 0) {
     this.close();
@@ -177,7 +178,7 @@ export class Chat {
     this.#render();
   }
 
-  /** Show none. */
+  /** Close the open conversation. */
   close() {
     this.#open?.close();
     this.#open = null;
@@ -188,13 +189,13 @@ export class Chat {
     this.composer.text = "";
   }
 
-  /** Drop what is shown, and show what there is. */
+  /** Reload the open conversation. */
   reopen() {
     if (this.name !== null) this.open(this.name);
   }
 
   /**
-   * Somebody was erased: keep nothing that was written to them.
+   * Discard drafts, unsent messages and files for an erased customer.
    * @param {string} conversation
    */
   forget(conversation) {
@@ -203,9 +204,9 @@ export class Chat {
     this.#tray.forget(conversation);
   }
 
-  /** There is a connection: send what waits, and ask for what was missed. */
+  /** Send queued messages and request missed ones. */
   connected() {
-    this.#readUpTo = 0; // whether the last mark arrived is not known
+    this.#readUpTo = 0; // the last read mark may have been lost
     if (this.name !== null) this.#watermarks.refresh();
     this.#outgoing.connected();
     this.#open?.connected();
@@ -249,14 +250,14 @@ export class Chat {
     this.#onProblem(refusalWords(failure.code, failure.msg));
   }
 
-  /** @param {Message[]} messages of the history, already merged */
+  /** @param {Message[]} messages a history page, already merged */
   #onPage(messages) {
     for (const message of messages) this.#settleOwn(message);
     this.#render();
   }
 
   /**
-   * What is seen stored need not be acknowledged: the acknowledgement may have been lost.
+   * Treat a stored message as acknowledged, since its ACK may have been lost.
    * @param {Message} message
    */
   #settleOwn({ sender, clientId, seq }) {
@@ -274,7 +275,7 @@ export class Chat {
   }
 
   /**
-   * The person gives a message up.
+   * Discard an unsent message at the user's request.
    * @param {string} clientId
    */
   #discard(clientId) {
@@ -283,8 +284,8 @@ export class Chat {
   }
 
   /**
-   * The person wants to change a message. If its file went with an earlier page, they choose it again;
-   * until then the message stays.
+   * Move an unsent message back into the composer. If its file was lost in a reload, the message
+   * stays until the user has selected the file again.
    * @param {string} clientId
    */
   #edit(clientId) {
@@ -296,7 +297,7 @@ export class Chat {
   }
 
   /**
-   * Put the text of an unsent message back into the box.
+   * Move the text of an unsent message back into the composer.
    * @param {string} clientId
    */
   #takeBack(clientId) {
@@ -307,7 +308,7 @@ export class Chat {
   /**
    * @param {string} text
    * @param {File[]} files
-   * @returns {boolean} whether it was taken, and is shown
+   * @returns {boolean} whether the message was queued and displayed
    */
   #write(text, files) {
     if (this.name === null) return false;
@@ -327,7 +328,7 @@ export class Chat {
     return this.#outgoing.draftOf(conversation) !== "";
   }
 
-  /** What stands beside the conversation has changed. */
+  /** Render again after the asides have changed. */
   asidesChanged() {
     this.#render();
   }
@@ -359,7 +360,7 @@ export class Chat {
   }
 
   /**
-   * Let the person see first what is new, once it is here.
+   * Scroll to the first unread message, loading older pages if necessary.
    * @param {import("./watermarks.js").News} news
    * @param {import("./bubble.js").Entry[]} stored
    */
@@ -373,14 +374,14 @@ export class Chat {
     else this.#thread.begin();
   }
 
-  /** Tell the node what is read: only what a person can have seen. */
+  /** Send a read mark, but only for messages that the user can have seen. */
   #markRead() {
     const { name, loaded, upTo } = this.#open?.known ?? {};
     if (!name || !loaded || !upTo || upTo <= this.#readUpTo) return;
-    // Else all would have been read at opening.
+    // Otherwise opening a conversation would mark all of it as read.
     if (this.#watermarks.news === null || !this.#thread.hasBegun) return;
     if (!isInSight() || !this.#thread.atEnd) return;
-    // A desk may be open all day with nobody there.
+    // A desk may be left open and unattended all day.
     if (this.#view.agent !== null && !isAttended()) return;
     if (!this.#send({ key: KEY.READ, data: { conversation: name, seq: upTo } })) return;
     this.#readUpTo = upTo;

@@ -1,8 +1,8 @@
 /**
- * The stored messages of one conversation that this page has, merged by seq.
+ * The loaded messages of one conversation, merged by seq.
  *
- * Knows nothing of networks or of the screen. Invariant: from the oldest message here up to
- * `upTo` none is missing, once `loaded`; `incomplete` tells that later ones arrived over a hole.
+ * No network or DOM access. Invariant: once `loaded`, no message is missing between the oldest one
+ * and `upTo`. `incomplete` means that later messages arrived after a gap.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -17,13 +17,13 @@ export class Conversation {
   /** @type {Message[] | null} */
   #sorted = null;
 
-  /** @param {string} name the customer's */
+  /** @param {string} name the customer's account */
   constructor(name) {
     this.name = name;
   }
 
   /**
-   * Merge a live message; the same seq again changes nothing but its fields.
+   * Merge a live message. A duplicate seq replaces the earlier copy.
    * @param {Message} message
    */
   add(message) {
@@ -32,7 +32,7 @@ export class Conversation {
   }
 
   /**
-   * A node has sent everything up to here: what is not here does not exist.
+   * Record that the node has sent every message up to `upTo`, so remaining gaps are permanent.
    * @param {number} upTo
    */
   resumed(upTo) {
@@ -40,17 +40,17 @@ export class Conversation {
     this.#advance();
   }
 
-  /** Too much is missing: what is here stays until the newest page replaces it. */
+  /** Mark for reloading. The current messages stay until the newest page replaces them. */
   loadAnew() {
     this.loaded = false;
     this.upTo = 0;
   }
 
   /**
-   * Merge the newest page of history; what is older may be beyond a hole, and goes.
+   * Merge the newest history page. Drop older messages, which may be separated from it by a gap.
    * @param {Message[]} page
    * @param {boolean} hasOlder
-   * @param {number} seen the newest seq here before the page was asked for
+   * @param {number} seen the newest seq known before the request
    */
   addNewest(page, hasOlder, seen) {
     this.hasOlder = hasOlder;
@@ -62,11 +62,11 @@ export class Conversation {
   }
 
   /**
-   * Merge the page of history after `upTo`. When nothing follows it, its answer is final: what it
-   * does not contain, up to what was seen before asking, does not exist.
+   * Merge the history page after `upTo`. The last page is authoritative: a seq up to `seen` that it
+   * lacks does not exist.
    * @param {Message[]} page
    * @param {boolean} hasNewer
-   * @param {number} seen the newest seq here before the page was asked for
+   * @param {number} seen the newest seq known before the request
    */
   addMissed(page, hasNewer, seen) {
     this.#put(page);
@@ -83,7 +83,7 @@ export class Conversation {
     this.#put(page);
   }
 
-  /** Whether a message arrived over a hole. */
+  /** Whether a message arrived after a gap. */
   get incomplete() {
     return this.newest > this.upTo;
   }
@@ -118,7 +118,7 @@ export class Conversation {
   }
 
   #advance() {
-    if (!this.loaded) return; // what follows seq 0 may be anywhere in the history
+    if (!this.loaded) return; // the starting point is unknown until a page is loaded
     while (this.#bySeq.has(this.upTo + 1)) this.upTo += 1;
   }
 }

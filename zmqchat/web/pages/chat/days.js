@@ -1,5 +1,5 @@
 /**
- * Days as the viewer's clock has them.
+ * Calendar days in the viewer's time zone.
  */
 
 import { formatted, say } from "../i18n.js";
@@ -25,7 +25,7 @@ export function dayWords(moment) {
   return moment.getFullYear() === now.getFullYear() ? thisYear(moment) : otherYear(moment);
 }
 
-/** @param {() => void} changed called at each midnight: what was today is yesterday */
+/** @param {() => void} changed called at midnight, when "today" becomes "yesterday" */
 export function watchDays(changed) {
   const now = new Date();
   const midnight = new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1);

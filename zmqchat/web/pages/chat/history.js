@@ -1,8 +1,7 @@
 /**
- * Keeps one conversation complete by reading what is missing from the history.
+ * Loads the missing messages of one conversation from the history API.
  *
- * At most one reading forwards and one backwards at a time; answers for a conversation that is
- * closed meanwhile are dropped.
+ * At most one load runs in each direction. Responses that arrive after `close` are ignored.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./conversation.js").Conversation} Conversation
@@ -24,7 +23,7 @@ export class History {
    * @param {Api} api
    * @param {Conversation} conversation
    * @param {(messages: Message[]) => void} onPage called after each page that was merged
-   * @param {number} [from] seq of the message to begin with, in place of the newest
+   * @param {number} [from] seq of the message to start at instead of the newest
    */
   constructor(api, conversation, onPage, from = 0) {
     this.#api = api;
@@ -39,12 +38,12 @@ export class History {
     this.#readingOn.stop();
   }
 
-  /** Read the newest page, or all that was missed since; or all from where it is to begin. */
+  /** Load the newest page (or everything from `from`) at first, and missed messages afterwards. */
   readOn() {
     return this.#readingOn.want();
   }
 
-  /** Read the page before the oldest message. */
+  /** Load the page before the oldest message. */
   async readBack() {
     const conversation = this.#conversation;
     const { oldest, loaded } = conversation;
@@ -52,7 +51,7 @@ export class History {
     this.#readingBack = true;
     try {
       const page = await this.#api.history(conversation.name, { before: oldest });
-      // After a reload of the newest page meanwhile, this one would leave a hole below it.
+      // If the newest page was reloaded in the meantime, merging this one would leave a gap.
       if (this.#closed || conversation.oldest !== oldest) return;
       conversation.addOlder(page.messages, page.hasMore);
       this.#onPage(page.messages);
@@ -69,7 +68,7 @@ export class History {
   }
 
   /**
-   * Both at once: with only what is older, a message from the middle would look like the newest.
+   * Load both directions together; otherwise the target would briefly look like the newest message.
    * @param {number} seq
    */
   async #readAround(seq) {
@@ -85,7 +84,7 @@ export class History {
     this.#onPage([...older.messages, ...newer.messages]);
   }
 
-  /** @returns {Promise<boolean>} whether there is more to read */
+  /** @returns {Promise<boolean>} whether there is more to load */
   async #readPage() {
     const conversation = this.#conversation;
     const { loaded, newest, upTo } = conversation;

@@ -1,5 +1,5 @@
 /**
- * One picture, as large as the window allows, in front of everything.
+ * Shows a picture in a modal dialog, as large as the window allows.
  */
 
 import { make } from "../ui/dom.js";
@@ -9,7 +9,7 @@ import { say } from "../i18n.js";
 /**
  * @param {Blob} blob
  * @param {string} name
- * @param {HTMLElement} opener where the keyboard goes back to
+ * @param {HTMLElement} opener receives the focus when the dialog closes
  */
 export function showLarge(blob, name, opener) {
   const image = make("img");
@@ -21,7 +21,7 @@ export function showLarge(blob, name, opener) {
   const dialog = make("dialog", "large", image, make("div", "answers", title, saving, closing));
   dialog.setAttribute("aria-label", say("files.picture", { name }));
   dialog.addEventListener("click", ({ target }) => {
-    if (target === dialog) dialog.close(); // beside the picture
+    if (target === dialog) dialog.close(); // clicked outside the picture
   });
   dialog.addEventListener("close", () => {
     URL.revokeObjectURL(image.src);

@@ -1,19 +1,18 @@
 /**
- * Makes links of the addresses in a text, and leaves everything else as text.
+ * Turns the URLs in a text into links.
  *
- * Only what begins with http:// or https:// becomes one, with letters of every script. Where a script
- * has no spaces between words, as Chinese, its letters belong to the address only at the beginning of
- * a part of it: "https://a.example/中文" is one, "https://a.example/x谢谢" ends before the thanks. One
- * that carries a user's name is left alone: it looks like one host and leads to another. After
- * `MOST_LINKS` the rest of a text stays text: a message has room for thousands, which would hold up
- * the page.
+ * URLs must start with http:// or https:// and may contain letters of any script. Letters of
+ * scripts without word spacing, such as Chinese, count only at the start of a URL segment: all of
+ * "https://a.example/中文" is a link, but "https://a.example/x谢谢" ends after the x. URLs with
+ * credentials stay text, because they can disguise the host. Only the first `MOST_LINKS` are
+ * linked: a message can hold thousands, which would block the page.
  */
 
 import { make } from "../ui/dom.js";
 
 const LETTER = "\\p{L}\\p{M}\\p{N}";
 const SCRIPTS = ["Han", "Hiragana", "Katakana", "Hangul", "Thai", "Lao", "Khmer", "Myanmar"];
-const DENSE = `[\\u30fc${SCRIPTS.map((name) => `\\p{Script=${name}}`).join("")}]`; // hardly any spaces
+const DENSE = `[\\u30fc${SCRIPTS.map((name) => `\\p{Script=${name}}`).join("")}]`;
 const SIGNS = "\\w\\-.~:/?#[\\]@!$&'()*+,;=%";
 const PART = `[\\-_.~/?#&+=]${DENSE}[${LETTER}]*`;
 const ADDRESS = new RegExp(`\\bhttps?:/(?=/)(?:${PART}|[${SIGNS}]|(?!${DENSE})[${LETTER}])+`, "giu");
@@ -22,7 +21,7 @@ const SENTENCE = /[.,;:!?'*]/;
 
 /**
  * @param {string} text
- * @returns {(string | HTMLAnchorElement)[]} that make up the text
+ * @returns {(string | HTMLAnchorElement)[]} the text split into plain parts and links
  */
 export function withLinks(text) {
   /** @type {(string | HTMLAnchorElement)[]} */
@@ -44,11 +43,11 @@ export function withLinks(text) {
 }
 
 /**
- * Leave out what belongs to the sentence around an address.
+ * Strip trailing punctuation that belongs to the surrounding sentence.
  * @param {string} address
  */
 function trimmed(address) {
-  /** @type {Record<string, number>} how many of each have no opening of their own */
+  /** @type {Record<string, number>} number of unmatched closing brackets */
   const excess = {
     ")": count(address, ")") - count(address, "("),
     "]": count(address, "]") - count(address, "["),
@@ -76,7 +75,7 @@ function count(text, letter) {
 
 /**
  * @param {string} address
- * @returns {URL | null} null if no link is to be made of it
+ * @returns {URL | null} null if it must not be linked
  */
 function target(address) {
   try {
@@ -95,7 +94,7 @@ function target(address) {
 function link(address, url) {
   const anchor = make("a", "", address);
   anchor.href = url.href;
-  if (url.host.includes("xn--")) anchor.title = url.host; // some letters look like others
+  if (url.host.includes("xn--")) anchor.title = url.host; // expose look-alike letters
   anchor.target = "_blank";
   anchor.rel = "noopener noreferrer nofollow";
   anchor.dir = "ltr";

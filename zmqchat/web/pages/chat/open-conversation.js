@@ -1,8 +1,8 @@
 /**
- * Keeps the conversation that is open complete: merges what comes live by its seq, asks a node after
- * each reconnect for what was missed, and reads from the history what no node sends.
+ * Keeps the open conversation complete: merges live messages by seq, sends RESUME after each
+ * reconnect, and fills remaining gaps from the history.
  *
- * Listens before it reads the history, so that nothing falls between the two.
+ * Live messages are accepted before the history is loaded, so none is lost in between.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
@@ -28,11 +28,12 @@ export class OpenConversation {
    * @param {object} parts
    * @param {Api} parts.api
    * @param {(event: object) => boolean} parts.send
-   * @param {(messages: Message[]) => void} parts.onPage of the history, already merged
+   * @param {(messages: Message[]) => void} parts.onPage gets each history page after merging
    * @param {() => void} parts.onChanged
-   * @param {(refused: Refused, conversation: string) => void} parts.onRefused by the history
-   * @param {() => void} parts.onUnreachable no node tells what is older
-   * @param {number} [from] seq of the message to begin with, in place of the newest
+   * @param {(refused: Refused, conversation: string) => void} parts.onRefused loading history
+   *   failed
+   * @param {() => void} parts.onUnreachable no node could be reached for older messages
+   * @param {number} [from] seq of the message to start at instead of the newest
    */
   constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, from = 0) {
     this.#conversation = new Conversation(name);
@@ -48,12 +49,12 @@ export class OpenConversation {
     return this.#conversation.name;
   }
 
-  /** What is known of it: its messages in order, and whether there are older ones. */
+  /** The loaded messages and their paging state. */
   get known() {
     return this.#conversation;
   }
 
-  /** It is no longer shown. */
+  /** Stop loading and resuming. */
   close() {
     this.#history.close();
     this.#resuming.stop();
@@ -69,7 +70,7 @@ export class OpenConversation {
     this.#resuming.stop();
   }
 
-  /** Something came that may belong to what was asked for. */
+  /** Extend the RESUME timeout after a message that may be part of the reply. */
   heard() {
     this.#resuming.heard();
   }
@@ -84,7 +85,7 @@ export class OpenConversation {
     this.#onChanged();
   }
 
-  /** @param {Message} message of whichever conversation */
+  /** @param {Message} message ignored if it belongs to another conversation */
   merge(message) {
     if (message.conversation !== this.name) return;
     this.#conversation.add(message);

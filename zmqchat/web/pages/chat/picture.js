@@ -1,7 +1,6 @@
 /**
- * A picture in the conversation. It is fetched when it comes near to what is in sight and let go
- * when it is far away again; its place is kept all the while, so that nothing jumps. A click shows
- * it large.
+ * An inline picture, loaded when it nears the viewport and released when it is far away. Its space
+ * is always reserved to avoid layout shifts. A click opens the lightbox.
  *
  * @typedef {import("./attachment.js").Attachment} Attachment
  */
@@ -95,7 +94,7 @@ class Picture {
     this.#enter("away", "");
   }
 
-  /** The bytes are there, and are no picture. */
+  /** Handle a file that was downloaded but cannot be decoded. */
   broken() {
     if (this.blob === null) return;
     this.#release();
@@ -137,7 +136,7 @@ function watch(element, moved) {
   observer.observe(element);
 }
 
-/** @param {IntersectionObserverEntry[]} entries of elements that went too */
+/** @param {IntersectionObserverEntry[]} entries includes removed elements */
 function tell(entries) {
   for (const { target, isIntersecting } of entries) watched.get(target)?.(isIntersecting);
 }

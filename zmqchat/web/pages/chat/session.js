@@ -1,6 +1,6 @@
 /**
- * What both pages are made of: a connection, its status line, and the open conversation, wired
- * together by the key of each event.
+ * Shared by the customer page and the desk: creates the connection, the status line and the chat,
+ * and dispatches events to them by key.
  */
 
 import { showAnnouncement } from "../ui/announcements.js";
@@ -21,10 +21,10 @@ import { say } from "../i18n.js";
 /** The desk's account name, as this cluster calls it. */
 export const desk = metaContent("zmqchat-desk");
 
-/** Whether this cluster keeps accounts; where it does not, it trusts every name. */
+/** Whether the cluster uses accounts. In open mode it trusts every name. */
 export const accounts = metaContent("zmqchat-auth") === "accounts";
 
-/** Who vouches for customers: "off", "optional" or "required". */
+/** Whether customers need a site identity: "off", "optional" or "required". */
 export const identityMode = metaContent("zmqchat-identity");
 
 export const nodes = new NodeList([location.origin, ...words(metaContent("zmqchat-nodes"))]);
@@ -32,7 +32,7 @@ export const credentials = new Credentials(accounts);
 export const api = new Api(nodes, credentials);
 export const names = new DisplayNames();
 
-/** @type {Onlooker[]} who is told what happens on this page, besides the page */
+/** @type {Onlooker[]} additional listeners for events and connection states */
 export const onlookers = [];
 
 /**
@@ -43,19 +43,19 @@ export const onlookers = [];
  * @property {(event: any) => void} onEvent
  * @property {(state: import("../net/connection.js").State) => void} onState
  *
- * @typedef {object} More What a page wants beyond its conversation.
- * @property {string | null} [agent] display name of the agent whose page this is
+ * @typedef {object} More
+ * @property {string | null} [agent] display name of the signed-in agent
  * @property {Record<number, (event: any) => void>} [handlers] by key
- * @property {(conversation: string) => void} [onErased] a node refuses to tell of it
+ * @property {(conversation: string) => void} [onErased] a node reported it as erased
  * @property {(conversation: string, seq: number) => void} [onRead]
  * @property {() => import("./timeline.js").Aside[]} [asides]
  * @property {() => void} [onDisconnected]
- * @property {(ending: Ending, cause: string) => void} [onEnded] the connection ended for good
+ * @property {(ending: Ending, cause: string) => void} [onEnded] the connection closed permanently
  * @property {() => void} [onSignIn]
  */
 
 /**
- * Connect as a user, and keep the page's conversation going. Call it once a page.
+ * Connect as a user and start the chat. Call once per page.
  * @param {string} user
  * @param {More} more
  */
@@ -88,7 +88,7 @@ export function startSession(user, more = {}) {
   });
   /**
    * @param {Refused} refused
-   * @param {string} [conversation] that was asked for
+   * @param {string} [conversation] the conversation that was requested
    */
   const onRefused = (refused, conversation) => {
     const aboutOther = refused.code === "erased" && conversation !== undefined && more.onErased;
@@ -133,7 +133,7 @@ let wasOnline = false;
 let wasLost = false;
 
 /**
- * Show for a moment that the connection went, or is back; not each attempt in between.
+ * Show a toast when the connection is lost or restored, but not for each retry.
  * @param {import("../net/connection.js").State["name"]} name
  * @param {string} words
  */
@@ -149,7 +149,7 @@ function announce(name, words) {
 let knownEpoch = "";
 
 /**
- * All that this page has of another database is void; what is unsent is kept over the reload.
+ * Reload if the database was replaced, which invalidates all loaded data. Unsent messages survive.
  * @param {string} databaseEpoch
  */
 function reloadIfReplaced(databaseEpoch) {
@@ -158,7 +158,7 @@ function reloadIfReplaced(databaseEpoch) {
 }
 
 /**
- * A page or network that wakes up does not wait for its timers.
+ * Check the connection immediately when the page or the network wakes up.
  * @param {Connection} connection
  */
 function wakeWithPage(connection) {

@@ -1,9 +1,9 @@
 /**
- * The rows on the screen, and where they are scrolled to.
+ * Renders the message list and manages its scroll position.
  *
- * The rule: near the end the thread follows the newest message; elsewhere it holds still, whatever
- * is put before or after what is being read. A conversation begins at the end, and moves to what is
- * new as soon as that is known, unless the person has moved it meanwhile.
+ * Near the end, the thread follows the newest message. Elsewhere it keeps its position when rows
+ * are added above or below. A conversation opens at the end and jumps to the first unread message
+ * once that is known, unless the user has already scrolled.
  *
  * @typedef {import("./timeline.js").Row} Row
  * @typedef {import("./bubble.js").Entry} Entry
@@ -28,23 +28,23 @@ export class Thread {
   #onRead;
   #onOlder;
   #following = true;
-  #height = 0; // of the log, when its place was last settled
-  #hasBegun = false; // whether it is settled what is seen first
-  #newestSeq = 0; // of what is shown
-  #seen = 0; // the newest that was in sight
-  /** @type {Entry[]} what the other side wrote, and was not in sight yet */
+  #height = 0; // the log's height at the last resize
+  #hasBegun = false;
+  #newestSeq = 0; // the highest seq rendered
+  #seen = 0; // the highest seq that has been visible
+  /** @type {Entry[]} the other side's messages that have not been visible yet */
   #unseen = [];
-  #sought = ""; // key of a message to be brought into sight
-  #isHit = false; // whether that one was searched for
+  #sought = ""; // key of the message to scroll to
+  #isHit = false; // whether that message is a search result
 
   /**
    * @param {object} parts
    * @param {HTMLElement} parts.log the scrolling element
-   * @param {HTMLButtonElement} parts.newest shown while newer messages stand below
-   * @param {() => void} parts.onRead the newest message came into sight
-   * @param {() => void} parts.onOlder older messages are wanted
-   * @param {Record<string, (clientId: string) => void>} parts.actions what a person can do about
-   *   a message that is not stored, by its name
+   * @param {HTMLButtonElement} parts.newest shown while there are unseen messages below
+   * @param {() => void} parts.onRead the newest message became visible
+   * @param {() => void} parts.onOlder the user requested older messages
+   * @param {Record<string, (clientId: string) => void>} parts.actions handlers for the buttons of
+   *   unsent messages, by action name
    */
   constructor({ log, newest, onRead, onOlder, actions }) {
     this.#log = log;
@@ -65,12 +65,12 @@ export class Thread {
     this.#listenForActions(actions);
   }
 
-  /** Whether the newest message is in sight, and stays there; a phone may show the lists instead. */
+  /** Whether the thread follows the newest message and is visible (a phone may show the lists). */
   get atEnd() {
     return this.#following && this.#sought === "" && this.#log.clientHeight > 0;
   }
 
-  /** Whether the person, or what is new, has told what is seen first. */
+  /** Whether the initial scroll position has been chosen, by the user or automatically. */
   get hasBegun() {
     return this.#hasBegun;
   }
@@ -78,7 +78,7 @@ export class Thread {
   /**
    * @param {Row[]} rows
    * @param {{hasOlder: boolean, loaded: boolean}} conversation
-   * @param {number} known seq up to which nothing is new to the person
+   * @param {number} known seq up to which the user has already read
    */
   show(rows, { hasOlder, loaded }, known) {
     const held = this.#following ? null : this.#firstInSight();
@@ -96,7 +96,7 @@ export class Thread {
   }
 
   /**
-   * A message that was shown as unsent is shown as stored from now on, in the same place.
+   * Reuse the row of an unsent message now that it is stored.
    * @param {string} clientId
    * @param {number} seq
    */
@@ -104,7 +104,7 @@ export class Thread {
     this.#rows.rename(clientId, String(seq));
   }
 
-  /** Make place for another conversation. */
+  /** Reset for another conversation. */
   clear() {
     this.#rows.show([]);
     this.#newestSeq = 0;
@@ -118,7 +118,7 @@ export class Thread {
   }
 
   /**
-   * Bring a message that was searched for into sight, now or as soon as it is there.
+   * Scroll to a search result as soon as it is rendered.
    * @param {number} seq
    */
   seek(seq) {
@@ -129,8 +129,8 @@ export class Thread {
   }
 
   /**
-   * Settle what is seen first.
-   * @param {number} [firstNew] seq of the first message that is new; without one it stays as it is
+   * Choose the initial scroll position.
+   * @param {number} [firstNew] seq of the first unread message; omit to keep the position
    */
   begin(firstNew) {
     this.#hasBegun = true;
@@ -147,12 +147,12 @@ export class Thread {
     this.#showUnseen();
   }
 
-  /** Bring what is sought into sight, once it is there and can be seen. */
+  /** Scroll to the target if it is rendered and the thread is visible. */
   #reach() {
     const bubble = this.#rows.child(this.#sought);
     if (bubble === undefined || this.#log.clientHeight === 0) return;
     const middle = (this.#log.clientHeight - bubble.offsetHeight) / 2;
-    const above = this.#isHit ? Math.max(0, middle) : NEAR_PX; // room for the line before what is new
+    const above = this.#isHit ? Math.max(0, middle) : NEAR_PX; // room for the unread divider
     this.#log.scrollTop = bubble.offsetTop - above;
     this.#sought = "";
     this.#following = this.#isNearEnd();
@@ -163,7 +163,7 @@ export class Thread {
 
   #resized() {
     this.#height = this.#log.clientHeight;
-    this.#reach(); // a phone may have shown the lists in its place
+    this.#reach(); // on a phone, the thread may have been hidden until now
     if (!this.#following) return this.#showUnseen();
     this.toEnd();
     this.#onRead();
@@ -181,7 +181,7 @@ export class Thread {
     this.#showUnseen();
   }
 
-  /** Tell how many new messages stand below what is in sight, and was until now. */
+  /** Show the number of unseen messages below the viewport. */
   #showUnseen() {
     if (this.atEnd) this.#seen = this.#newestSeq;
     const { scrollTop, clientHeight } = this.#log;
@@ -204,7 +204,7 @@ export class Thread {
 
   /**
    * @param {HTMLElement} bubble
-   * @param {number} top where it stood before
+   * @param {number} top its previous offset
    */
   #hold(bubble, top) {
     if (bubble.isConnected) this.#log.scrollTop += bubble.offsetTop - top;
@@ -212,7 +212,7 @@ export class Thread {
   }
 
   #scrolled() {
-    if (this.#log.clientHeight !== this.#height) return; // the browser did it; `#resized` comes next
+    if (this.#log.clientHeight !== this.#height) return; // caused by a resize; see `#resized`
     const wasFollowing = this.#following;
     this.#following = this.#isNearEnd();
     this.#showUnseen();
@@ -230,7 +230,7 @@ export class Thread {
   }
 
   #askForOlder() {
-    // What is put above is old: nobody wants it read out.
+    // Keep screen readers from announcing the old messages.
     this.#log.setAttribute("aria-busy", "true");
     this.#following = false;
     this.#onOlder();
@@ -246,7 +246,7 @@ export class Thread {
   /** @returns {HTMLElement | null} */
   #firstInSight() {
     const top = this.#log.scrollTop;
-    // Days move up when older messages come above them.
+    // Skip day headings, which move when older messages are prepended.
     for (const child of this.#list.querySelectorAll(".message")) {
       const bubble = /** @type {HTMLElement} */ (child);
       if (bubble.offsetTop + bubble.offsetHeight > top) return bubble;
@@ -260,7 +260,7 @@ export class Thread {
       const clicked = /** @type {HTMLElement} */ (event.target);
       const bubble = clicked.closest("li");
       actions[clicked.dataset.action ?? ""]?.(bubble?.dataset.clientId ?? "");
-      if (clicked.dataset.action === "more") this.#scrolled(); // the end is further down now
+      if (clicked.dataset.action === "more") this.#scrolled(); // expanding moved the end down
     });
   }
 }

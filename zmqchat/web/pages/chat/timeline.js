@@ -1,6 +1,6 @@
 /**
- * Puts the messages of a conversation in rows: with the days between them, a line before what was
- * new at opening, and those of one sender that follow each other soon drawn together.
+ * Arranges messages into rows: adds day headings and the unread divider, and groups messages that
+ * one sender wrote in quick succession.
  *
  * @typedef {import("./bubble.js").Entry} Entry
  *
@@ -9,12 +9,12 @@
  *   | {kind: "aside", key: string, aside: Aside}
  *   | {kind: "message", key: string, entry: Entry, continued: boolean}} Row
  *
- * @typedef {object} Aside Something beside the conversation, which is no message of it.
+ * @typedef {object} Aside A row that is not a message, such as a note or the greeting.
  * @property {string} key
  * @property {"act" | "note" | "greeting"} kind
  * @property {string} title "" for none
  * @property {string} text
- * @property {Date} moment where it stands
+ * @property {Date} moment determines its position
  */
 
 import { dayOf } from "./days.js";
@@ -22,15 +22,15 @@ import { dayOf } from "./days.js";
 const TOGETHER_MS = 5 * 60_000;
 
 /**
- * Put unsent messages among those that are stored: one that is stuck stays where it was written, and
- * hides nothing that arrives later.
+ * Interleave unsent and stored messages. A stuck message stays where it was written, so that it
+ * does not hide later ones.
  * @param {Entry[]} stored in order
  * @param {Entry[]} unsent in the order they were written
  * @returns {Entry[]}
  */
 export function merged(stored, unsent) {
   const entries = [];
-  let next = 0; // of the stored ones
+  let next = 0; // index into `stored`
   for (const entry of unsent) {
     const after = entry.after ?? Infinity;
     while (next < stored.length && stored[next].seq <= after) entries.push(stored[next++]);
@@ -53,9 +53,9 @@ export function timeline(entries, news, asides = []) {
   /** @type {Entry | null} */
   let last = null;
   let day = "";
-  const isAllNew = !news?.after; // that needs no line
+  const isAllNew = !news?.after; // no divider is needed then
   const firstNew = isAllNew ? null : firstOf(news, entries);
-  let next = 0; // of the asides
+  let next = 0; // index into `asides`
   const beginDay = (/** @type {Date} */ moment) => {
     if (dayOf(moment) === day) return false;
     day = dayOf(moment);
@@ -65,7 +65,7 @@ export function timeline(entries, news, asides = []) {
   const asidesUntil = (/** @type {number} */ time) => {
     for (; next < asides.length && asides[next].moment.getTime() < time; next += 1) {
       const aside = asides[next];
-      if (aside.kind !== "greeting") beginDay(aside.moment); // which is of no day
+      if (aside.kind !== "greeting") beginDay(aside.moment); // the greeting has no date
       rows.push({ kind: "aside", key: aside.key, aside });
       last = null;
     }
@@ -85,7 +85,7 @@ export function timeline(entries, news, asides = []) {
 /**
  * @param {import("./watermarks.js").News} news
  * @param {Entry[]} entries
- * @returns {Entry | undefined} the first one that is new to this side
+ * @returns {Entry | undefined} the first message that this side has not read
  */
 export function firstOf({ after, upTo }, entries) {
   return entries.find(({ seq, own }) => seq > after && seq <= upTo && !own);

@@ -1,5 +1,5 @@
 /**
- * What others do in a conversation, in words.
+ * Formats typing and viewing indicators.
  *
  * @typedef {import("./typing.js").Hint} Hint
  */
@@ -7,10 +7,10 @@
 import { localeInUse, say } from "../i18n.js";
 
 /**
- * For agents: the customer's typing first, then what colleagues do.
+ * Text for agents: the customer's typing first, then the activity of colleagues.
  * @param {Hint[]} hints
  * @param {string} customer
- * @returns {string} "" for nothing
+ * @returns {string} "" if there is no activity
  */
 export function hintWords(hints, customer) {
   const others = hints.filter(({ user }) => user !== customer);
@@ -24,7 +24,7 @@ export function hintWords(hints, customer) {
 }
 
 /**
- * For the customer, who is not told which agent it is.
+ * Text for the customer, which does not name the agent.
  * @param {Hint[]} hints
  */
 export function deskHintWords(hints) {

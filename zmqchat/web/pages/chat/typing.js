@@ -1,14 +1,14 @@
 /**
- * Who types, and which agent looks at what (key 7).
+ * Typing and viewing indicators (key 7).
  *
- * `Telling` tells of this page: at once when something changes, and again every few seconds while
- * it lasts. `Hints` has what others told, and forgets it when they stop repeating it: a node, or
- * somebody's network, may have died.
+ * `Telling` sends this page's activity on every change and repeats it every few seconds. `Hints`
+ * tracks the activity of other users and expires it unless it is repeated, since their node or
+ * network may have failed.
  *
- * @typedef {object} Hint What somebody does in a conversation.
+ * @typedef {object} Hint A user's activity in a conversation.
  * @property {string} user
  * @property {string} shownName
- * @property {boolean} typing else only looks
+ * @property {boolean} typing false if only viewing
  *
  * @typedef {{conversation: string, typing: boolean, viewing: boolean}} Doing
  */
@@ -17,7 +17,7 @@ import { KEY } from "../net/protocol.js";
 
 const REPEAT_MS = 4000;
 const FORGET_MS = 6000;
-const PAUSE_MS = 5000; // a text that nobody has touched for so long is a draft
+const PAUSE_MS = 5000; // typing ends after this long without input
 
 export class Telling {
   #send;
@@ -26,14 +26,14 @@ export class Telling {
   /** @type {string | null} */
   #conversation = null;
   #typedAt = -Infinity;
-  /** @type {Doing | null} what others were told last, null for nothing */
+  /** @type {Doing | null} the last activity sent, null if idle */
   #told = null;
 
   /**
    * @param {object} parts
    * @param {(event: object) => boolean} parts.send false if there is no connection
    * @param {HTMLTextAreaElement} parts.field where messages are written
-   * @param {() => boolean} [parts.isViewing] whether whoever sits here looks at the conversation
+   * @param {() => boolean} [parts.isViewing] whether the user is viewing the conversation
    */
   constructor({ send, field, isViewing = () => false }) {
     this.#send = send;
@@ -48,20 +48,20 @@ export class Telling {
     setInterval(() => this.#repeat(), REPEAT_MS);
   }
 
-  /** @param {string | null} conversation that is open from now on */
+  /** @param {string | null} conversation the newly opened conversation */
   open(conversation) {
     this.#typedAt = -Infinity;
     this.#conversation = conversation;
     this.tell();
   }
 
-  /** There is a connection, and nobody at its other end knows anything. */
+  /** Resend the activity, which the new session does not know yet. */
   connected() {
     this.#told = null;
     this.tell();
   }
 
-  /** Tell what is new, if anything is. */
+  /** Send the activity if it has changed. */
   tell() {
     const doing = this.#doing;
     const told = this.#told;
@@ -85,7 +85,7 @@ export class Telling {
   #say(doing) {
     const left = this.#told?.conversation ?? "";
     const data = doing ?? { conversation: left, typing: false, viewing: false };
-    // To tell of another conversation tells that this one was left.
+    // Activity in another conversation implies leaving the previous one.
     this.#told = this.#send({ key: KEY.TYPING, data }) ? doing : null;
   }
 
@@ -117,7 +117,7 @@ export class Hints {
   #hints = new Map();
 
   /**
-   * @param {string} own account of whoever sits here, who may sit elsewhere as well
+   * @param {string} own the current user, whose activity in other sessions is ignored
    * @param {() => void} changed
    */
   constructor(own, changed) {
@@ -139,7 +139,7 @@ export class Hints {
   }
 
   /**
-   * What was typed is here: whoever typed it has ended. What they do next is told anew.
+   * Clear the indicator of a message's author until they report activity again.
    * @param {import("../net/protocol.js").Message} message
    */
   written({ conversation, sender, agent }) {

@@ -1,21 +1,20 @@
 /**
- * How far both sides of the open conversation have read, merged by max: whatever comes late or twice
- * changes nothing.
+ * Read marks of both sides of the open conversation. They only increase, so late and duplicate
+ * events are harmless.
  *
- * What this side had not read when the conversation was opened is new to the person, however soon
- * it counts as read.
+ * The unread range is fixed when the conversation is opened and stays after it is marked as read.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  *
- * @typedef {{after: number, upTo: number}} News seqs, none where `upTo` is not above `after`
+ * @typedef {{after: number, upTo: number}} News seqs; empty if `upTo` <= `after`
  */
 
 import { Reading } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 
 export class Watermarks {
-  /** @type {News | null} what was new at opening; null while no node has told */
+  /** @type {News | null} unread when the conversation was opened; null until loaded */
   news = null;
   #api;
   #desk;
@@ -49,7 +48,7 @@ export class Watermarks {
     this.refresh();
   }
 
-  /** Marks may have been missed: there was no connection. */
+  /** Reload the marks, which may have changed while disconnected. */
   refresh() {
     return this.#asking.want();
   }
@@ -81,7 +80,8 @@ export class Watermarks {
       return await this.#api.standing(conversation);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      return { lastSeq: 0, customerReadSeq: 0, deskReadSeq: 0 }; // the history is refused too, and says why
+      // The history request fails too, and reports the reason.
+      return { lastSeq: 0, customerReadSeq: 0, deskReadSeq: 0 };
     }
   }
 

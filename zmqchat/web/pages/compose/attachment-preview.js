@@ -1,12 +1,11 @@
 /**
- * The files that are chosen and not sent yet, above the box: each with a picture or a sign, its
- * name and size, and a button to take it out. Each conversation has its own, for as long as the
- * page is open.
+ * Previews the selected files above the composer, each with a thumbnail or icon, its name and size,
+ * and a remove button. The selection is per conversation and lasts until the page is closed.
  *
  * @typedef {object} Chosen
  * @property {string} key
  * @property {File} file
- * @property {string} url of what is shown of it, "" for a sign
+ * @property {string} url object URL of the thumbnail, "" to show an icon
  */
 
 import { byId, icon, make, setText } from "../ui/dom.js";
@@ -56,7 +55,7 @@ export class Tray {
     holdPage(() => this.holdsAny);
   }
 
-  /** Whether files are chosen, for any conversation. */
+  /** Whether any conversation has selected files. */
   get holdsAny() {
     return [...this.#chosen.values()].some(({ length }) => length > 0);
   }
@@ -77,8 +76,8 @@ export class Tray {
   }
 
   /**
-   * Let the person choose files.
-   * @param {() => void} onChosen not called if they choose none
+   * Open the file picker.
+   * @param {() => void} onChosen not called if the user cancels
    */
   choose(onChosen) {
     this.#choose(onChosen);
@@ -97,7 +96,7 @@ export class Tray {
     this.#changed();
   }
 
-  /** They are sent. */
+  /** Clear the current selection after sending. */
   clear() {
     if (this.#conversation !== null) this.forget(this.#conversation);
     this.#problem.textContent = "";

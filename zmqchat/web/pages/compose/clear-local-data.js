@@ -1,6 +1,6 @@
 /**
- * What a user leaves behind in this browser, and how to take it away: on a shared computer the next
- * person is to find nothing.
+ * Removes a user's data from this browser, so that the next user of a shared computer cannot see
+ * it.
  */
 
 import { Drafts, NOTES } from "./drafts.js";
@@ -8,7 +8,7 @@ import { releasePage } from "./unload-guard.js";
 import { Shelf } from "./stored-messages.js";
 
 /**
- * Forget what a user began to write, and what no node has stored yet.
+ * Delete the user's drafts and unsent messages.
  * @param {string} user
  */
 export function forgetWritten(user) {

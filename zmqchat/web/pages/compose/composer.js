@@ -1,8 +1,7 @@
 /**
- * The box in which a message is written, and the button that sends it.
+ * The message input and its send button.
  *
- * The text leaves the box only when the page has taken it and shows it as a message. Until then it
- * is a draft.
+ * The input is cleared only after the message is queued and displayed. Until then it is a draft.
  */
 
 import { setText } from "../ui/dom.js";
@@ -12,7 +11,7 @@ import { MESSAGE_BYTES, bytesOf } from "./limits.js";
 import { wellFormed } from "../net/protocol.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const NEAR_LIMIT = 0.9; // from here on the page tells how many bytes are left
+const NEAR_LIMIT = 0.9; // show the remaining bytes above this fraction of the limit
 
 export class Composer {
   #form;
@@ -29,12 +28,12 @@ export class Composer {
    * @param {object} parts
    * @param {HTMLFormElement} parts.form
    * @param {HTMLTextAreaElement} parts.field
-   * @param {HTMLElement} parts.left where it is told how much may still be written
-   * @param {HTMLElement} parts.problem where a text that is too long is complained about
-   * @param {() => File[]} parts.files that are to go with the text
-   * @param {(text: string, files: File[]) => boolean} parts.onSend whether it was taken, and is
-   *   shown
-   * @param {(text: string) => void} parts.onDraft what stands in the box has changed
+   * @param {HTMLElement} parts.left shows the remaining bytes
+   * @param {HTMLElement} parts.problem shows an error if the text is too long
+   * @param {() => File[]} parts.files returns the files to attach
+   * @param {(text: string, files: File[]) => boolean} parts.onSend returns whether the message was
+   *   queued and displayed
+   * @param {(text: string) => void} parts.onDraft called when the text changes
    */
   constructor({ form, field, left, problem, files, onSend, onDraft }) {
     this.#form = form;
@@ -63,7 +62,7 @@ export class Composer {
     watchLanguage(() => this.#measure());
   }
 
-  /** What stands in the box. */
+  /** The current input. */
   get text() {
     return this.#field.value;
   }
@@ -74,7 +73,7 @@ export class Composer {
   }
 
   /**
-   * Put a text back that could not be sent, before what stands in the box already.
+   * Prepend the text of an unsent message to the current input.
    * @param {string} text
    */
   putBack(text) {
@@ -84,7 +83,7 @@ export class Composer {
   }
 
   /**
-   * Let the person go on with a text in place of what stands in the box.
+   * Replace the current input and focus it.
    * @param {string} text
    */
   put(text) {
@@ -98,12 +97,12 @@ export class Composer {
     this.#form.hidden = !shown;
   }
 
-  /** Be ready for typing, but open no keyboard over what is to be read. */
+  /** Focus the input, unless an on-screen keyboard would cover the conversation. */
   focus() {
     if (!hasTouchKeyboard()) this.#field.focus();
   }
 
-  /** Files have come, or went. */
+  /** Update the composer after files were added or removed. */
   filesChanged() {
     this.#offerToSend();
     if (this.#files().length > 0) this.focus();
@@ -113,7 +112,7 @@ export class Composer {
     return this.text.trim() !== "" || this.#files().length > 0;
   }
 
-  /** There is a button to press only while there is something to send. */
+  /** Enable the button only while there is something to send. */
   #offerToSend() {
     this.#button.disabled = !this.#hasSomething;
   }
@@ -129,7 +128,7 @@ export class Composer {
     const left = MESSAGE_BYTES - bytesOf(this.text.trimEnd());
     const isNear = left < (1 - NEAR_LIMIT) * MESSAGE_BYTES;
     setText(this.#left, isNear ? leftWords(left) : "");
-    // It is told once, and not again with each letter.
+    // The error text is constant, so that it is announced once rather than on every keystroke.
     setText(this.#problem, left < 0 ? say("composer.too_long", { most: MESSAGE_BYTES }) : "");
   }
 
@@ -139,20 +138,20 @@ export class Composer {
     if (this.#onSend(text, this.#files())) this.text = "";
   }
 
-  /** What a keyboard on the screen writes on its Enter. */
+  /** Label the Enter key of on-screen keyboards. */
   #labelEnter() {
     this.#field.enterKeyHint = meaningOfEnter() === "send" ? "send" : "enter";
   }
 }
 
-/** @param {number} left bytes, less than none if there are too many */
+/** @param {number} left bytes; negative if over the limit */
 function leftWords(left) {
   if (left < 0) return say("composer.too_many", { count: -left });
   return say("composer.left", { count: left });
 }
 
 /**
- * Let a box grow with its text, in browsers that do not do so by themselves.
+ * Resize a textarea to fit its text in browsers without `field-sizing`.
  * @param {HTMLTextAreaElement} field
  * @returns {() => void} to be called when the text has changed
  */

@@ -1,5 +1,5 @@
 /**
- * Hands a file over to the browser, to be kept by the person.
+ * Saves a blob as a browser download.
  */
 
 import { make } from "../ui/dom.js";

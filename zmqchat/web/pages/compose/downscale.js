@@ -1,5 +1,5 @@
 /**
- * Scales pictures down that are larger than a node accepts: many phones take such photos.
+ * Downscales pictures that exceed the upload limit, as many phone photos do.
  */
 
 import { FILE_BYTES, FILE_TYPES } from "./limits.js";
@@ -7,11 +7,11 @@ import { Refused } from "../net/rest.js";
 import { make } from "../ui/dom.js";
 
 const JPEG = "image/jpeg";
-/** Types that can be drawn; a GIF would stand still. */
+/** Types that can be redrawn on a canvas. A GIF would lose its animation. */
 const SCALABLE = [JPEG, "image/png", "image/webp", "image/avif"];
-const MAX_PIXELS = 12_000_000; // iOS draws no canvas of more than 16 million
+const MAX_PIXELS = 12_000_000; // iOS limits a canvas to 16 million pixels
 const QUALITY = 0.85;
-const STEP = 0.7; // of width and height, until it is small enough
+const STEP = 0.7; // scale factor per attempt
 
 /** @param {string} type */
 export function isScalable(type) {
@@ -21,8 +21,8 @@ export function isScalable(type) {
 /**
  * @template {{file: File, type: string}} T
  * @param {T} parcel
- * @returns {Promise<T>} the same one if its file is small enough
- * @throws {Refused} if it is too large and cannot be drawn
+ * @returns {Promise<T>} unchanged if the file is small enough
+ * @throws {Refused} if it is too large and cannot be decoded
  */
 export async function fitting(parcel) {
   const { file, type } = parcel;
@@ -46,7 +46,7 @@ export async function fitting(parcel) {
  * @returns {Promise<Blob>}
  */
 async function scaled(picture) {
-  const { naturalWidth: width, naturalHeight: height } = picture; // turned as the camera was
+  const { naturalWidth: width, naturalHeight: height } = picture; // EXIF rotation is applied
   const canvas = make("canvas");
   let scale = Math.min(1, Math.sqrt(MAX_PIXELS / (width * height)));
   for (;;) {

@@ -1,11 +1,10 @@
 /**
- * What a user began to write in each conversation, kept by this browser over reloads.
+ * Drafts per user and conversation, persisted in browser storage.
  *
- * It is written down when the person pauses, and at the latest when the page goes out of sight. A
- * text that was sent is kept until its message is stored, with the message's client id: meanwhile
- * it is shown as that message, and not in the box as well.
+ * A draft is saved when the user pauses or the page is hidden. After sending, it is retained with
+ * the message's client id until the message is stored; meanwhile it is not shown in the composer.
  *
- * @typedef {{text: string, sentAs: string}} Draft `sentAs` is "" while it was not sent
+ * @typedef {{text: string, sentAs: string}} Draft `sentAs` is the client id, "" until sent
  */
 
 import { ofBrowser } from "../ui/storage.js";
@@ -16,7 +15,7 @@ const PAUSE_MS = 300;
 /** @type {Readonly<Draft>} */
 const NOTHING = Object.freeze({ text: "", sentAs: "" });
 
-/** @type {Map<string, Draft>} by key: what is to be written down, of whichever user */
+/** @type {Map<string, Draft>} unsaved drafts of all users, by storage key */
 const pending = new Map();
 /** @type {number | undefined} */
 let timer;
@@ -29,16 +28,16 @@ export class Drafts {
 
   /**
    * @param {string} user
-   * @param {string} [prefix] of the keys: what they are drafts of
+   * @param {string} [prefix] storage key prefix: `MESSAGES` or `NOTES`
    */
   constructor(user, prefix = MESSAGES) {
     this.#prefix = `${prefix}${encodeURIComponent(user)}/`;
   }
 
   /**
-   * Follow what other tabs do with the drafts, unless this tab is writing one itself.
-   * @param {(conversation: string, before: string, now: string) => void} onChange gets what stood
-   *   in the box there, and what does now: "" once it was sent
+   * Watch for drafts changed by other tabs, except those with unsaved changes in this tab.
+   * @param {(conversation: string, before: string, now: string) => void} onChange gets the old and
+   *   the new text; the new text is "" once sent
    */
   follow(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
@@ -51,7 +50,7 @@ export class Drafts {
   /**
    * @param {string} conversation
    * @param {(clientId: string) => boolean} isUnsent whether a message waits to be stored
-   * @returns {string} what belongs in the box, "" if nothing was begun
+   * @returns {string} the text for the composer, "" if there is no draft
    */
   of(conversation, isUnsent) {
     const { text, sentAs } = recalled(this.#prefix + conversation);
@@ -60,7 +59,7 @@ export class Drafts {
 
   /**
    * @param {string} conversation
-   * @param {string} text that stands in the box, "" for nothing
+   * @param {string} text "" deletes the draft
    */
   keep(conversation, text) {
     pending.set(this.#prefix + conversation, { text, sentAs: "" });
@@ -70,7 +69,7 @@ export class Drafts {
   }
 
   /**
-   * The text has left the box as a message.
+   * Record that the draft was sent as a message.
    * @param {string} conversation
    * @param {string} text
    * @param {string} clientId
@@ -81,7 +80,7 @@ export class Drafts {
   }
 
   /**
-   * A message is stored, or was given up.
+   * Delete the draft of a message that was stored or discarded.
    * @param {string} conversation
    * @param {string} clientId
    */
@@ -130,7 +129,7 @@ function recalled(key) {
 
 /**
  * @param {string} text
- * @returns {Draft | null} null if there is none, or another program left it there
+ * @returns {Draft | null} null if missing or malformed
  */
 function parsed(text) {
   try {

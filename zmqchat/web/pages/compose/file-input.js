@@ -1,5 +1,5 @@
 /**
- * The ways in which files come to a page: chosen, pasted or dropped. All lead to the same place.
+ * Receives files from the file picker, the clipboard, and drag and drop.
  */
 
 import { acceptedFiles } from "./file-kinds.js";
@@ -7,12 +7,11 @@ import { acceptedFiles } from "./file-kinds.js";
 /**
  * @param {object} parts
  * @param {HTMLElement} parts.zone where files may be pasted and dropped
- * @param {HTMLElement} parts.hint shown while files are held over it
- * @param {HTMLButtonElement} parts.button opens a dialog to choose files
- * @param {HTMLInputElement} parts.picker that dialog
+ * @param {HTMLElement} parts.hint shown while files are dragged over the zone
+ * @param {HTMLButtonElement} parts.button opens the file picker
+ * @param {HTMLInputElement} parts.picker
  * @param {(files: File[]) => void} parts.onFiles
- * @returns {(onChosen: () => void) => void} opens the dialog; `onChosen` is called before the files
- *   that are chosen there arrive
+ * @returns {(onChosen: () => void) => void} opens the picker; `onChosen` is called before `onFiles`
  */
 export function watchFiles({ zone, hint, button, picker, onFiles }) {
   picker.accept = acceptedFiles();
@@ -26,7 +25,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
   picker.addEventListener("change", () => {
     if (picker.files?.length) chosen();
     onFiles([...(picker.files ?? [])]);
-    picker.value = ""; // else the same file could not be chosen again
+    picker.value = ""; // allow selecting the same file again
   });
   zone.addEventListener("paste", (event) => {
     const files = pasted(event.clipboardData);
@@ -39,10 +38,10 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
 }
 
 /**
- * Programs put a picture beside a text that is copied, and then the text is meant; but a file that
- * is copied has its name beside it.
+ * Return the pasted files. Some applications add a picture to copied text, so text takes
+ * precedence, unless it only names the copied files.
  * @param {DataTransfer | null} clipboard
- * @returns {File[]} none if the text is meant
+ * @returns {File[]} empty if the text should be pasted
  */
 function pasted(clipboard) {
   const files = [...(clipboard?.files ?? [])];
@@ -53,7 +52,7 @@ function pasted(clipboard) {
 }
 
 /**
- * A file that is dropped beside the place would replace the page, and what was typed in it.
+ * Listen on the whole window: a drop outside the zone would navigate away and lose the input.
  * @param {HTMLElement} zone
  * @param {HTMLElement} hint
  * @param {(files: File[]) => void} onFiles

@@ -1,5 +1,5 @@
 /**
- * Which files may be sent, what they are called, and how large they are, in words.
+ * File type detection, validation and size formatting.
  *
  * @typedef {import("../net/protocol.js").SentFile} SentFile
  */
@@ -18,7 +18,7 @@ const OPEN = "application/vnd.oasis.opendocument";
 /** Types of files that only the node can recognise, by their first bytes. */
 const UNCLEAR = /^($|application\/octet-stream$|image\/(?!svg))/;
 
-/** @type {Readonly<Record<string, string>>} what a file is whose type the browser does not know */
+/** @type {Readonly<Record<string, string>>} fallback media types by file extension */
 const TYPE_OF_ENDING = Object.freeze({
   png: "image/png",
   jpg: "image/jpeg",
@@ -60,8 +60,8 @@ export function isPicture(type) {
 }
 
 /**
- * What a dialog for choosing files should offer. Safari converts HEIC pictures to JPEG, which everybody
- * can see, unless a page accepts HEIC.
+ * Return the file picker's `accept` value. HEIC is omitted in Safari, which then converts such
+ * pictures to the more widely supported JPEG.
  */
 export function acceptedFiles() {
   const isSafari = "GestureEvent" in window;
@@ -71,7 +71,8 @@ export function acceptedFiles() {
 }
 
 /**
- * Browsers call some files by what is installed beside them, so the ending counts too.
+ * Return the media type. Browser-reported types depend on installed software, so fall back to the
+ * extension.
  * @param {File} file
  */
 export function typeOf(file) {
@@ -81,7 +82,7 @@ export function typeOf(file) {
 }
 
 /**
- * What is known of a file before it is uploaded.
+ * Return the metadata of a file that is not uploaded yet.
  * @param {File} file
  * @returns {SentFile}
  */

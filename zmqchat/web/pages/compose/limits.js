@@ -1,6 +1,6 @@
 /**
- * What this cluster takes at most, as the node that served the page says. A page tells before it
- * sends; a node that is asked all the same refuses.
+ * The cluster's limits, read from the page's meta tags. The page checks them before sending, and
+ * nodes enforce them.
  */
 
 import { metaContent } from "../ui/dom.js";
@@ -11,7 +11,7 @@ export const MESSAGE_BYTES = Number(metaContent("zmqchat-message-bytes"));
 /** Bytes of one file. */
 export const FILE_BYTES = Number(metaContent("zmqchat-file-bytes"));
 
-/** Types of files that may be sent; none where no files are taken. */
+/** Allowed file types; empty if uploads are disabled. */
 export const FILE_TYPES = metaContent("zmqchat-file-types").split(" ").filter(Boolean);
 
 const encoder = new TextEncoder();

@@ -1,6 +1,5 @@
 /**
- * All that a user writes, from the first letter until a node has stored it: drafts, messages, and
- * the files that go with them.
+ * Coordinates a user's drafts, unsent messages and uploads until a node has stored them.
  *
  * @typedef {import("./unsent.js").Unsent} Unsent
  * @typedef {import("../net/api.js").Api} Api
@@ -16,7 +15,7 @@ import { described } from "./file-kinds.js";
 import { LOST, UnsentMessages } from "./unsent.js";
 import { Uploads } from "./uploads.js";
 
-const NO_FILE = "no_file"; // a node has forgotten a file, or never had it
+const NO_FILE = "no_file"; // error code for an expired or unknown upload
 const PROGRESS_MS = 250;
 
 export class Outgoing {
@@ -51,13 +50,13 @@ export class Outgoing {
     });
   }
 
-  /** Whether there is nothing that would be lost with this page. */
+  /** Whether there are no drafts and no unsent messages. */
   get isEmpty() {
     return this.#unsent.isEmpty && this.#drafts.isEmpty;
   }
 
   /**
-   * Send a text, and files; the text goes with the first of them.
+   * Send a text and files. The text becomes the caption of the first file.
    * @param {Envelope} envelope
    * @param {string} text
    * @param {File[]} files
@@ -82,9 +81,9 @@ export class Outgoing {
   }
 
   /**
-   * Give each message that is not about to be stored its place.
+   * Pin stuck messages to their current position in the thread.
    * @param {string} conversation
-   * @param {number} newest seq there
+   * @param {number} newest the conversation's newest seq
    */
   settle(conversation, newest) {
     this.#unsent.settle(conversation, newest);
@@ -92,14 +91,14 @@ export class Outgoing {
 
   /**
    * @param {string} clientId
-   * @returns {{file: File | null, part: number}} what this page has of a message's file, and how
-   *   much of it has gone
+   * @returns {{file: File | null, part: number}} the message's file, if this page has it, and the
+   *   fraction uploaded
    */
   uploadOf(clientId) {
     return { file: this.#uploads.fileOf(clientId), part: this.#uploads.partOf(clientId) };
   }
 
-  /** There is a connection. */
+  /** Resume sending and uploading. */
   connected() {
     this.#unsent.connected();
     this.#uploads.wake();
@@ -110,7 +109,7 @@ export class Outgoing {
   }
 
   /**
-   * A node answered ERROR.
+   * Handle an ERROR event.
    * @param {import("../net/protocol.js").Failure} failure
    * @returns {boolean} whether it was about one of these messages
    */
@@ -119,7 +118,7 @@ export class Outgoing {
   }
 
   /**
-   * The person wants a message sent again.
+   * Resend a message at the user's request.
    * @param {string} clientId
    */
   retry(clientId) {
@@ -132,10 +131,10 @@ export class Outgoing {
   }
 
   /**
-   * Keep nothing of a message that is stored, or that the person gives up.
+   * Remove a stored or discarded message, with its draft and upload.
    * @param {string} clientId
    * @param {number} [seq] of the stored message
-   * @returns {Unsent | undefined} undefined if it was not one of ours
+   * @returns {Unsent | undefined} undefined if the client id is unknown
    */
   drop(clientId, seq) {
     const unsent = this.#unsent.remove(clientId, seq);
@@ -145,7 +144,7 @@ export class Outgoing {
   }
 
   /**
-   * Somebody was erased: keep nothing that was written to them.
+   * Discard the draft and unsent messages for an erased customer.
    * @param {string} conversation
    */
   forget(conversation) {
@@ -177,7 +176,7 @@ export class Outgoing {
   }
 
   /**
-   * It goes, or goes on after a failure; the eye needs that told a few times a second.
+   * Handle upload progress, also after a retry. Rendering is throttled.
    * @param {string} clientId
    */
   #progressed(clientId) {

@@ -1,8 +1,8 @@
 /**
- * What a user wrote and no node has stored yet, kept over reloads and for all tabs of this browser.
+ * Persists unsent messages in browser storage, across reloads and tabs.
  *
- * Each message is an entry of its own, so that tabs do not write over each other's. One whose file is
- * still on its way is for this tab alone: no other has the file.
+ * Each message has a separate key, so tabs cannot overwrite each other. A message whose file is
+ * still uploading is stored per tab, because no other tab has the file.
  *
  * @typedef {object} Kept
  * @property {string} clientId
@@ -10,11 +10,11 @@
  * @property {string} sender
  * @property {string} receiver
  * @property {string} msg
- * @property {import("../net/protocol.js").SentFile | null} file that goes with it
+ * @property {import("../net/protocol.js").SentFile | null} file the attachment
  * @property {number} writtenAt milliseconds since 1970
- * @property {number | null} [after] seq of the message that it stands below; null for the end
- * @property {string} refusal code of the ERROR that refused it for good, "" if none did
- * @property {string} refusalText what the node said then
+ * @property {number | null} [after] seq of the message that it follows; null for the end
+ * @property {string} refusal code of the ERROR that rejected it permanently, or ""
+ * @property {string} refusalText text of that ERROR
  */
 
 import { ofBrowser, ofTab } from "../ui/storage.js";
@@ -27,7 +27,7 @@ export class Shelf {
 
   /**
    * @param {string} user
-   * @param {(clientId: string) => void} [onTaken] another tab has seen it stored, or deleted it
+   * @param {(clientId: string) => void} [onTaken] another tab removed the message
    */
   constructor(user, onTaken = () => {}) {
     this.#prefix = `${PREFIX}${encodeURIComponent(user)}/`;
@@ -52,7 +52,7 @@ export class Shelf {
     for (const memory of MEMORIES) memory.remember(this.#prefix + clientId, "");
   }
 
-  /** Throw all away. */
+  /** Remove all of the user's messages. */
   clear() {
     for (const memory of MEMORIES) memory.forgetAll(this.#prefix);
   }
@@ -78,7 +78,7 @@ export class Shelf {
 
 /**
  * @param {string} text
- * @returns {Kept | null} null if another program left it there
+ * @returns {Kept | null} null if malformed
  */
 function parsed(text) {
   try {
@@ -95,7 +95,7 @@ function parsed(text) {
 
 /**
  * @param {any} file
- * @returns {boolean} whether it is what goes with a message, or nothing
+ * @returns {boolean} whether it is valid file metadata or null
  */
 function isFile(file) {
   if (file === null) return true;

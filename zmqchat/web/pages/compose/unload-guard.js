@@ -1,6 +1,6 @@
 /**
- * Lets the browser ask before it closes a page that holds what would be lost: files that are chosen
- * or under way, which no reload brings back.
+ * Asks for confirmation before leaving a page with selected or uploading files, which would not
+ * survive a reload.
  */
 
 /** @type {(() => boolean)[]} */
@@ -11,12 +11,12 @@ addEventListener("beforeunload", (event) => {
   if (!released && holders.some((holds) => holds())) event.preventDefault();
 });
 
-/** @param {() => boolean} holds whether something would be lost now */
+/** @param {() => boolean} holds returns whether leaving would lose data */
 export function holdPage(holds) {
   holders.push(holds);
 }
 
-/** The person has been asked already, and leaves. */
+/** Disable the prompt because the user has already confirmed. */
 export function releasePage() {
   released = true;
 }

@@ -1,11 +1,10 @@
 /**
- * What a person wrote and no node has acknowledged: waits, is sent, is sent again.
+ * Queues, sends and retries messages until a node acknowledges them.
  *
- * Everything is matched by client id, never by its text, so that the same message sent twice is
- * one message, from whichever tab and after however many reloads. `sending` and `waiting` ones are
- * sent again on the next connection, in order; `uploading` ones have a file that no node has yet,
- * and are sent when one has it; `refused` ones wait for the person. All are on the shelf until a
- * node has stored them.
+ * Messages are matched by client id, never by text, so resending from any tab or after a reload
+ * creates no duplicate. `sending` and `waiting` messages are resent in order on the next
+ * connection, `uploading` ones are sent when their upload completes, and `refused` ones wait for
+ * the user. All stay in browser storage until a node has stored them.
  *
  * @typedef {import("../net/protocol.js").Failure} Failure
  * @typedef {import("../net/protocol.js").SentFile} SentFile
@@ -13,10 +12,10 @@
  *
  * @typedef {Pick<Kept, "conversation" | "sender" | "receiver" | "msg" | "file">} Draft
  *
- * @typedef {object} Fate What became of a message so far.
+ * @typedef {object} Fate
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
- * @property {boolean} overdue whether it has waited for so long that the person may want to know
- * @property {number} failures in a row, on this connection
+ * @property {boolean} overdue whether it has waited long enough to warn the user
+ * @property {number} failures consecutive failures on this connection
  * @property {number | undefined} answerTimer
  * @property {number | undefined} overdueTimer
  *
@@ -30,16 +29,16 @@ import { Shelf } from "./stored-messages.js";
 const ACK_DEADLINE_MS = 10_000;
 const OVERDUE_MS = 10_000;
 
-/** Why a message waits for the person whose file went with the page. */
+/** Refusal code for a message whose file was lost in a reload. */
 export const LOST = "upload_lost";
 
-/** @type {Readonly<Record<string, number>>} what a node asks to wait for, by the code of its ERROR */
+/** @type {Readonly<Record<string, number>>} minimum retry delay by error code */
 const RETRY_PAUSES_MS = Object.freeze({ rate_limited: 1000 });
 
 export class UnsentMessages {
   /** @type {Map<string, Unsent>} */
   #byClientId = new Map();
-  /** @type {Map<string, number>} by conversation: when those that wait are sent again, in order */
+  /** @type {Map<string, number>} retry timers by conversation */
   #retries = new Map();
   #shelf;
   #send;
@@ -64,7 +63,7 @@ export class UnsentMessages {
    */
   add(draft) {
     const clientId = newClientId();
-    // The order of what is written within a millisecond counts too.
+    // Preserve the order of messages written within the same millisecond.
     const writtenAt = Math.max(Date.now(), this.#lastWrittenAt + 1);
     this.#lastWrittenAt = writtenAt;
     const unsent = this.#note({ ...draft, clientId, writtenAt, refusal: "", refusalText: "" });
@@ -78,9 +77,9 @@ export class UnsentMessages {
     return this.#byClientId.get(clientId);
   }
 
-  /** There is a connection: send all that may be sent, in the order it was written. */
+  /** Send all sendable messages in the order they were written. */
   connected() {
-    this.#adopt(); // what a tab that was closed meanwhile has left
+    this.#adopt(); // pick up messages left by closed tabs
     for (const timer of this.#retries.values()) clearTimeout(timer);
     this.#retries.clear();
     for (const unsent of this.#inOrder()) {
@@ -89,7 +88,7 @@ export class UnsentMessages {
     }
   }
 
-  /** The connection went: nothing that is under way will be answered. */
+  /** Requeue in-flight messages, which will not be acknowledged now. */
   disconnected() {
     for (const unsent of this.#byClientId.values()) {
       if (maySend(unsent)) this.#enter(unsent, "waiting");
@@ -97,10 +96,10 @@ export class UnsentMessages {
   }
 
   /**
-   * Forget a message that is stored now, or that the person gives up.
+   * Remove a message that was stored or discarded.
    * @param {string} clientId
-   * @param {number} [seq] of the stored message: what was written later stays below it
-   * @returns {Unsent | undefined} undefined if it was not one of ours
+   * @param {number} [seq] of the stored message; messages written later stay below it
+   * @returns {Unsent | undefined} undefined if the client id is unknown
    */
   remove(clientId, seq = 0) {
     if (this.#byClientId.has(clientId)) this.#shelf.take(clientId);
@@ -114,9 +113,9 @@ export class UnsentMessages {
   }
 
   /**
-   * Give each message that is not about to be stored its place: what arrives later stands below it.
+   * Pin stuck messages to their current position, so that later messages appear below them.
    * @param {string} conversation
-   * @param {number} newest seq there
+   * @param {number} newest the conversation's newest seq
    */
   settle(conversation, newest) {
     for (const unsent of this.of(conversation)) {
@@ -130,7 +129,7 @@ export class UnsentMessages {
   }
 
   /**
-   * A node answered ERROR.
+   * Handle an ERROR event.
    * @param {Failure} failure
    * @returns {boolean} whether it was about one of these messages
    */
@@ -143,21 +142,22 @@ export class UnsentMessages {
   }
 
   /**
-   * No node will take it as it is.
+   * Mark a message as permanently rejected.
    * @param {string} clientId
    * @param {string} code
-   * @param {string} text what the node said
+   * @param {string} text the node's error text
    */
   refuse(clientId, code, text) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
-    Object.assign(unsent, { refusal: code, refusalText: text, after: null }); // which is news
+    // Move it to the end, where the user will notice it.
+    Object.assign(unsent, { refusal: code, refusalText: text, after: null });
     this.#enter(unsent, "refused");
     this.#shelf.put(unsent);
   }
 
   /**
-   * The person wants one sent again.
+   * Resend a message at the user's request.
    * @param {string} clientId
    */
   retry(clientId) {
@@ -172,7 +172,7 @@ export class UnsentMessages {
   }
 
   /**
-   * The file of a message has to be uploaded, perhaps once more.
+   * Record that the message's upload is starting or restarting.
    * @param {string} clientId
    */
   uploading(clientId) {
@@ -185,7 +185,7 @@ export class UnsentMessages {
   }
 
   /**
-   * No node took the file so far.
+   * Record a failed upload attempt.
    * @param {string} clientId
    */
   uploadFailed(clientId) {
@@ -197,7 +197,7 @@ export class UnsentMessages {
 
   /**
    * @param {string} clientId
-   * @param {SentFile} file as a node keeps it
+   * @param {SentFile} file as stored by the node
    */
   uploaded(clientId, file) {
     const unsent = this.#byClientId.get(clientId);
@@ -231,16 +231,16 @@ export class UnsentMessages {
   /** @param {Unsent} unsent */
   #begin(unsent) {
     if (!hasItsFile(unsent)) this.#enter(unsent, "uploading");
-    else if (this.#retries.has(unsent.conversation)) this.#enter(unsent, "waiting"); // in its turn
+    else if (this.#retries.has(unsent.conversation)) this.#enter(unsent, "waiting"); // keep order
     else this.#try(unsent);
     if (hasItsFile(unsent)) this.#startToWait(unsent);
   }
 
   /**
-   * Send a message again after a while, and with it all that wait in its conversation: one that
-   * went alone might overtake what was written before it.
+   * Schedule a retry of all waiting messages in the conversation. Retrying only this one could
+   * overtake earlier messages.
    * @param {Unsent} unsent
-   * @param {number} pauseMs at least
+   * @param {number} pauseMs minimum delay
    */
   #retryLater(unsent, pauseMs) {
     this.#enter(unsent, "waiting");
@@ -263,7 +263,7 @@ export class UnsentMessages {
     }
   }
 
-  /** Take over what is on the shelf, from before a reload or from another tab. */
+  /** Load messages persisted before a reload or by another tab. */
   #adopt() {
     for (const kept of this.#shelf.all()) {
       if (this.#byClientId.has(kept.clientId)) continue;
@@ -326,7 +326,7 @@ export class UnsentMessages {
   }
 
   /**
-   * A moment is nothing to worry about; after a while the person is told, and can give up.
+   * Short delays are normal. After a longer one, warn the user and offer to discard the message.
    * @param {Unsent} unsent
    */
   #startToWait(unsent) {
@@ -348,7 +348,7 @@ export class UnsentMessages {
 }
 
 /**
- * Whether a message has no file, or one that a node has.
+ * Whether the message has no file, or its file is uploaded.
  * @param {Kept} kept
  */
 function hasItsFile({ file }) {
@@ -361,8 +361,8 @@ function maySend(unsent) {
 }
 
 /**
- * 32 hex digits, the time first: ids that grow cost the database less.
- * (`crypto.randomUUID` has no order, and is missing where a page came over plain HTTP.)
+ * Return 32 hex digits, timestamp first: increasing ids are cheaper to index.
+ * (`crypto.randomUUID` is unordered, and unavailable over plain HTTP.)
  */
 export function newClientId() {
   const time = Date.now().toString(16).padStart(12, "0");

@@ -1,16 +1,15 @@
 /**
- * The files of unsent messages on their way to a node, one after the other, so that their messages
- * come in the order in which they were written.
+ * Uploads the files of unsent messages one at a time, which keeps the messages in order.
  *
- * Where no node answers, the same file is tried again until one does, or the person gives up. What
- * was uploaded is kept until its message is stored: a node may have forgotten it by then.
+ * While no node responds, the upload is retried until the user cancels it. A file is retained until
+ * its message is stored, because the upload may expire on the node before then.
  *
  * @typedef {import("../net/protocol.js").SentFile} SentFile
  * @typedef {import("../net/files.js").Parcel} Parcel
  *
  * @typedef {object} Upload
  * @property {Parcel} parcel
- * @property {number} part that has gone, from 0 to 1
+ * @property {number} part uploaded so far, from 0 to 1
  * @property {boolean} isDone
  */
 
@@ -22,20 +21,20 @@ import { Limited, Refused, Unreachable } from "../net/rest.js";
 export class Uploads {
   #upload;
   #listener;
-  /** @type {Map<string, Upload>} by client id, in the order they are to go */
+  /** @type {Map<string, Upload>} by client id, in upload order */
   #uploads = new Map();
-  /** @type {{clientId: string, abort: AbortController} | null} the one under way */
+  /** @type {{clientId: string, abort: AbortController} | null} the active upload */
   #current = null;
   #failures = 0; // in a row
-  /** @type {number | undefined} of the next attempt after a failure */
+  /** @type {number | undefined} retry timer */
   #timer;
 
   /**
    * @param {import("../net/api.js").Api["upload"]} upload
-   * @param {object} listener told by client id
+   * @param {object} listener
    * @param {(clientId: string, file: SentFile) => void} listener.onDone
    * @param {(clientId: string, refused: Refused) => void} listener.onRefused
-   * @param {(clientId: string) => void} listener.onFailed it is tried again
+   * @param {(clientId: string) => void} listener.onFailed the upload will be retried
    * @param {(clientId: string) => void} listener.onProgress
    */
   constructor(upload, listener) {
@@ -54,7 +53,7 @@ export class Uploads {
   }
 
   /**
-   * Upload a file once more, from its beginning.
+   * Restart an upload from the beginning.
    * @param {string} clientId
    * @returns {boolean} false if this page does not have it
    */
@@ -66,7 +65,7 @@ export class Uploads {
     return true;
   }
 
-  /** There is a connection, or the person is impatient: do not wait for the timer. */
+  /** Skip the retry delay, after a reconnect or at the user's request. */
   wake() {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -74,7 +73,7 @@ export class Uploads {
   }
 
   /**
-   * Let go of a file whose message is stored, or was given up.
+   * Release the file of a stored or discarded message.
    * @param {string} clientId
    */
   drop(clientId) {

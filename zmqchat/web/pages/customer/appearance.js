@@ -1,13 +1,13 @@
 /**
- * The site's own look: its colour, name, logo, greeting and light.
+ * Applies a site's appearance: colour, name, logo, greeting and theme.
  *
- * A site gives one colour. All others are made of it, each mixed with black or white until it can be
- * read on its ground, 4.5:1 as WCAG 2 counts it.
+ * A site sets one colour. The palette is derived by mixing it with black or white until text
+ * reaches the WCAG 2 contrast ratio of 4.5:1.
  *
- * @typedef {object} Look What a site leaves out stays as it is.
+ * @typedef {object} Look Omitted properties keep their defaults.
  * @property {string} [colour] "#rrggbb"
  * @property {string} [name]
- * @property {string} [logo] address of a picture
+ * @property {string} [logo] image URL
  * @property {Record<string, string>} [greeting] by language
  * @property {"system" | "light" | "dark"} [theme]
  *
@@ -20,23 +20,24 @@ import { sayInstead } from "../i18n.js";
 const READABLE = 4.5;
 const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];
-const GROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // of tokens.css
+const GROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // see tokens.css
 
 /** @param {Look} look */
 export function wear({ colour, name, logo, greeting, theme }) {
   if (colour) paint(rgbOf(colour));
   if (theme) preferTheme(theme);
-  if (logo) putLogo(`url("${encodeURI(logo).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`); // once
+  // Avoid encoding the URL twice.
+  if (logo) putLogo(`url("${encodeURI(logo).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`);
   /** @type {Record<string, string>} */
   const named = name ? { en: name, zh: name } : {};
   sayInstead({ "service.name": named, "composer.greeting": greeting ?? {} });
   for (const place of document.querySelectorAll(".logo")) {
     const { style } = /** @type {HTMLElement} */ (place);
-    if (colour && !logo) style.display = "none"; // ours would be a foreign colour there
+    if (colour && !logo) style.display = "none"; // the default logo would clash with the colour
   }
 }
 
-/** @param {string} picture for the head and beside what the desk writes */
+/** @param {string} picture CSS image for the header and the desk's avatar */
 function putLogo(picture) {
   document.documentElement.classList.add("own-logo");
   addRule("tokens", `:root{--logo:${picture}}`);
@@ -49,8 +50,8 @@ function paint(colour) {
 }
 
 /**
- * Add a rule to a style sheet of the page: iOS before 16.4 cannot construct sheets, and the page's
- * policy forbids inline ones.
+ * Add a rule to an existing style sheet: iOS before 16.4 cannot construct sheets, and the
+ * Content-Security-Policy forbids inline styles.
  * @param {string} id of the sheet's link
  * @param {string} rule
  */
@@ -58,12 +59,12 @@ function addRule(id, rule) {
   const link = /** @type {HTMLLinkElement} */ (document.getElementById(id));
   const add = () => link.sheet?.insertRule(rule, link.sheet.cssRules.length);
   if (link.sheet) add();
-  else link.addEventListener("load", add, { once: true }); // a dark one that is not in use loads late
+  else link.addEventListener("load", add, { once: true }); // an inactive dark sheet loads late
 }
 
 /**
  * @param {Rgb} colour
- * @param {Rgb} ground that text stands on
+ * @param {Rgb} ground
  */
 export function palette(colour, ground) {
   const on = contrast(colour, WHITE) >= READABLE ? WHITE : BLACK;
@@ -84,7 +85,7 @@ export function palette(colour, ground) {
 /**
  * @param {Rgb} colour
  * @param {Rgb[]} grounds
- * @returns {Rgb} the nearest to the colour that can be read there
+ * @returns {Rgb} the closest colour that is readable on all backgrounds
  */
 function readable(colour, grounds) {
   const end = contrast(grounds[0], BLACK) > contrast(grounds[0], WHITE) ? BLACK : WHITE;
@@ -98,7 +99,7 @@ function readable(colour, grounds) {
 /**
  * @param {Rgb} left
  * @param {Rgb} right
- * @param {number} part of the right one
+ * @param {number} part weight of `right`, from 0 to 1
  */
 function mixed(left, right, part) {
   return left.map((value, place) => Math.round(value + (right[place] - value) * part));

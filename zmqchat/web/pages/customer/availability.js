@@ -1,6 +1,5 @@
 /**
- * Whether anybody is at the desk, and when somebody will be: from who is there, and, while nobody is,
- * from the opening hours.
+ * Shows whether an agent is available and, if not, when the desk opens next.
  *
  * @typedef {import("../chat/timeline.js").Aside} Aside
  */
@@ -10,9 +9,9 @@ import { dayOf } from "../chat/days.js";
 import { formatted, say, watchLanguage } from "../i18n.js";
 
 const OPENINGS = /name="zmqchat-openings" content="(.*?)"/;
-const WEEK_MS = 6 * 24 * 3600 * 1000; // within which a weekday says which day is meant
+const WEEK_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unambiguous
 
-const RECHECK_MS = 30_000; // what is promised changes with the time of day
+const RECHECK_MS = 30_000; // the text depends on the current time
 
 const timeOfDay = formatted({ timeStyle: "short" });
 const weekday = formatted({ weekday: "long" });
@@ -20,29 +19,29 @@ const date = formatted({ day: "numeric", month: "long" });
 
 export class Availability {
   #line = byId("availability", HTMLElement);
-  /** @type {[number, number][]} from when to when it is open, in order */
+  /** @type {[number, number][]} start and end of each opening period, in order */
   #openings = JSON.parse(metaContent("zmqchat-openings"));
-  /** @type {boolean | null} null until a node tells */
+  /** @type {boolean | null} null until a node reports it */
   #isHere = null;
-  #isOutdated = false; // whether nodes may have other opening hours by now
-  /** @type {Date | null} when the customer wrote last, unless it was answered */
+  #isOutdated = false; // whether the opening hours may have changed
+  /** @type {Date | null} time of the customer's last unanswered message */
   #wroteAt = null;
   #changed;
 
-  /** @param {() => void} changed the promise is another one */
+  /** @param {() => void} changed called when `asides` may have changed */
   constructor(changed) {
     this.#changed = changed;
     watchLanguage(() => this.#show());
     setInterval(() => this.#show(), RECHECK_MS);
-    document.addEventListener("visibilitychange", () => this.#show()); // its timers may have stood still
+    document.addEventListener("visibilitychange", () => this.#show()); // timers pause when hidden
   }
 
-  /** There is a new connection: nodes read their configuration when they start. */
+  /** After a reconnect, the node may have restarted with different opening hours. */
   connected() {
     this.#isOutdated = this.#isHere !== null;
   }
 
-  /** @param {boolean} isHere whether anybody is at the desk */
+  /** @param {boolean} isHere whether an agent is available */
   told(isHere) {
     if (!isHere && this.#isOutdated) this.#readAgain();
     if (isHere === this.#isHere) return;
@@ -51,26 +50,26 @@ export class Availability {
     this.#changed();
   }
 
-  /** @param {string} createTime of a message of the customer */
+  /** @param {string} createTime of the customer's message */
   written(createTime) {
     this.#wroteAt = new Date(new Date(createTime).getTime() + 1);
     this.#changed();
   }
 
-  /** The desk has written. */
+  /** Record that the desk has replied. */
   answered() {
     this.#wroteAt = null;
     this.#changed();
   }
 
-  /** @returns {Aside[]} what is promised to a customer who waits while nobody is here */
+  /** @returns {Aside[]} a notice of when to expect a reply, if no agent is available */
   get asides() {
     if (this.#isHere !== false || this.#wroteAt === null) return [];
     const text = say("here.promise", { back: backWords(this.#openings) });
     return [{ key: "promise", kind: "act", title: "", text, moment: this.#wroteAt }];
   }
 
-  /** Get the opening hours from the page as it is served now. */
+  /** Fetch the page again to get the current opening hours. */
   async #readAgain() {
     this.#isOutdated = false;
     try {

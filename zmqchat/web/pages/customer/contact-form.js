@@ -1,6 +1,6 @@
 /**
- * Asks a customer who has written for a name, and, while nobody is at the desk, for an e-mail address.
- * Both may be left out, and changed later from the settings.
+ * Asks for the customer's name after their first message, and for an e-mail address if no agent is
+ * available. Both are optional and can be changed later in the settings.
  */
 
 import { byId, setText } from "../ui/dom.js";
@@ -8,14 +8,14 @@ import { failureWords } from "../net/failures.js";
 import { ofBrowser } from "../ui/storage.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const ASKED = "zmqchat-asked"; // how far: "" or one of these
-const OPEN = "open"; // the question stands there
-const NAME = "name"; // it was answered, or closed
-const EMAIL = "email"; // also while nobody was at the desk
-const OPENED = "opened"; // where there is little room, it is one line until then
-const TOUCH = "(pointer: coarse)"; // a keyboard on the screen would cover what is read
+const ASKED = "zmqchat-asked"; // storage key; holds "" or one of the next three values
+const OPEN = "open"; // the form is showing
+const NAME = "name"; // submitted or dismissed
+const EMAIL = "email"; // submitted or dismissed while no agent was available
+const OPENED = "opened"; // CSS class; without it, small screens show a single line
+const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the conversation
 
-/** Whoever comes next in this browser is asked anew. */
+/** Reset the form's state for the next user of this browser. */
 export function forgetAsked() {
   ofBrowser.remember(ASKED, "");
 }
@@ -28,15 +28,15 @@ export class Reach {
   #save;
   #called;
   #canName;
-  #hasName; // whether the customer, or the site, has said it before
+  #hasName; // whether the customer or the site has already given a name
   #isAway = false;
-  #isForced = false; // by the settings
+  #isForced = false; // opened from the settings
   #knownEmail = "";
 
   /**
    * @param {object} parts
-   * @param {string} parts.name that the customer has chosen already, "" for none
-   * @param {() => string} parts.called how agents see the customer now
+   * @param {string} parts.name the name already chosen, or ""
+   * @param {() => string} parts.called returns the name that agents see
    * @param {boolean} parts.canName whether that can be changed
    * @param {(changed: {name?: string, email?: string}) => Promise<void>} parts.save
    */
@@ -47,7 +47,7 @@ export class Reach {
     this.#name.value = name;
     this.#name.hidden = !canName;
     this.#hasName = name !== "";
-    // In a frame a browser may forget the visitor within days: only an e-mail reaches them then.
+    // In a frame, the browser may drop the identity within days, leaving only e-mail as a contact.
     const isEnough = this.#hasName && !ofBrowser.isElsewhere;
     if (isEnough && !ofBrowser.recall(ASKED)) ofBrowser.remember(ASKED, NAME);
     this.#form.addEventListener("submit", (event) => {
@@ -60,20 +60,20 @@ export class Reach {
     this.#show();
   }
 
-  /** @param {boolean} isAway whether nobody is at the desk */
+  /** @param {boolean} isAway whether no agent is available */
   told(isAway) {
     this.#isAway = isAway;
     this.#show();
   }
 
-  /** The customer has written something. */
+  /** Show the form after a customer message, if it is still unanswered. */
   written() {
     if (this.#isAnswered || !(this.#isAway || this.#canName)) return;
     ofBrowser.remember(ASKED, OPEN);
     this.#show();
   }
 
-  /** @param {string} email that the desk has */
+  /** @param {string} email the address on record */
   know(email) {
     if (!this.#email.value) this.#email.value = email;
     this.#knownEmail = email;
@@ -81,7 +81,7 @@ export class Reach {
     this.#show();
   }
 
-  /** Show it, whatever was answered before. */
+  /** Show the form even if it was already answered. */
   open() {
     this.#isForced = true;
     this.#name.value ||= this.#called();

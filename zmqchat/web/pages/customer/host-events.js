@@ -1,9 +1,9 @@
 /**
- * What a host is told of the conversation: each message that is live, how many are unread while the
- * frame is hidden, and how the connection is.
+ * Reports events to the host page: live messages, the unread count while the frame is hidden, and
+ * the connection status.
  *
- * Live is what was written after the connection began, by the database's clock: what a node sends
- * again because it was missed is older than that.
+ * A message is live if it was written after the connection opened, by the database clock. Replayed
+ * messages are older than that.
  *
  * @typedef {import("./host.js").Host} Host
  * @typedef {import("../net/api.js").Api} Api
@@ -22,7 +22,7 @@ export class News {
   #unread;
   #user = "";
   #since = 0; // when the connection began
-  #newest = 0; // seq of the newest message that was told
+  #newest = 0; // seq of the newest message handled
   #told = 0;
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
@@ -75,14 +75,14 @@ export class News {
 
   /** @param {Message} message */
   #tellMessage({ seq, sender, agent, msg, createTime }) {
-    if (seq <= this.#newest) return; // it came twice
+    if (seq <= this.#newest) return; // duplicate
     this.#newest = seq;
     if (Date.parse(createTime) < this.#since) return;
     const from = sender === this.#desk ? "desk" : "customer";
     this.#host.say("message", { message: { seq, from, agent, text: msg, time: createTime } });
   }
 
-  /** Ask how far the customer has read, and for what is unread. */
+  /** Load the customer's read mark and unread messages. */
   async #catchUp() {
     try {
       const { lastSeq, customerReadSeq } = await this.#api.standing(this.#user);
@@ -94,7 +94,7 @@ export class News {
       }
       this.tellUnread();
     } catch (error) {
-      // The conversation itself asks too, and tells the person; the next connection asks again.
+      // The chat makes the same requests and reports errors. The next connection retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }

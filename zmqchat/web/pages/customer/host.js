@@ -1,33 +1,33 @@
 /**
- * The page of a site that shows this one in a frame, and keeps for it what a frame may not keep.
+ * The channel to the host: the site's page that embeds this frame and provides its storage.
  *
- * Both talk by `postMessage`, each to the exact origin of the other. What counts comes from the
- * window around this one, and from an origin that the server named; nobody else is believed, nor
- * told anything. The host greets first, and starts the chat when this page is there.
+ * Both sides use `postMessage` with an exact target origin. Messages are exchanged only with the
+ * parent window, and only if the server allows its origin. The host sends "hello" and starts the
+ * chat once this page has replied.
  *
  * @typedef {object} Start
  * @property {string} lang "en" or "zh"
  * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept
  * @property {Who | null} who
  * @property {boolean} isOpen whether the frame is shown
- * @property {boolean} [hasFocus] whether the keyboard is in the chat
+ * @property {boolean} [hasFocus] whether the chat has keyboard focus
  * @property {import("./appearance.js").Look} [look]
  *
- * @typedef {object} Who Whom the host knows its visitor as.
- * @property {string} id "" for somebody without an account there
- * @property {string} name "" if it does not tell
- * @property {string} token what a node believes, "" if nothing proves it
+ * @typedef {object} Who The visitor as identified by the host.
+ * @property {string} id "" for a visitor without an account on the site
+ * @property {string} name "" if not provided
+ * @property {string} token signed by the site; "" if unverified
  * @property {string} [email]
- * @property {Record<string, unknown>} [fields] what agents should know, as an order's number
+ * @property {Record<string, unknown>} [fields] details for agents, such as an order number
  */
 
 import { metaContent } from "../ui/dom.js";
 import { around } from "./visit.js";
 
 const PROTOCOL = 1;
-const BY_WIDGET = "#widget"; // of an address that the widget's script has put into a frame
+const BY_WIDGET = "#widget"; // the widget adds this to the frame's URL
 
-/** Whether the page around this one is about to speak. */
+/** Whether the widget embedded this page, so that a handshake will follow. */
 export function isHosted() {
   return parent !== window && location.hash === BY_WIDGET;
 }
@@ -35,9 +35,9 @@ export function isHosted() {
 export class Host {
   #origin;
   /** @type {Record<string, (said: any) => void>} */
-  #handlers = { moved: () => around.changed() }; // the host shows another page of the site
+  #handlers = { moved: () => around.changed() }; // the host has navigated
 
-  /** @returns {Promise<Host>} whoever may be one, and has spoken */
+  /** @returns {Promise<Host>} resolves when an allowed host sends "hello" */
   static meet() {
     const allowed = [location.origin, ...metaContent("zmqchat-hosts").split(" ")];
     return new Promise((resolve) => {
@@ -62,8 +62,8 @@ export class Host {
   }
 
   /**
-   * Tell the host that this page is there, and blank until it says "filled".
-   * @returns {Promise<Start>} what it says then; all else comes after that
+   * Notify the host that this page is loaded, and blank until it sends "filled".
+   * @returns {Promise<Start>} the host's reply, which precedes all its other messages
    */
   begin() {
     return new Promise((resolve) => {
@@ -73,7 +73,7 @@ export class Host {
   }
 
   /**
-   * @param {string} type of what the host says
+   * @param {string} type message type
    * @param {(said: any) => void} handler
    */
   on(type, handler) {

@@ -1,5 +1,5 @@
 /**
- * How a customer comes in where every name is trusted: the name is the account.
+ * Customer sign-in in open mode, where every name is trusted and serves as the account.
  *
  * @typedef {import("../net/api.js").Api} Api
  */
@@ -22,7 +22,7 @@ export class OpenDoor {
     this.#desk = desk;
   }
 
-  /** Who came in before, if anybody did. */
+  /** The returning customer, or null. */
   get known() {
     const user = ofTab.recall(NAME);
     return user ? { user, displayName: user } : null;
@@ -32,14 +32,14 @@ export class OpenDoor {
 
   /**
    * @param {string} name
-   * @throws {Refused} if nobody can chat under this name
+   * @throws {Refused} if the name is not allowed
    */
   async admit(name) {
     if (name === this.#desk) throw new Refused("the desk's own name", "name_of_the_desk");
     try {
       await this.#api.socketAddress(name);
     } catch (error) {
-      if (!(error instanceof Unreachable)) throw error; // else the page goes on trying
+      if (!(error instanceof Unreachable)) throw error; // if unreachable, the connection retries
     }
     ofTab.remember(NAME, name);
     return { user: name, displayName: name };

@@ -1,6 +1,6 @@
 /**
- * Where a customer says how it was, once the conversation is done: a thumb, and a line if they like.
- * A node keeps it, and tells all pages of the customer.
+ * Lets the customer rate a finished conversation with a thumb and an optional comment. The node
+ * stores the rating and sends it to all of the customer's pages.
  */
 
 import { byId, setText } from "../ui/dom.js";
@@ -9,9 +9,9 @@ import { KEY } from "../net/protocol.js";
 import { ofBrowser } from "../ui/storage.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const CLOSED = "zmqchat-rating-closed"; // "yes" until the customer writes on
+const CLOSED = "zmqchat-rating-closed"; // "yes" until the customer writes again
 
-/** Whoever comes next in this browser is asked again. */
+/** Forget that the form was dismissed, so that it can be shown again. */
 export function forgetClosed() {
   ofBrowser.remember(CLOSED, "");
 }
@@ -27,18 +27,18 @@ export class RatingForm {
   #send;
   /** @type {string | null} */
   #rating = null;
-  #stored = ""; // the comment that a node has
+  #stored = ""; // the comment stored on the node
   #isCommenting = false; // the customer has opened the comment, and not sent it since
-  #unsent = ""; // the thumb that was chosen, until a node tells that it knows
-  #hasAsked = false; // the customer was asked on this page, and may see what became of it
-  #isLost = false; // whether what was sent of it may have gone with its connection
+  #unsent = ""; // the chosen rating, until a node confirms it
+  #hasAsked = false; // the form was shown on this page, so it also shows the result
+  #isLost = false; // whether the rating may have been lost with a connection
 
   /** @param {(event: object) => boolean} send */
   constructor(send) {
     this.#send = send;
     for (const [rating, thumb] of Object.entries(this.#thumbs)) {
       thumb.addEventListener("click", () => {
-        this.#isCommenting = this.#line.value === this.#stored; // else it is sent with the thumb
+        this.#isCommenting = this.#line.value === this.#stored; // an edited comment is sent now
         this.#rate(rating);
       });
     }
@@ -55,7 +55,7 @@ export class RatingForm {
     watchLanguage(() => this.#show());
   }
 
-  /** There is a new connection. */
+  /** Mark an unconfirmed rating for resending. */
   connected() {
     this.#isLost = true;
   }
@@ -72,7 +72,7 @@ export class RatingForm {
     this.#show();
   }
 
-  /** The customer writes on: the conversation is open again. */
+  /** Hide the form because a new customer message reopened the conversation. */
   close() {
     this.#unsent = "";
     this.#hasAsked = false;

@@ -1,5 +1,5 @@
 /**
- * A host says who its visitor is: what its server has signed is traded for an identity.
+ * Exchanges a token signed by the host's server for a customer identity.
  *
  * @typedef {import("./host.js").Host} Host
  * @typedef {import("./host.js").Who} Who
@@ -8,9 +8,9 @@
 import { Refused, Unreachable } from "../net/rest.js";
 import { keepIdentity, kept } from "./visitor.js";
 
-export const VOUCHED = ":"; // between a site and its user, in the name of an account
+export const VOUCHED = ":"; // separates site and user in an account name
 
-/** Whether there is an identity that is good for a while. (A host drops what it kept of others.) */
+/** Whether a fresh site identity is stored. (The host deletes those of other users.) */
 export function isVouchedFor() {
   const identity = kept();
   return identity !== null && identity.user.includes(VOUCHED) && Date.now() < identity.renewAt;
@@ -19,7 +19,7 @@ export function isVouchedFor() {
 /**
  * @param {Who} who
  * @param {{accounts: boolean, api: import("../net/api.js").Api, host: Host}} parts
- * @returns {Promise<boolean>} whether there is a new identity now; the host is told why not
+ * @returns {Promise<boolean>} whether a new identity was stored; errors are reported to the host
  */
 export async function vouch({ token }, { accounts, api, host }) {
   if (token === "" || !accounts) return false;

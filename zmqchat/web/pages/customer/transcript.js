@@ -1,5 +1,5 @@
 /**
- * The conversation as a text file, for whoever wants to keep it.
+ * Exports the conversation as a text file.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
@@ -13,7 +13,7 @@ const PAGE = 100;
 const moment = formatted({ dateStyle: "medium", timeStyle: "short" });
 
 /**
- * Read all of it, and let the browser save it.
+ * Load the complete history and save it as a download.
  * @param {Api} api
  * @param {{user: string, displayName: string}} person whose conversation it is
  */
@@ -36,5 +36,5 @@ export async function download(api, { user, displayName }) {
   link.href = address;
   link.download = `${say("service.name")}.txt`;
   link.click();
-  setTimeout(() => URL.revokeObjectURL(address), 60_000); // a browser reads it when it likes
+  setTimeout(() => URL.revokeObjectURL(address), 60_000); // the browser may read it later
 }

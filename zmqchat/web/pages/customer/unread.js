@@ -1,6 +1,6 @@
 /**
- * What of the desk's messages a customer has not read, by watermarks: whatever comes twice, late or
- * in another order, the number is the same.
+ * Counts the desk's messages above the customer's read mark. Duplicate, late and reordered events
+ * do not affect the count.
  */
 
 export class Unread {
@@ -27,7 +27,7 @@ export class Unread {
     if (sender === this.#desk && seq > this.#readUpTo) this.#seqs.add(seq);
   }
 
-  /** @param {number} seq what the customer has read, in whichever tab */
+  /** @param {number} seq the customer's read mark, from any tab */
   read(seq) {
     this.#readUpTo = Math.max(this.#readUpTo, seq);
     for (const one of this.#seqs) if (one <= this.#readUpTo) this.#seqs.delete(one);

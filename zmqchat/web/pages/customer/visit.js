@@ -1,8 +1,8 @@
 /**
- * Tells the desk where this customer is, and what the page around the chat says of them.
+ * Reports the customer's current page, and the details provided by the host, to the desk.
  *
- * What is sent of a page is its title and address, without the query; of the browser its name,
- * language and time zone. Where nodes.yaml says `visits: false`, none of it is.
+ * A visit consists of the page's title and URL (without the query) and the browser's name, language
+ * and time zone. None of this is sent if nodes.yaml has `visits: false`.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./host.js").Who} Who
@@ -17,7 +17,7 @@ const SHORT = 64; // characters
 const MOST_TITLE = 200;
 const MOST_ADDRESS = 1000;
 
-/** What a site's page says, if there is one around this. */
+/** State and hooks of the host page. The defaults apply without a host. */
 export const around = {
   /** @type {Who | null} */
   who: null,
@@ -25,13 +25,13 @@ export const around = {
   place: async () => ({ title: "", address: "" }),
   /** @type {(problem: Refused) => void} */
   complain: () => {},
-  /** It says something new. */
+  /** Called when the host's user or location changes. */
   changed: () => {},
-  /** Nodes do not take the identity any more that they gave for its token. */
+  /** Called when nodes no longer accept the identity issued for the site's token. */
   outlived: () => {},
 };
 
-/** @type {readonly [RegExp, string][]} the first that fits; each also names those before it */
+/** @type {readonly [RegExp, string][]} first match wins, since user agents name several */
 const BROWSERS = Object.freeze([
   [/MicroMessenger/, "WeChat"],
   [/Edg(e|A|iOS)?\//, "Edge"],
@@ -59,13 +59,13 @@ export class Visit {
   #onEmail;
   #isWanted = metaContent("zmqchat-visits") === "yes";
   #told = "";
-  /** @type {Who | null} whose facts were told */
+  /** @type {Who | null} the user whose details were last sent */
   #toldOf = null;
 
   /**
    * @param {Api} api
    * @param {string} user
-   * @param {(email: string) => void} onEmail by which the desk can reach the customer, "" for none
+   * @param {(email: string) => void} onEmail gets the e-mail address on record, or ""
    */
   constructor(api, user, onEmail) {
     this.#api = api;
@@ -73,7 +73,7 @@ export class Visit {
     this.#onEmail = onEmail;
   }
 
-  /** Tell what is new since the last time; the first time learn how the desk reaches them, too. */
+  /** Send the details if they have changed. The response includes the e-mail address. */
   async tell() {
     const visit = this.#isWanted ? visitOf(await around.place()) : undefined;
     const { who } = around;
@@ -88,7 +88,7 @@ export class Visit {
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
       if (error instanceof Refused) around.complain(error);
-      else [this.#told, this.#toldOf] = ["", null]; // the next time will do
+      else [this.#told, this.#toldOf] = ["", null]; // retry with the next report
     }
   }
 }

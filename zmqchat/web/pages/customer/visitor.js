@@ -1,9 +1,9 @@
 /**
- * How a customer comes in where accounts are kept: with the identity that a node once gave this
- * browser, or with a new one.
+ * Customer sign-in when the cluster uses accounts: reuses the stored identity or requests a new
+ * one.
  *
- * The page keeps the identity itself, and in a cookie that its node sets: Safari deletes what scripts
- * have stored after seven days without a visit. In a frame on another site there is no such cookie.
+ * The identity is in browser storage and also in a cookie set by the node, because Safari deletes
+ * script storage after seven days without a visit. Cross-site frames have no such cookie.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/credentials.js").Credentials} Credentials
@@ -18,7 +18,7 @@ import { ofBrowser } from "../ui/storage.js";
 
 const IDENTITY = "zmqchat-identity";
 const DROPPED = "zmqchat-identity-dropped"; // the cookie must not bring it back
-const FRAMED = "/chat"; // the page whose address names a site that there is
+const FRAMED = "/chat"; // only on this page is the `site` parameter validated
 const RENEWED_AFTER_MS = 30 * 24 * 3600 * 1000;
 
 export class VisitorDoor {
@@ -30,8 +30,8 @@ export class VisitorDoor {
   /**
    * @param {Api} api
    * @param {Credentials} credentials
-   * @param {(user: string | undefined) => void} onReplaced another tab became somebody else, or
-   *   nobody: what this one has of its user is not for who comes next
+   * @param {(user: string | undefined) => void} onReplaced another tab changed or removed the
+   *   identity; the previous user's data must be cleared
    */
   constructor(api, credentials, onReplaced) {
     this.#api = api;
@@ -43,12 +43,12 @@ export class VisitorDoor {
     });
   }
 
-  /** Who came in before, if anybody did. */
+  /** The returning customer, or null. */
   get known() {
     return this.#identity;
   }
 
-  /** Come back by the cookie if this page's storage was emptied. */
+  /** Restore the identity from the cookie if storage was cleared, or set a missing cookie. */
   async comeBack() {
     if (ofBrowser.isElsewhere) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";
@@ -61,20 +61,20 @@ export class VisitorDoor {
   }
 
   /**
-   * Keep the identity from running out.
-   * @throws {Refused} if it is not good any more
+   * Renew the identity before it expires.
+   * @throws {Refused} if it is no longer valid
    */
   async renew() {
     if (this.#identity === null || Date.now() < this.#identity.renewAt) return;
     try {
       this.#keep(await this.#api.renewedIdentity());
     } catch (error) {
-      if (!(error instanceof Unreachable)) throw error; // else the next time will do
+      if (!(error instanceof Unreachable)) throw error; // if unreachable, retry on the next load
     }
   }
 
   /**
-   * Come in as somebody new.
+   * Sign in as a new visitor.
    * @param {string} displayName
    * @throws {Refused | Unreachable}
    */
@@ -85,7 +85,7 @@ export class VisitorDoor {
   }
 
   /**
-   * Be called something else from now on.
+   * Change the display name.
    * @param {string} displayName
    * @throws {Refused | Unreachable}
    */
@@ -93,7 +93,7 @@ export class VisitorDoor {
     return this.#keep(await this.#api.renewedIdentity(displayName));
   }
 
-  /** @returns {Promise<void>} when the cookie is gone as well */
+  /** @returns {Promise<void>} resolves once the cookie is deleted too */
   async forget() {
     this.#identity = null;
     this.#credentials.bear("");
@@ -112,7 +112,7 @@ export class VisitorDoor {
       return await this.#api.visitorCookie(act);
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
-      return null; // the page has the identity itself, and tries again when it is loaded
+      return null; // the cookie is only a backup; retry on the next load
     }
   }
 
@@ -136,7 +136,7 @@ export class VisitorDoor {
 }
 
 /**
- * Let whoever an identity is for be known from now on.
+ * Store an identity with its renewal time.
  * @param {Identity} identity
  * @returns {Kept}
  */
@@ -148,7 +148,7 @@ export function keepIdentity({ token, user, displayName, expiresAt }) {
   return identity;
 }
 
-/** @returns {Kept | null} what this browser keeps */
+/** @returns {Kept | null} */
 export function kept() {
   try {
     const { token, user, displayName, renewAt } = JSON.parse(ofBrowser.recall(IDENTITY));
@@ -157,6 +157,6 @@ export function kept() {
     return whole && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
-    return null; // nothing is kept, or another program left it there
+    return null; // missing or malformed
   }
 }

@@ -1,19 +1,19 @@
 /**
- * Signing in and out at the node that served this page: it alone knows the cookie.
+ * Sign-in and sign-out at the node that served this page, the only one that receives the cookie.
  *
  * @typedef {import("./protocol.js").Account} Account
  */
 
 import { ask } from "./rest.js";
 
-// Checking a password takes its time on purpose, and a node may have to check others first.
+// Password hashing is deliberately slow, and other sign-ins may be queued.
 const SIGN_IN_DEADLINE_MS = 20_000;
 
 const SIGN_IN = "/sign-in";
 
 /**
- * @returns {Promise<Account>} who is signed in here
- * @throws {import("./rest.js").Refused} if nobody is
+ * @returns {Promise<Account>} the signed-in account
+ * @throws {import("./rest.js").Refused} if not signed in
  */
 export async function whoIsSignedIn() {
   return (await askHere({ path: "/api/me" })).data;
@@ -22,7 +22,7 @@ export async function whoIsSignedIn() {
 /**
  * @param {{name: string, password: string} | {link: string}} proof
  * @returns {Promise<Account>}
- * @throws {import("./rest.js").Refused} if it proves nothing
+ * @throws {import("./rest.js").Refused} if the credentials are invalid
  */
 export async function signIn(proof) {
   const question = { path: "/api/sign-in", body: proof, deadlineMs: SIGN_IN_DEADLINE_MS };
@@ -32,7 +32,7 @@ export async function signIn(proof) {
 /**
  * @param {Account} account that has no password yet
  * @param {{password: string, displayName: string}} wanted
- * @throws {import("./rest.js").Refused} if the password is none
+ * @throws {import("./rest.js").Refused} if the password is not acceptable
  */
 export async function setFirstPassword({ xsrf }, wanted) {
   const question = { path: "/api/me", body: wanted, deadlineMs: SIGN_IN_DEADLINE_MS };
@@ -45,9 +45,9 @@ export async function signOut(xsrf) {
 }
 
 /**
- * Go to the page where agents sign in, and come back here afterwards. This page is not kept: nobody
- * is to see it by going back.
- * @param {boolean} [isDisabled] whether the account may not be used any more
+ * Redirect to the sign-in page, which returns here afterwards. Replaces the history entry, so that
+ * Back cannot reveal this page.
+ * @param {boolean} [isDisabled] whether the account is disabled
  */
 export function goToSignIn(isDisabled = false) {
   const next = `?next=${encodeURIComponent(location.pathname)}`;

@@ -1,5 +1,5 @@
 /**
- * REST, asked of any node that answers.
+ * REST client with failover between nodes.
  *
  * @typedef {import("./protocol.js").Message} Message
  * @typedef {import("./protocol.js").Head} Head
@@ -25,7 +25,7 @@ import { Limited, NO_PROOF, Refused, TooSlow, Unreachable, ask } from "./rest.js
 const HISTORY_PAGE = 100;
 const LIST_PAGE = 500;
 const HITS_PAGE = 30;
-const SEARCH_DEADLINE_MS = 15_000; // a node searches for one after another
+const SEARCH_DEADLINE_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
   #nodes;
@@ -50,9 +50,9 @@ export class Api {
   }
 
   /**
-   * Become a visitor whom nobody knows yet.
+   * Create an identity for a new visitor.
    * @param {string} displayName
-   * @param {string} [site] on whose pages they are
+   * @param {string} [site] the site being visited
    * @returns {Promise<Identity>}
    */
   async newIdentity(displayName, site) {
@@ -61,8 +61,8 @@ export class Api {
   }
 
   /**
-   * Become somebody whom a site vouches for.
-   * @param {string} token the site's
+   * Exchange a site's token for an identity.
+   * @param {string} token signed by the site
    * @returns {Promise<Identity>}
    */
   async vouchedIdentity(token) {
@@ -72,7 +72,7 @@ export class Api {
 
   /**
    * Get a fresh token for the same visitor.
-   * @param {string} [displayName] another name than before
+   * @param {string} [displayName] a new display name
    * @returns {Promise<Identity>}
    */
   async renewedIdentity(displayName) {
@@ -80,7 +80,7 @@ export class Api {
   }
 
   /**
-   * Keep the visitor's identity in a cookie of the page's own node, use it, or drop it.
+   * Set, read or delete the identity cookie at the node that served the page.
    * @param {"keep" | "use" | "drop"} act
    * @returns {Promise<Identity | null>} for `use`
    */
@@ -91,11 +91,11 @@ export class Api {
   }
 
   /**
-   * Tell the desk of oneself.
+   * Update the customer's own details.
    * @param {string} user
    * @param {object} body
-   * @returns {Promise<{email: string, ignored?: string[]}>} the e-mail address that the desk has now,
-   *   "" for none, and what is wrong with each fact that was left out
+   * @returns {Promise<{email: string, ignored?: string[]}>} the e-mail address on record (or "")
+   *   and the reason for each ignored field
    */
   async tellOfCustomer(user, body) {
     return (await this.#ask({ path: `/api/customers/${encodeURIComponent(user)}`, body })).data;
@@ -103,7 +103,7 @@ export class Api {
 
   /**
    * @param {string} user
-   * @returns {Promise<import("./protocol.js").Details>} what is known beside the messages
+   * @returns {Promise<import("./protocol.js").Details>}
    */
   async customer(user) {
     return (await this.#ask({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
@@ -131,9 +131,10 @@ export class Api {
   }
 
   /**
-   * Read all names online from one node: only its own list goes with its numbered changes.
+   * List all online users from one node, since list versions are specific to a node.
    * @param {string} node
-   * @returns {Promise<import("../desk/presence.js").OnlineList>} the version of the oldest part
+   * @returns {Promise<import("../desk/presence.js").OnlineList>} with the lowest version of any
+   *   page
    */
   async online(node) {
     const names = [];
@@ -155,8 +156,8 @@ export class Api {
   }
 
   /**
-   * Read a page of the list of conversations, the newest first, or of those who wait, the longest
-   * first, or of one's own that are not done.
+   * Read a page of conversations: all (newest first), waiting (longest wait first), or the agent's
+   * own open ones.
    * @param {string | undefined} before the cursor of the last row that is known
    * @param {number} limit
    * @param {"all" | "waiting" | "mine"} [list]
@@ -169,10 +170,10 @@ export class Api {
   }
 
   /**
-   * Take a case, give it away, end or reopen it.
+   * Take, assign, close or reopen a case.
    * @param {string} conversation
-   * @param {{act: string, to?: string, seen: string | null, seq?: number}} body `seen`: whose it
-   *   is, and `seq`: which message is the newest, as far as this page knows
+   * @param {{act: string, to?: string, seen: string | null, seq?: number}} body `seen` is the
+   *   assignee and `seq` the newest message, as known to this page
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async act(conversation, body) {
@@ -204,32 +205,32 @@ export class Api {
 
   /**
    * Save a reply; one without any text is deleted.
-   * @param {Reply & {insteadOf?: string}} reply `insteadOf`: the name it had
+   * @param {Reply & {insteadOf?: string}} reply `insteadOf`: its previous name
    */
   async saveReply(reply) {
     await this.#ask({ path: "/api/replies", body: reply });
   }
 
-  /** @returns {Promise<Colleague[]>} everybody who works at the desk */
+  /** @returns {Promise<Colleague[]>} all team members */
   async team() {
     return (await this.#ask({ path: "/api/team" })).data;
   }
 
   /**
-   * @returns {Promise<{conversation: string, entry: CaseEntry}[]>} what colleagues assigned to this
-   *   agent, and notes that mention anybody, of the last week; the oldest first
+   * @returns {Promise<{conversation: string, entry: CaseEntry}[]>} last week's assignments to this
+   *   agent and notes with mentions, oldest first
    */
   async mentions() {
     return (await this.#ask({ path: "/api/team/mentions" })).data;
   }
 
-  /** @param {boolean} away whether this agent takes a break */
+  /** @param {boolean} away whether this agent is on a break */
   async setAway(away) {
     await this.#ask({ path: "/api/team", body: { away } });
   }
 
   /**
-   * Upload a file, whole, to whichever node takes it.
+   * Upload a file, starting over at the next node if one fails.
    * @param {import("./files.js").Parcel} parcel
    * @param {{onProgress: (part: number) => void, signal: AbortSignal}} watch
    */
@@ -256,10 +257,10 @@ export class Api {
   /**
    * Search all messages and customers.
    * @param {string} q
-   * @param {string} [before] the cursor where an earlier answer ended
+   * @param {string} [before] the cursor from the previous response
    * @returns {Promise<{hits: Hit[], customers: FoundCustomer[], displayNames: Names,
-   *   next: string | null, complete: boolean}>} the newest first; `complete` is false where some
-   *   cannot be found yet, and customers are on the first page only
+   *   next: string | null, complete: boolean}>} newest first; `complete` is false while some
+   *   messages are not indexed yet; customers are on the first page only
    */
   async search(q, before) {
     const answer = await this.#ask({
@@ -289,7 +290,7 @@ export class Api {
    * @template T
    * @param {(node: string) => Proof | null} proofFor
    * @param {(node: string, proof: Proof) => Promise<T>} attempt
-   * @param {AbortSignal} [signal] nobody wants it any more
+   * @param {AbortSignal} [signal] stops further attempts
    * @returns {Promise<T>}
    */
   async #tryAny(proofFor, attempt, signal) {
@@ -301,7 +302,7 @@ export class Api {
       try {
         return await attempt(node, proof);
       } catch (error) {
-        const isSame = error instanceof Limited || error instanceof TooSlow; // at every node
+        const isSame = error instanceof Limited || error instanceof TooSlow;
         if (isSame || signal?.aborted) throw error;
         if (error instanceof Unreachable) this.#nodes.failed(node);
         else if (this.#isOutlived(node, error)) failure = /** @type {Error} */ (error);

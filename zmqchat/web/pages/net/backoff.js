@@ -1,6 +1,6 @@
 /**
- * How long to wait before the next attempt: full jitter, so that a thousand pages that lost the
- * same node do not come back in the same moment.
+ * Exponential backoff with full jitter, so that pages that lost the same node do not all reconnect
+ * at once.
  */
 
 const FIRST_MS = 500;

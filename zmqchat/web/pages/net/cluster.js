@@ -1,5 +1,5 @@
 /**
- * What admins ask of the cluster. The node that served the page asks the others.
+ * Admin API for the cluster. The node that served the page queries the others.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").Question} Question
@@ -22,7 +22,7 @@
  * @property {string} name
  * @property {string} url
  * @property {string} since ISO 8601
- * @property {NodeStatus | null} status null: it does not tell
+ * @property {NodeStatus | null} status null if the node did not report
  *
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
  *   | "busy" | "commits" | "deliveries" | "version" | "config"} TroubleKind
@@ -43,7 +43,7 @@
  * @property {string} since ISO 8601
  * @property {number} waitingBytes
  *
- * @typedef {object} Waiting Customers who wait for an answer.
+ * @typedef {object} Waiting Customers waiting for a reply.
  * @property {number} waiting
  * @property {number | null} longestMs
  */

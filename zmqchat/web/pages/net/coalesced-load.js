@@ -1,14 +1,14 @@
 /**
- * One reading at a time of something that may change while it is read.
+ * Runs one load at a time for data that may change while it is loading.
  *
- * A wish that comes during a reading is met by one more afterwards, since the answer under way may
- * be older than the wish. Where no node answers, it is tried again until one does.
+ * Requests made during a load trigger one more load afterwards, since the response in flight may be
+ * stale. A load is retried until a node responds.
  */
 
 import { TooSlow, Unreachable } from "./rest.js";
 
 const RETRY_MS = 2000;
-const SLOW_RETRY_MS = 20_000; // the database has enough to do
+const SLOW_RETRY_MS = 20_000; // back off while the database is overloaded
 
 export class Reading {
   #read;
@@ -22,8 +22,8 @@ export class Reading {
   }
 
   /**
-   * Read now, or once more after the reading under way.
-   * @throws {import("./rest.js").Refused} if a node refuses; whoever began the reading is told
+   * Load now, or again after the current load.
+   * @throws {import("./rest.js").Refused} to the caller that started the load, if a node refuses
    */
   async want() {
     this.#wanted = true;
@@ -36,7 +36,7 @@ export class Reading {
     }
   }
 
-  /** Nobody wants it any more. */
+  /** Prevent further loads and retries. */
   stop() {
     this.#stopped = true;
   }

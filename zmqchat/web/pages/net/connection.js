@@ -1,9 +1,10 @@
 /**
- * One WebSocket to some live node: finds an address, watches for signs of life, and moves on.
+ * A WebSocket to any live node, with address lookup, heartbeats and automatic reconnects.
  *
- * Knows WELCOME, DRAIN and PING only; all events go to `onEvent`. Never has two sockets, and never more
- * than one timer: each step replaces the timer of the step before. By what WELCOME calls `continue`
- * a node tells a page that comes back from somebody who logs in elsewhere; it is kept in memory only.
+ * Handles only WELCOME, DRAIN and PING itself; all events except the last two go to `onEvent`.
+ * There is at most one socket and one timer: each step replaces the previous timer. The `continue`
+ * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a login
+ * elsewhere.
  *
  * @typedef {import("./api.js").Api} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
@@ -26,8 +27,8 @@ import {
 
 const WELCOME_DEADLINE_MS = 5000;
 const ANSWER_DEADLINE_MS = 5000;
-const STEADY_MS = 5000; // a connection that lasted so long was a good one
-const MOST_NEW_TICKETS = 2; // in a row, each for one that let nobody in
+const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
+const MOST_NEW_TICKETS = 2; // consecutive retries after a rejected ticket
 
 export class Connection {
   #user;
@@ -41,15 +42,15 @@ export class Connection {
   #socket = null;
   /** @type {number | undefined} */
   #timer;
-  #attempt = 0; // which attempt is the present one; answers to older ones are ignored
+  #attempt = 0; // the current attempt; responses to older ones are ignored
   #failures = 0;
   #badTickets = 0;
   #onlineSince = 0;
   #awaitsAnswer = false;
   #pingIntervalMs = 0;
-  #draining = false; // told to go, and waiting for our turn
+  #draining = false; // received DRAIN and waiting to reconnect
   /** @type {string | null} */
-  #continue = null; // proves that the next connection goes on with the last one's login
+  #continue = null; // proves that the next connection continues the same login
 
   /**
    * @param {object} parts
@@ -67,7 +68,7 @@ export class Connection {
     this.#onState = onState;
   }
 
-  /** Connect, and stay connected until `stop` or until a node closes for good. */
+  /** Connect, and stay connected until `stop` or a terminal close code. */
   start() {
     this.#failures = 0;
     this.#badTickets = 0;
@@ -75,9 +76,9 @@ export class Connection {
   }
 
   /**
-   * Disconnect and stay away; whoever starts again logs in anew.
-   * @param {string} cause code of a close or of a refusal, or a word of the page's own
-   * @param {string} text what the node says of it, if anything
+   * Disconnect without reconnecting. The next `start` is a new login.
+   * @param {string} cause a close code, an error code, or a reason defined by the page
+   * @param {string} text the node's explanation, if any
    */
   stop(cause, text = "") {
     this.#leave();
@@ -85,7 +86,7 @@ export class Connection {
     this.#enter({ name: "closed", cause, text });
   }
 
-  /** The page or the network woke up: try now instead of waiting, or see whether the node lives. */
+  /** Reconnect immediately, or ping if online. Call when the page or the network wakes up. */
   nudge() {
     if (this.#state.name === "waiting" || this.#draining) this.#connect();
     else if (this.#state.name === "online" && !this.#awaitsAnswer) this.#ping();
@@ -130,7 +131,7 @@ export class Connection {
   #received(event) {
     if (event.key === KEY.DRAIN) return this.#drained(event.data);
     if (event.key === KEY.WELCOME) this.#welcomed(event.data);
-    if (this.#awaitsAnswer) this.#pingLater(); // whatever came is a sign of life
+    if (this.#awaitsAnswer) this.#pingLater(); // any event counts as a heartbeat
     if (event.key !== KEY.PING) this.#onEvent(event);
   }
 
@@ -146,7 +147,7 @@ export class Connection {
   }
 
   /**
-   * The node leaves: move to the one it names, when our turn has come.
+   * Move from a draining node to the suggested one after the given delay.
    * @param {{url: string, afterMs: number}} drain
    */
   #drained({ url, afterMs }) {
@@ -202,7 +203,7 @@ export class Connection {
     this.#later(() => this.#connect(), delayMs);
   }
 
-  /** Drop the socket, the timer, and the answer that may still be under way. */
+  /** Drop the socket and the timer, and ignore any pending address lookup. */
   #leave() {
     this.#attempt += 1;
     this.#draining = false;

@@ -1,9 +1,9 @@
 /**
- * What this page shows a node to prove who asks: nothing where names are trusted, a visitor's
- * identity, or an agent's sign-in.
+ * Chooses the credentials for a request: none in open mode, a visitor's identity, or an agent's
+ * sign-in.
  *
- * A cookie is for the page's own node alone. What other nodes are shown is a bearer token, which
- * an agent's page is given by WELCOME and keeps in memory only.
+ * The cookie works only at the node that served the page. Other nodes get a bearer token, which an
+ * agent's page receives in WELCOME and holds in memory only.
  *
  * @typedef {import("./rest.js").Proof} Proof
  */
@@ -15,19 +15,19 @@ export class Credentials {
   #bearer = "";
   #xsrf = "";
 
-  /** @param {boolean} needed false where every name is trusted */
+  /** @param {boolean} needed false in open mode */
   constructor(needed) {
     this.#needed = needed;
   }
 
-  /** @param {string} token an identity, or an agent's renewal */
+  /** @param {string} token an identity token or an agent's renewal token */
   bear(token) {
     this.#bearer = token;
   }
 
   /**
-   * The page's own node knows the user by a cookie.
-   * @param {string} xsrf what goes with it
+   * Use the sign-in cookie at the node that served the page.
+   * @param {string} xsrf the matching XSRF token
    */
   haveCookie(xsrf) {
     this.#xsrf = xsrf;
@@ -35,7 +35,7 @@ export class Credentials {
 
   /**
    * @param {string} origin of a node
-   * @returns {Proof | null} null if this page has nothing that this node would take
+   * @returns {Proof | null} null if there are no credentials for this node
    */
   for(origin) {
     if (!this.#needed) return NO_PROOF;
@@ -47,9 +47,9 @@ export class Credentials {
   }
 
   /**
-   * A node did not take what it was shown.
+   * Drop a bearer token that a node rejected, if the cookie can be used instead.
    * @param {string} origin
-   * @returns {boolean} whether there is another way: a renewal may be too old, and the cookie good
+   * @returns {boolean} whether to try other nodes: the cookie may outlive the renewal token
    */
   outlivedAt(origin) {
     if (!this.#xsrf || origin === location.origin) return false;

@@ -1,6 +1,5 @@
 /**
- * What went wrong, in words that a person can use. The server's own words are for those who read
- * its log; they are shown only where the pages have none.
+ * User-facing error messages. The server's texts are meant for operators and are only a fallback.
  */
 
 import { Limited, Refused, TooSlow, Unreachable } from "./rest.js";
@@ -9,7 +8,7 @@ import { say, sayIfKnown } from "../i18n.js";
 const INVALID = "bad_argument";
 
 /**
- * @param {unknown} error of a question over REST; others are thrown on
+ * @param {unknown} error a REST error; anything else is rethrown
  * @returns {string}
  */
 export function failureWords(error) {
@@ -25,19 +24,19 @@ export function failureWords(error) {
 
 /**
  * @param {string} code
- * @param {string} text what the server says
+ * @param {string} text the server's error text
  */
 export function refusalWords(code, text) {
   const words = sayIfKnown(`refused.${code}`);
   if (code !== INVALID || words === null) return words ?? text;
-  const field = /(\w+): expected/.exec(text)?.[1]; // the first that the server names
+  const field = /(\w+): expected/.exec(text)?.[1]; // the first invalid field
   return sayIfKnown(`refused.${code}.${field}`) ?? (text ? `${words}: ${text}` : words);
 }
 
 /**
- * Say why a connection ended for good.
- * @param {string} cause a code of the close, or of a refusal
- * @param {string} text what the server says, if anything
+ * Explain why a connection closed permanently.
+ * @param {string} cause a close code or an error code
+ * @param {string} text the server's explanation, if any
  */
 export function closeWords(cause, text) {
   const known = sayIfKnown(`closed.${cause}`) ?? sayIfKnown(`refused.${cause}`);

@@ -1,15 +1,15 @@
 /**
- * Files on their way to one node, and back.
+ * Uploads files to one node and downloads them.
  *
- * They fail as questions do, by the classes of rest.js. An upload is an XMLHttpRequest, since that
- * alone tells how much of it has gone.
+ * Throws the error classes of rest.js. Uploads use XMLHttpRequest because fetch reports no
+ * progress.
  *
  * @typedef {import("./rest.js").Proof} Proof
  * @typedef {import("./protocol.js").SentFile} SentFile
  *
- * @typedef {object} Parcel A file that is to be uploaded.
+ * @typedef {object} Parcel
  * @property {string} conversation
- * @property {string} uploader the account it is sent by, for nodes that trust every name
+ * @property {string} uploader the sender's account, needed in open mode
  * @property {File} file
  * @property {string} type
  */
@@ -19,14 +19,14 @@ import { Unreachable, answerOf } from "./rest.js";
 
 const FIRST_ANSWER_MS = 10_000;
 const WHOLE_ANSWER_MS = 120_000;
-const STALLED_MS = 30_000; // an upload of which nothing more goes is on a line that is dead
+const STALLED_MS = 30_000; // abort an upload that makes no progress for this long
 
 /**
  * @param {string} node origin
  * @param {Proof} proof
  * @param {Parcel} parcel
- * @param {{onProgress: (part: number) => void, signal: AbortSignal}} watch part from 0 to 1
- * @returns {Promise<SentFile>} as the node keeps it
+ * @param {{onProgress: (part: number) => void, signal: AbortSignal}} watch progress is from 0 to 1
+ * @returns {Promise<SentFile>} as stored by the node
  */
 export function upload(node, proof, parcel, { onProgress, signal }) {
   return new Promise((resolve, reject) => {
@@ -111,7 +111,7 @@ function answered(node, request) {
 }
 
 /**
- * Read those headers that may be read; asking for another one would be complained about.
+ * Return the exposed headers. Requesting an unexposed one by name would log a console error.
  * @param {XMLHttpRequest} request
  */
 function headersOf(request) {
@@ -120,7 +120,7 @@ function headersOf(request) {
 }
 
 /**
- * Do something when nothing is heard for a while.
+ * Run an action after a period of inactivity.
  * @param {number} delayMs
  * @param {() => void} action
  */

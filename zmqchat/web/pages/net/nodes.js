@@ -1,5 +1,5 @@
 /**
- * Which nodes this page knows, the most promising first.
+ * The known nodes, in the order to try them.
  *
  * A node that failed goes to the end and is never forgotten: it may come back.
  */
@@ -26,7 +26,7 @@ export class NodeList {
     this.#origins = [...this.#origins.filter((other) => other !== origin), origin];
   }
 
-  /** @returns {string[]} a copy, safe to walk while nodes fail */
+  /** @returns {string[]} a copy, safe to iterate while the order changes */
   inOrder() {
     return [...this.#origins];
   }

@@ -1,8 +1,8 @@
 /**
- * One RESUME that a page waits for: whether an answer is due, and what to do if none comes.
+ * Tracks a pending RESUME request and its timeout.
  *
- * A question dies with its connection. Each thing heard of it gives the node more time, since what
- * was missed comes as fast as the page can take it.
+ * The request ends with its connection. Each replayed message extends the timeout, because the
+ * replay runs only as fast as the page can receive it.
  */
 
 const ANSWER_DEADLINE_MS = 10_000;
@@ -15,21 +15,21 @@ export class Asking {
 
   /**
    * @param {(event: object) => boolean} send false if there is no connection
-   * @param {() => void} onSilence no answer came
+   * @param {() => void} onSilence
    */
   constructor(send, onSilence) {
     this.#send = send;
     this.#onSilence = onSilence;
   }
 
-  /** Whether an answer is due. */
+  /** Whether a reply is outstanding. */
   get waits() {
     return this.#timer !== undefined;
   }
 
   /**
    * @param {object} event
-   * @returns {boolean} false if there is no connection to ask on
+   * @returns {boolean} false if there is no connection
    */
   ask(event) {
     this.stop();
@@ -38,12 +38,12 @@ export class Asking {
     return sent;
   }
 
-  /** Something came that belongs to the answer. */
+  /** Restart the timeout after receiving part of the reply. */
   heard() {
     if (this.waits) this.#wait();
   }
 
-  /** The answer is here, or is not wanted any more. */
+  /** Stop waiting for the reply. */
   stop() {
     clearTimeout(this.#timer);
     this.#timer = undefined;

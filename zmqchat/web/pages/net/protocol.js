@@ -1,11 +1,11 @@
 /**
- * The words of the client protocol `zmqchat.v1` that this page and a node share.
+ * Types and constants of the client protocol `zmqchat.v1`.
  *
- * The numbers agree with zmqchat/protocol/client_events.py and zmqchat/errors.py; a test compares them.
+ * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
  * @typedef {object} Message One stored message, as key 3 and the history carry it.
  * @property {string} id
- * @property {number} seq 1, 2, 3 … in the conversation, without holes
+ * @property {number} seq 1, 2, 3 … in the conversation, without gaps
  * @property {string} conversation the customer's name
  * @property {string} sender
  * @property {string} receiver
@@ -14,9 +14,9 @@
  * @property {string} createTime ISO 8601
  * @property {string | null} clientId
  * @property {string} kind "text" or "file"
- * @property {SentFile} [file] only where there is one; `msg` is its name where nothing was written
+ * @property {SentFile} [file] the attachment; without a caption, `msg` is its name
  *
- * @typedef {object} SentFile A file that goes with a message.
+ * @typedef {object} SentFile A message's attachment.
  * @property {string} id "" while it is not uploaded
  * @property {string} name
  * @property {string} type
@@ -26,13 +26,13 @@
  * @property {string} node
  * @property {string[]} nodes urls of live nodes, the connected one first
  * @property {string} session
- * @property {string | null} continue proves that a connection goes on with this login
+ * @property {string | null} continue token for continuing this login after a reconnect
  * @property {string} user
  * @property {string} displayName
  * @property {"customer" | "agent" | "admin"} role
- * @property {string | null} renewal what an agent's page shows to any node, null for customers
+ * @property {string | null} renewal an agent's bearer token for any node, null for customers
  * @property {number} pingIntervalMs
- * @property {string} databaseEpoch which life of the database; seqs of another one mean nothing
+ * @property {string} databaseEpoch the database's incarnation; seqs are valid only within one
  * @property {number} time of the database, milliseconds since 1970
  *
  * @typedef {object} Ack `data` of ACK.
@@ -55,13 +55,13 @@
  *
  * @typedef {object} Resumed `data` of RESUME for one conversation.
  * @property {string} conversation
- * @property {number} upTo up to here the page has been sent all there is
- * @property {boolean} complete false if the conversation is to be loaded anew
+ * @property {number} upTo all messages up to this seq have been sent
+ * @property {boolean} complete false if the conversation must be reloaded
  *
  * @typedef {object} Changed `data` of RESUME for the desk.
  * @property {ChangedHead[]} heads
- * @property {number} time what to ask from the next time
- * @property {boolean} complete false if the list is to be read anew
+ * @property {number} time the `since` for the next request
+ * @property {boolean} complete false if the list must be reloaded
  *
  * @typedef {object} ChangedHead A conversation with newer messages.
  * @property {string} conversation
@@ -71,30 +71,30 @@
  * @property {string} updatedAt ISO 8601
  * @property {Case} case
  *
- * @typedef {object} Case How a conversation is handled; of two the higher version is right.
+ * @typedef {object} Case A conversation's handling state; the higher version wins.
  * @property {"open" | "done"} status
- * @property {string | null} waitingSince ISO 8601, when the customer wrote first since the last answer
+ * @property {string | null} waitingSince ISO 8601, time of the first unanswered message
  * @property {string | null} assignee the agent's account
  * @property {number} version
- * @property {number} entries how many there are
+ * @property {number} entries number of case entries
  * @property {boolean} urgent
  *
- * @typedef {object} CaseEntry Something that an agent did with a case, or noted for colleagues.
+ * @typedef {object} CaseEntry An action on a case, or an internal note.
  * @property {number} id
  * @property {"take" | "give" | "give_back" | "done" | "reopen" | "wait" | "block" | "unblock" | "urgent" | "not_urgent" | "note" | "good" | "bad"} kind
  * @property {string} author the account
  * @property {string} agent its display name
- * @property {string | null} to whom the case was given to
+ * @property {string | null} to the new assignee
  * @property {string} msg
  * @property {string} createTime
  *
  * @typedef {object} CaseChange `data` of CASE.
  * @property {string} conversation
  * @property {Case} case
- * @property {CaseEntry | null} entry that has changed it, if one did
+ * @property {CaseEntry | null} entry the entry that caused the change, if any
  *
  * @typedef {object} Rated `data` of RATE.
- * @property {boolean} mayRate whether the customer may rate the conversation, or change that
+ * @property {boolean} mayRate whether the customer may give or change a rating
  * @property {"good" | "bad" | null} rating so far
  * @property {string} msg
  *
@@ -103,38 +103,38 @@
  * @property {string} msg
  * @property {string} createTime
  *
- * @typedef {object} Figures What is counted by agent, site or day.
+ * @typedef {object} Figures Counts for one agent, site or day.
  * @property {string} name
  * @property {number} conversations
  * @property {number} answers
  * @property {number} good
  * @property {number} bad
  *
- * @typedef {object} Numbers How a team answers, in a span of days.
+ * @typedef {object} Numbers Response statistics for a range of days.
  * @property {number} waiting now
  * @property {number | null} longestMs
- * @property {number | null} medianMs from the first message that waited to its answer
- * @property {number | null} mostMs 90 % were answered within it
+ * @property {number | null} medianMs from the first unanswered message to the reply
+ * @property {number | null} mostMs 90th percentile
  * @property {number} unanswered
  * @property {Figures} total
  * @property {Figures[]} agents
  * @property {Figures[]} sites
  * @property {Figures[]} days
  * @property {Names} displayNames
- * @typedef {object} Facts What a site says of its user.
+ * @typedef {object} Facts Details that a site provides about its user.
  * @property {string} [email]
  * @property {Record<string, string>} [fields]
  *
- * @typedef {object} Details What was told of a customer beside the messages.
+ * @typedef {object} Details A customer's profile.
  * @property {boolean} blocked
- * @property {string} [email] which the customer left
+ * @property {string} [email] entered by the customer
  * @property {Partial<Record<VisitPart, string>>} [visit]
- * @property {Facts} [said] by a page, which proves nothing
- * @property {Facts} [proven] by a token of the site
+ * @property {Facts} [said] provided by the page, unverified
+ * @property {Facts} [proven] verified by the site's token
  *
  * @typedef {"title" | "address" | "site" | "language" | "browser" | "system" | "timeZone"} VisitPart
  *
- * @typedef {object} Reply An answer that is given often.
+ * @typedef {object} Reply A saved reply.
  * @property {string} name
  * @property {string} en "" where there is none in that language
  * @property {string} zh
@@ -145,16 +145,16 @@
  * @property {"agent" | "admin" | "bot"} role
  * @property {boolean} here
  *
- * @typedef {object} PresenceChange OPEN or CLOSE; its fields stand beside the key.
+ * @typedef {object} PresenceChange OPEN or CLOSE; the fields are next to `key`, not in `data`.
  * @property {string[]} opened
  * @property {string[]} closed
  * @property {string[]} unknown users of nodes that may be dead
  * @property {Names} [displayNames]
  * @property {number} online
- * @property {number} listVersion up by one with each change, counted by each node
+ * @property {number} listVersion per-node counter, incremented with each change
  *
  * @typedef {object} Erased `data` of ERASED.
- * @property {string | null} conversation to be dropped; null where the node cannot tell which
+ * @property {string | null} conversation the one to drop; null if the node does not know which
  *
  * @typedef {object} Head A row of the desk's list of conversations.
  * @property {string} conversation
@@ -166,13 +166,13 @@
  * @property {Case} case
  * @property {string} cursor
  *
- * @typedef {object} Standing How far a conversation goes, and how far it is read.
+ * @typedef {object} Standing A conversation's newest seq and read marks.
  * @property {string} conversation
  * @property {number} lastSeq
  * @property {number} customerReadSeq
  * @property {number} deskReadSeq
  *
- * @typedef {object} Hit What a search has found.
+ * @typedef {object} Hit A search result.
  * @property {Message} message
  * @property {string} conversation
  * @property {string} cursor
@@ -189,17 +189,17 @@
  * @property {string} displayName
  * @property {number} expiresAt milliseconds since 1970
  *
- * @typedef {object} Account Who is signed in by the cookie of a node.
+ * @typedef {object} Account The account signed in with a node's cookie.
  * @property {string} user
  * @property {string} role
  * @property {string} displayName
  * @property {boolean} hasPassword
- * @property {string} xsrf goes with every POST
+ * @property {string} xsrf must be sent with every POST
  */
 
 export const SUBPROTOCOL = "zmqchat.v1";
 
-/** Of a second subprotocol, which carries what WELCOME called `continue`. */
+/** Prefix of a second subprotocol that carries the `continue` token from WELCOME. */
 export const PROOF_PREFIX = "c.";
 
 export const KEY = Object.freeze({
@@ -224,15 +224,15 @@ export const KEY = Object.freeze({
   CUSTOMER: 19,
 });
 
-// A node that closes with one of these codes asks the page not to come back by itself.
+// After a close code in this range, the page must not reconnect automatically.
 export const FIRST_TERMINAL_CLOSE = 4500;
 export const LAST_TERMINAL_CLOSE = 4999;
 
 export const SIGN_IN_AGAIN = 4500;
 
 /**
- * What a page can do after a connection ended for good, by the cause: the code of the close, or of
- * a refusal.
+ * Classifies permanent disconnects by close code or error code, to decide what the page offers
+ * next.
  * @type {Readonly<Record<string, Ending>>}
  *
  * @typedef {"" | "elsewhere" | "signed-out" | "unknown" | "banned"} Ending
@@ -249,7 +249,7 @@ export const ENDINGS = Object.freeze({
 });
 
 /**
- * Replace halves of characters, which are not text and no node accepts.
+ * Replace lone surrogates, which nodes reject.
  * @param {string} text
  */
 export function wellFormed(text) {
@@ -257,7 +257,7 @@ export function wellFormed(text) {
 }
 
 /**
- * Tell whether a page closed with this code should connect again by itself.
+ * Return whether the page should reconnect automatically after this close code.
  * @param {number} code
  */
 export function mayReconnect(code) {

@@ -1,12 +1,12 @@
 /**
- * One question to one node over REST, and the four ways in which it can fail.
+ * Sends one REST request to one node. It can fail in four ways:
  *
- * `Refused`: a node understood and said no; every other node would say the same.
- * `Unreachable`: the node gave no usable answer; another one may, or this one later.
- * `Limited`: asked too often; every node would say so for a while.
- * `TooSlow`: it takes the database too long; the next node would only make it slower.
+ * `Refused`: the node rejected the request, and so would any other.
+ * `Unreachable`: no usable response; try another node, or retry later.
+ * `Limited`: too many requests; applies to every node for a while.
+ * `TooSlow`: the database query took too long; trying another node would only add load.
  *
- * @typedef {object} Proof What shows a node who asks.
+ * @typedef {object} Proof The credentials of a request.
  * @property {RequestCredentials} credentials whether the browser sends cookies
  * @property {Record<string, string>} headers
  *
@@ -15,8 +15,8 @@
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] makes it a POST
  * @property {number} [deadlineMs]
- * @property {string} [slowCode] of the refusal if no answer comes in time, where asking the next
- *   node would only make the database slower
+ * @property {string} [slowCode] on timeout, throw `Refused` with this code, so that failover does
+ *   not add database load
  */
 
 const ANSWER_DEADLINE_MS = 4000;
@@ -25,7 +25,7 @@ const TOO_MANY_REQUESTS = 429;
 export class Refused extends Error {
   /**
    * @param {string} message
-   * @param {string} code the stable word for what is wrong
+   * @param {string} code the stable error code
    */
   constructor(message, code) {
     super(message);
@@ -38,7 +38,7 @@ export class Unreachable extends Error {}
 export class Limited extends Unreachable {
   /**
    * @param {string} message
-   * @param {number} retryAfterS 0 where the node does not say
+   * @param {number} retryAfterS 0 without a Retry-After header
    */
   constructor(message, retryAfterS) {
     super(message);
@@ -48,14 +48,14 @@ export class Limited extends Unreachable {
 
 export class TooSlow extends Unreachable {}
 
-/** @type {Proof} of what everybody may ask */
+/** @type {Proof} for public endpoints */
 export const NO_PROOF = Object.freeze({ credentials: "omit", headers: {} });
 
 /**
  * @param {string} node origin
  * @param {Question} question
  * @param {Proof} proof
- * @returns {Promise<any>} the whole answer
+ * @returns {Promise<any>} the response body
  */
 export async function ask(node, question, proof) {
   const url = new URL(question.path, node);
@@ -67,12 +67,12 @@ export async function ask(node, question, proof) {
 }
 
 /**
- * Take an answer for what it is.
+ * Throw the matching error unless the response is successful.
  * @param {string} node origin
  * @param {number} status
  * @param {any} answer
  * @param {Headers} headers
- * @returns {any} the whole answer, if it is a good one
+ * @returns {any} the response body
  */
 export function answerOf(node, status, answer, headers) {
   if (answer.error === "query_timeout") throw new TooSlow(answer.msg);
@@ -88,7 +88,7 @@ export function answerOf(node, status, answer, headers) {
  * @param {URL} url
  * @param {Question} question
  * @param {Proof} proof
- * @returns {Promise<[Response, any]>} with the answer
+ * @returns {Promise<[Response, any]>} the response and its parsed body
  */
 async function fetched(url, question, { credentials, headers }) {
   const { body, deadlineMs = ANSWER_DEADLINE_MS, slowCode } = question;
@@ -108,7 +108,7 @@ async function fetched(url, question, { credentials, headers }) {
     if (slowCode !== undefined && deadline.signal.aborted) {
       throw new Refused(`${url.origin}: no answer in time`, slowCode);
     }
-    // Refused, cut off, too late or not JSON: in every case this node is of no use now.
+    // Connection refused or reset, timeout, or invalid JSON: this node is unusable for now.
     throw new Unreachable(`${url.origin}: ${error}`);
   } finally {
     clearTimeout(timer);

@@ -1,11 +1,10 @@
 /**
- * What admins ask of the accounts of the desk. Only the node that served the page is asked, since it
- * knows the cookie.
+ * Admin API for team accounts. Uses only the node that served the page, which receives the cookie.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").Question} Question
  *
- * @typedef {object} Colleague Somebody with an account of the desk.
+ * @typedef {object} Colleague A team member's account.
  * @property {string} user
  * @property {string} displayName
  * @property {"agent" | "admin" | "bot"} role
@@ -15,7 +14,7 @@
  *
  * @typedef {object} SignInLink
  * @property {string} user
- * @property {string} link what proves that it is them, once
+ * @property {string} link single-use sign-in token
  * @property {number} expiresAt milliseconds since 1970
  */
 
@@ -31,7 +30,7 @@ export class Staff {
     this.#credentials = credentials;
   }
 
-  /** @returns {Promise<Colleague[]>} by the name that is shown */
+  /** @returns {Promise<Colleague[]>} sorted by display name */
   read() {
     return this.#ask({ path: ACCOUNTS });
   }
@@ -54,7 +53,7 @@ export class Staff {
   }
 
   /**
-   * @param {string} user whose password is forgotten by this
+   * @param {string} user the account, whose password is reset
    * @returns {Promise<SignInLink>}
    */
   newLink(user) {

@@ -1,5 +1,5 @@
 /**
- * Says in words how the connection is, and what went wrong.
+ * Displays the connection status and errors.
  *
  * @typedef {import("./connection.js").State} State
  * @typedef {import("./protocol.js").Ending} Ending
@@ -19,7 +19,7 @@ const WORDS = {
   closed: ({ cause, text }) => say("status.closed", { reason: closeWords(cause, text) }),
 };
 
-/** @type {Readonly<Record<Ending, Key | null>>} what the button says that connects all the same */
+/** @type {Readonly<Record<Ending, Key | null>>} labels of the reconnect button */
 const AGAIN_WORDS = Object.freeze({
   "": "status.again",
   elsewhere: "status.use_here",
@@ -28,7 +28,7 @@ const AGAIN_WORDS = Object.freeze({
   banned: null,
 });
 
-/** @type {Readonly<Partial<Record<Ending, Key>>>} the same where users sign in */
+/** @type {Readonly<Partial<Record<Ending, Key>>>} overrides for pages with sign-in */
 const SIGN_IN_WORDS = Object.freeze({
   "signed-out": "status.sign_in",
   unknown: "status.sign_in",
@@ -45,11 +45,11 @@ export class StatusLine {
 
   /**
    * @param {object} parts
-   * @param {HTMLElement} parts.line says how the connection is
-   * @param {HTMLButtonElement} parts.again connects again, where the page does not by itself
-   * @param {HTMLElement} parts.problem says what went wrong
+   * @param {HTMLElement} parts.line shows the connection status
+   * @param {HTMLButtonElement} parts.again reconnects after a permanent disconnect
+   * @param {HTMLElement} parts.problem shows errors
    * @param {() => void} parts.onAgain
-   * @param {() => void} [parts.onSignIn] where users sign in
+   * @param {() => void} [parts.onSignIn] only on pages with sign-in
    */
   constructor({ line, again, problem, onAgain, onSignIn }) {
     this.#line = line;
@@ -72,17 +72,17 @@ export class StatusLine {
     if (state.name === "online") this.complain("");
   }
 
-  /** @param {string} text "" for nothing to complain about */
+  /** @param {string} text "" clears the error */
   complain(text) {
     setText(this.#problem, text);
   }
 
-  /** How the connection is. */
+  /** The connection status as text. */
   get words() {
     return WORDS[this.#state.name](this.#state);
   }
 
-  /** @returns {Ending | null} null while the page connects by itself */
+  /** @returns {Ending | null} null unless the connection is closed permanently */
   get #ending() {
     return this.#state.name === "closed" ? (ENDINGS[this.#state.cause] ?? "") : null;
   }

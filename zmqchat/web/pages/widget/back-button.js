@@ -10,23 +10,23 @@ class BackButton {
     });
   }
 
-  /** Whether the current entry of the history is the one that stands for the open chat. */
+  /** Whether the current history entry represents the open chat. */
   isHere() {
     return (history.state || {}).zmqchat === true;
   }
 
-  /** The site's own state is copied: routers take an entry without it for a foreign one. */
+  /** Push a history entry. Copy the site's state, or its router would not recognise the entry. */
   enter() {
     try {
       const state = Object.assign({}, history.state, { zmqchat: true });
       if (!this.isHere()) history.pushState(state, "");
       this.entered = true;
     } catch (_) {
-      // Browsers limit how often a page may do that, and some pages may not at all.
+      // Browsers rate-limit pushState, and some pages cannot use it at all.
     }
   }
 
-  /** The chat was closed in another way: leave no entry that does nothing. */
+  /** Remove the history entry if the chat was closed without Back. */
   leave() {
     if (this.entered && this.isHere()) history.back();
     this.entered = false;

@@ -1,4 +1,4 @@
-/** What the launcher says, and the frame until the chat is there. */
+/** Texts of the launcher and of the cover shown while the chat loads. */
 
 /** @type {Record<string, Record<string, string>>} */
 const WORDS = {

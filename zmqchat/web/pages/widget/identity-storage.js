@@ -1,4 +1,4 @@
-/** Storage of this page, or this script's own memory where the browser denies it. */
+/** The host page's storage, with an in-memory fallback if the browser denies access. */
 class Keeper {
   /**
    * @param {() => Storage} open may throw
@@ -22,11 +22,11 @@ class Keeper {
     return Object.assign(found, this.here);
   }
 
-  /** @param {string} key @param {string} text "" to forget */
+  /** @param {string} key @param {string} text "" deletes the key */
   put(key, text) {
     delete this.here[key];
     if (text && this.tried((storage) => storage.setItem(this.prefix + key, text))) return;
-    this.tried((storage) => storage.removeItem(this.prefix + key)); // or there was no room for it
+    this.tried((storage) => storage.removeItem(this.prefix + key)); // also if the storage is full
     if (text) this.here[key] = text;
   }
 

@@ -1,8 +1,7 @@
 /**
- * Reads what a site's tag or a call of `boot` says, as people type it.
+ * Leniently parses the settings from the script tag or a `boot` call.
  *
- * What is not understood is reported in the console and left out, so that the site's own settings in
- * nodes.yaml stay in use.
+ * Invalid values are logged to the console and ignored, so the site's settings in nodes.yaml apply.
  */
 
 const DARK = "(prefers-color-scheme: dark)";
@@ -16,7 +15,7 @@ const CHOICES = {
 
 /**
  * @param {Record<string, any>} given
- * @returns {Record<string, any>} with "" for what is to be as it is for the site
+ * @returns {Record<string, any>} "" means the site's default
  */
 function settingsOf(given) {
   /** @type {Record<string, any>} */
@@ -42,7 +41,7 @@ function hexOf(text) {
   if (digits) return `#${digits[1].length === 3 ? digits[1].replace(/./g, "$&$&") : digits[1]}`;
   const pen = /^[a-z]+$/.test(text) && make("canvas").getContext("2d");
   if (!pen) return "";
-  const unknown = "#010203"; // which has no name
+  const unknown = "#010203"; // sentinel: no named colour has this value
   pen.fillStyle = unknown;
   pen.fillStyle = text;
   return /^#/.test(pen.fillStyle) && pen.fillStyle !== unknown ? pen.fillStyle : "";
@@ -61,7 +60,7 @@ function dress(root, { colour, position, theme }) {
 /** @param {ShadowRoot} shadow @param {string} text */
 function addStyle(shadow, text) {
   try {
-    const sheet = new CSSStyleSheet(); // which no policy of the page forbids
+    const sheet = new CSSStyleSheet(); // allowed by any Content-Security-Policy
     sheet.replaceSync(text);
     shadow.adoptedStyleSheets = [sheet];
   } catch (_) {
@@ -77,13 +76,13 @@ function isLight(colour) {
   return 0.2126 * red ** 2.2 + 0.7152 * green ** 2.2 + 0.0722 * blue ** 2.2 > 0.183;
 }
 
-/** @param {Record<string, any>} known what the site says of its visitor */
+/** @param {Record<string, any>} known the argument of `identify` */
 function personOf({ id, name, token, email, fields }) {
-  const sent = JSON.parse(JSON.stringify(fields || {})); // what a message to the frame can have
+  const sent = JSON.parse(JSON.stringify(fields || {})); // make it safe for postMessage
   return { id: textOf(id), name: textOf(name), token: textOf(token), email: textOf(email), fields: sent };
 }
 
-/** @param {any} value @returns {string} "" for null, which sites write where they know nothing */
+/** @param {any} value @returns {string} "" for null, which sites pass for unknown values */
 function textOf(value) {
   return value === null || value === undefined ? "" : `${value}`.trim();
 }
