@@ -1,4 +1,4 @@
-"""Rules of single modules, run in the browser they are written for."""
+"""Unit tests of individual page modules, run in a browser."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ MESSAGES = "const some = (...seqs) => seqs.map((seq) => ({ seq, msg: `m${seq}` }
 
 
 def test_live_messages_and_history_merge(page: Page) -> None:
-    """What came live and again with the history is there once, in order."""
+    """A message received both live and from the history appears once, in order."""
     shown = run(
         page,
         "chat/conversation.js",
@@ -49,8 +49,8 @@ def test_live_messages_and_history_merge(page: Page) -> None:
     assert shown == [[0, True], [3, 4, 5, 6], 6, False, True]
 
 
-def test_a_hole_is_seen_and_filled(page: Page) -> None:
-    """A hole is open until the history was read; what the history lacks does not exist."""
+def test_gap_is_detected_and_filled(page: Page) -> None:
+    """A gap stays open until the history is loaded; a seq that it lacks does not exist."""
     shown = run(
         page,
         "chat/conversation.js",
@@ -69,8 +69,8 @@ def test_a_hole_is_seen_and_filled(page: Page) -> None:
     assert shown == [[2, True], [3, True], [8, False]]
 
 
-def test_what_was_missed_is_settled_or_loaded_anew(page: Page) -> None:
-    """An answer settles holes; where too much is missing the newest page replaces what was here."""
+def test_resume_closes_gaps_or_reloads(page: Page) -> None:
+    """If too much was missed, the newest page replaces the loaded messages."""
     shown = run(
         page,
         "chat/conversation.js",
@@ -80,7 +80,7 @@ def test_what_was_missed_is_settled_or_loaded_anew(page: Page) -> None:
         for (const message of some(4, 6)) c.add(message);
         c.resumed(5);
         const states = [[c.upTo, c.incomplete]];
-        c.loadAnew();
+        c.invalidate();
         c.add(some(900)[0]);
         states.push([c.loaded, c.messages.length]);
         c.addNewest(some(898, 899, 900), true, 900);
@@ -90,8 +90,8 @@ def test_what_was_missed_is_settled_or_loaded_anew(page: Page) -> None:
     assert shown == [[6, False], [False, 5], [900, False, True, [898, 899, 900]]]
 
 
-def test_the_desk_asks_what_changed(page: Page) -> None:
-    """The list is read once; later only changes are, from the time of the last answer on."""
+def test_desk_requests_only_changes_after_reconnect(page: Page) -> None:
+    """Each request starts at the time of the previous reply."""
     shown = run(
         page,
         "desk/changes.js",
@@ -121,8 +121,8 @@ def test_the_desk_asks_what_changed(page: Page) -> None:
     ]
 
 
-def test_presence_follows_one_nodes_changes(page: Page) -> None:
-    """Changes during a reading are put on top, older ones are not; a jump means reading again."""
+def test_presence_applies_changes_in_version_order(page: Page) -> None:
+    """Changes during a load are applied after it, stale ones are ignored, and a gap reloads."""
     shown = run(
         page,
         "desk/presence.js",
@@ -152,8 +152,7 @@ def test_presence_follows_one_nodes_changes(page: Page) -> None:
     assert shown == [[["bob", "cid"], [["cid", "unknown"]], last], 2]
 
 
-def test_unread_is_a_matter_of_watermarks(page: Page) -> None:
-    """An old list and a repeated event change nothing: marks only rise."""
+def test_unread_state_ignores_stale_and_duplicate_updates(page: Page) -> None:
     shown = run(
         page,
         "desk/roster.js",
@@ -174,8 +173,8 @@ def test_unread_is_a_matter_of_watermarks(page: Page) -> None:
     assert shown == [[False, False, True, True, False, False, False], ["ann"]]
 
 
-def test_answers_are_not_unread(page: Page) -> None:
-    """From any colleague, and from an event as well as from the list."""
+def test_desk_replies_do_not_count_as_unread(page: Page) -> None:
+    """Holds for replies by any agent, whether they arrive as events or with the list."""
     shown = run(
         page,
         "desk/roster.js",
@@ -195,8 +194,8 @@ def test_answers_are_not_unread(page: Page) -> None:
     assert shown == [1, 0, 0, 1, 2, 0]
 
 
-def test_who_is_not_in_the_whole_list_is_gone(page: Page) -> None:
-    """Unless they were heard of while it was read; a reading that was broken off drops nobody."""
+def test_full_reload_drops_missing_conversations(page: Page) -> None:
+    """Conversations active during the reload stay, and an aborted reload drops none."""
     shown = run(
         page,
         "desk/roster.js",
@@ -216,8 +215,8 @@ def test_who_is_not_in_the_whole_list_is_gone(page: Page) -> None:
     assert shown == [["ann", "bob", "cid"], ["dan", "cid"]]
 
 
-def test_what_each_node_is_shown(page: Page) -> None:
-    """The cookie is for the page's own node; a renewal that is too old leaves that way open."""
+def test_credentials_depend_on_the_node(page: Page) -> None:
+    """The cookie goes only to the page's node, and still works after the renewal token expires."""
     shown = run(
         page,
         "net/credentials.js",
@@ -227,13 +226,14 @@ def test_what_each_node_is_shown(page: Page) -> None:
             return proof && [proof.credentials, ...Object.keys(proof.headers)].join(" ");
         });
         const open = new m.Credentials(false), visitor = new m.Credentials(true);
-        visitor.bear("identity");
+        visitor.setBearerToken("identity");
         const agent = new m.Credentials(true);
         agent.haveCookie("xsrf");
         const states = [both(open), both(visitor), both(agent)];
-        agent.bear("renewal");
+        agent.setBearerToken("renewal");
         states.push(both(agent));
-        const ways = [agent.outlivedAt(here), agent.outlivedAt(there), visitor.outlivedAt(there)];
+        const ways = [agent.fallBackToCookie(here), agent.fallBackToCookie(there),
+            visitor.fallBackToCookie(there)];
         return [...states, ways, both(agent)];""",
     )
     cookie, bearer = "same-origin X-XSRF-Token", "omit Authorization"
@@ -247,8 +247,8 @@ def test_what_each_node_is_shown(page: Page) -> None:
     ]
 
 
-def test_no_row_moves_away_under_a_finger(page: Page) -> None:
-    """While a pointer is on a list who goes stays, and who comes stands last."""
+def test_list_order_is_frozen_under_the_pointer(page: Page) -> None:
+    """Removed rows stay and new rows are appended."""
     shown = run(
         page,
         "desk/stable-order.js",
@@ -292,8 +292,8 @@ def test_no_row_moves_away_under_a_finger(page: Page) -> None:
     ]
 
 
-def test_who_is_named_in_a_note(page: Page) -> None:
-    """By a whole name after an @; in Chinese other words may stand right beside it."""
+def test_mentions_match_complete_names(page: Page) -> None:
+    """Chinese names need no surrounding spaces."""
     notes = [
         "请@小王看一下",
         "@小王 ok",
@@ -315,8 +315,8 @@ def test_who_is_named_in_a_note(page: Page) -> None:
     assert shown == ["u1", "u1", "u2", "u2", "", "", "u3", "u2"]
 
 
-def test_a_first_name_is_enough(page: Page) -> None:
-    """If one colleague has it; else the note form can say what is wrong."""
+def test_mentions_match_unique_first_names(page: Page) -> None:
+    """Ambiguous and unknown names are reported."""
     notes = {
         "@Ben, look": (["u1"], []),
         "@ben's tent": (["u1"], []),
@@ -339,8 +339,8 @@ def test_a_first_name_is_enough(page: Page) -> None:
     assert [tuple(one) for one in shown] == list(notes.values())
 
 
-def test_names_in_saved_replies(page: Page) -> None:
-    """However a placeholder is written, whatever the name is, and without a name."""
+def test_saved_reply_placeholders_are_filled(page: Page) -> None:
+    """Covers spelling variants, special characters in names, and unnamed customers."""
     replies = {
         "Hi {Name}, I am { agent }.": ("Hi $& $1, I am Anna.", "Hi, I am Anna."),
         "{name}, thanks for waiting": ("$& $1, thanks for waiting", "Thanks for waiting"),
@@ -360,8 +360,8 @@ def test_names_in_saved_replies(page: Page) -> None:
     assert shown == [[known, *[unknown] * 3] for known, unknown in replies.values()]
 
 
-def test_waits_grow_up_to_half_a_minute(page: Page) -> None:
-    """The longest possible waits double from half a second to thirty seconds; the shortest is 0."""
+def test_backoff_is_capped_at_thirty_seconds(page: Page) -> None:
+    """The maximum delay doubles from half a second; the minimum is always 0."""
     longest = run(
         page,
         "net/backoff.js",
@@ -371,8 +371,8 @@ def test_waits_grow_up_to_half_a_minute(page: Page) -> None:
     assert run(page, "net/backoff.js", "return m.retryDelayMs(50, () => 0);") == 0
 
 
-def test_nodes_that_failed_come_last(page: Page) -> None:
-    """Live nodes go first, failed ones last, and none is forgotten or listed twice."""
+def test_failed_nodes_are_tried_last(page: Page) -> None:
+    """No node is dropped or listed twice."""
     shown = run(
         page,
         "net/nodes.js",
@@ -385,8 +385,8 @@ def test_nodes_that_failed_come_last(page: Page) -> None:
     assert shown == ["ab", "ba", "cba"]
 
 
-def test_an_older_page_that_comes_late_leaves_no_hole(page: Page) -> None:
-    """When the newest messages were loaded anew meanwhile, it is dropped and asked for again."""
+def test_late_older_page_leaves_no_gap(page: Page) -> None:
+    """If the newest page was reloaded in the meantime, it is discarded and requested again."""
     shown = run(
         page,
         "chat/history.js",
@@ -401,13 +401,13 @@ def test_an_older_page_that_comes_late_leaves_no_hole(page: Page) -> None:
           return new Promise((resolve) => { answer = resolve; });
         } };
         const history = new m.History(api, c, () => {});
-        const reading = history.readBack();
-        c.loadAnew();
+        const reading = history.loadOlder();
+        c.invalidate();
         c.addNewest(some(18, 19), true, 19);
         answer({ messages: some(6, 7), hasMore: true });
         await reading;
         const after = c.messages.map(({ seq }) => seq);
-        const again = history.readBack();
+        const again = history.loadOlder();
         answer({ messages: some(16, 17), hasMore: true });
         await again;
         return [after, asked, c.messages.map(({ seq }) => seq)];""",
@@ -415,8 +415,8 @@ def test_an_older_page_that_comes_late_leaves_no_hole(page: Page) -> None:
     assert shown == [[18, 19], [8, 18], [16, 17, 18, 19]]
 
 
-def test_what_waits_is_sent_again_in_the_order_it_was_written(page: Page) -> None:
-    """A busy node gets those it refused, and what was written since, one after the other."""
+def test_retries_preserve_message_order(page: Page) -> None:
+    """Messages written during the retry delay queue behind the rejected ones."""
     sent = run(
         page,
         "compose/unsent.js",
@@ -442,12 +442,12 @@ def test_what_waits_is_sent_again_in_the_order_it_was_written(page: Page) -> Non
     assert sent == ["one", "two", "one", "two", "three"]
 
 
-def test_texts_are_folded_as_by_nodes(page: Page) -> None:
-    """Every character there is, and some texts in which neighbours matter."""
+def test_text_folding_matches_the_server(page: Page) -> None:
+    """Covers every assigned character, and some context-dependent sequences."""
     characters = [chr(code) for code in range(0x110000) if unicodedata.category(chr(code)) != "Cn"]
     texts = [char for char in characters if not "\ud800" <= char < "\ue000"]
     texts += ["ΟΔΟΣ", "cafe\u0301", "か\u3099", "044 123-45 67, 12 34", "İSTANBUL", "각"]
-    end = "\uffff"  # which is no character: one string is far cheaper to pass than so many
+    end = "\uffff"  # a noncharacter as separator: one string is much faster to pass than a list
     page.evaluate("(texts) => { window.texts = texts; }", end.join(texts))
     script = f"return window.texts.split('{end}').map(m.fold).join('{end}');"
     folded = run(page, "ui/search-text.js", script).split(end)
@@ -455,8 +455,8 @@ def test_texts_are_folded_as_by_nodes(page: Page) -> None:
     assert [(text, there) for text, there in pairs if fold(text) != there] == []
 
 
-def test_what_was_searched_for_is_marked(page: Page) -> None:
-    """However it is written; no emoji is cut."""
+def test_search_terms_are_highlighted(page: Page) -> None:
+    """Matching uses folded text, and excerpts never split an emoji."""
     hits = run(
         page,
         "desk/highlight.js",
@@ -484,12 +484,12 @@ AWAY = """async () => {
     const openings = [[at(1), at(9)], [at(26), at(34)]];
     document.querySelector("[name=zmqchat-openings]").content = JSON.stringify(openings);
     const { Availability } = await import("/pages/customer/availability.js");
-    new Availability(() => {}).told(false);
+    new Availability(() => {}).update(false);
 }"""
 
 
-def test_the_promise_of_an_answer_follows_the_clock(windows: Windows, urls: list[str]) -> None:
-    """A page that stays open promises no time that has passed."""
+def test_availability_text_follows_the_clock(windows: Windows, urls: list[str]) -> None:
+    """A page left open never shows an opening time in the past."""
     page = windows.customer(urls[0]).page
     page.clock.install()
     page.evaluate(AWAY)
@@ -508,33 +508,33 @@ RECONNECT = """async () => {
     const availability = new Availability(() => {});
     for (let connection = 0; connection < 2; connection += 1) {
         availability.connected();
-        availability.told(false);
+        availability.update(false);
     }
 }"""
 
 
 def test_new_opening_hours_need_no_reload(windows: Windows, urls: list[str]) -> None:
-    """Nodes read them when they start, and pages connect again then."""
+    """Nodes read the hours at startup, so pages fetch them after a reconnect."""
     page = windows.customer(urls[0]).page
     page.route(page.url, lambda route: route.fulfill(body=NEW_HOURS, content_type="text/html"))
     page.evaluate(RECONNECT)
     expect(page.locator("#availability")).to_contain_text("We'll be back on")
 
 
-def test_a_logos_address_is_encoded_once(windows: Windows, urls: list[str]) -> None:
-    """Some are copied from a browser, which has encoded them already."""
+def test_logo_url_is_encoded_once(windows: Windows, urls: list[str]) -> None:
+    """A URL copied from a browser is already encoded."""
     page = windows.customer(urls[0]).page
     used = run(
         page,
         "customer/appearance.js",
-        """m.wear({ logo: `${location.origin}/pages/icon.svg?a%20b c"%2520` });
+        """m.applyAppearance({ logo: `${location.origin}/pages/icon.svg?a%20b c"%2520` });
         return getComputedStyle(document.documentElement).getPropertyValue("--logo");""",
     )
     assert used.endswith('icon.svg?a%20b%20c%22%2520")')
 
 
-def test_a_text_is_shortened_between_characters(page: Page) -> None:
-    """By code points, as the server counts, and no emoji is cut in two."""
+def test_truncation_does_not_split_emoji(page: Page) -> None:
+    """Length is counted in code points, as on the server."""
     family, flag = "\U0001f468\u200d\U0001f469\u200d\U0001f467", "\U0001f1e9\U0001f1ea"
     texts = ["abcdef", f"abc{family}", f"ab{flag}c", "abcd\U0001f600", "\U0001f600" * 4]
     shown = page.evaluate(
@@ -556,8 +556,8 @@ INTERRUPTED = """class Interrupted {
 window.AudioContext = Interrupted;"""
 
 
-def test_a_sound_after_another_app_was_in_front(windows: Windows, urls: list[str]) -> None:
-    """The next touch wakes it on an iPhone, which says neither suspended nor running."""
+def test_interrupted_audio_resumes_on_next_input(windows: Windows, urls: list[str]) -> None:
+    """After an app switch, iOS reports the state "interrupted" instead of "suspended"."""
     page = windows.page(urls[0], prepare=lambda page: page.add_init_script(INTERRUPTED))
     can_chime = "async () => (await import('/pages/ui/chime.js')).canChime()"
     assert page.evaluate(can_chime) is False

@@ -9,8 +9,8 @@ import { Availability } from "./customer/availability.js";
 import { byId, setText } from "./ui/dom.js";
 import { failureWords } from "./net/failures.js";
 import { forgetWritten } from "./compose/clear-local-data.js";
-import { Reach, forgetAsked } from "./customer/contact-form.js";
-import { OpenDoor } from "./customer/open-mode.js";
+import { ContactForm, resetContactForm } from "./customer/contact-form.js";
+import { OpenModeSignIn } from "./customer/open-mode.js";
 import { Notices } from "./ui/notices.js";
 import { KEY } from "./net/protocol.js";
 import { isConfirmed } from "./ui/confirm.js";
@@ -19,14 +19,14 @@ import { accounts, api, credentials, desk, identityMode, names, startSession } f
 import { activateSettings, closeSettings } from "./ui/settings.js";
 import { ofTab } from "./ui/storage.js";
 import { showToast } from "./ui/toasts.js";
-import { download } from "./customer/transcript.js";
-import { RatingForm, forgetClosed } from "./customer/rating.js";
+import { downloadTranscript } from "./customer/transcript.js";
+import { RatingForm, resetRatingDismissal } from "./customer/rating.js";
 import { Unread } from "./customer/unread.js";
-import { VOUCHED } from "./customer/site-identity.js";
-import { Visit, around } from "./customer/visit.js";
-import { VisitorDoor } from "./customer/visitor.js";
+import { SITE_SEPARATOR } from "./customer/site-identity.js";
+import { VisitReporter, hostPage } from "./customer/visit.js";
+import { VisitorSignIn } from "./customer/visitor.js";
 import { Hints, Telling } from "./chat/typing.js";
-import { deskHintWords } from "./chat/typing-text.js";
+import { deskTypingText } from "./chat/typing-text.js";
 import { say, watchLanguage } from "./i18n.js";
 
 const IS_GONE = "zmqchat-gone"; // set to report a deleted conversation after a reload
@@ -40,7 +40,7 @@ const greeting = () => ({
   moment: new Date(0),
 });
 
-const gone = () => ({
+const goneNotice = () => ({
   ...greeting(),
   key: "gone",
   kind: /** @type {const} */ ("act"),
@@ -51,35 +51,35 @@ const gone = () => ({
 const form = byId("sign-in", HTMLFormElement);
 const field = byId("name", HTMLInputElement);
 const problem = byId("name-problem", HTMLElement);
-const door = accounts
-  ? new VisitorDoor(api, credentials, (user) => {
+const signIn = accounts
+  ? new VisitorSignIn(api, credentials, (user) => {
       if (user) forgetWritten(user);
       location.reload();
     })
-  : new OpenDoor(api, desk);
+  : new OpenModeSignIn(api, desk);
 
 activateSettings();
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
-  const person = await admitted(field.value.normalize("NFC").trim());
+  const person = await tryRegister(field.value.normalize("NFC").trim());
   if (form.hidden) return; // submitted twice, and the first attempt succeeded
-  if (person) enter(person, person.displayName);
+  if (person) startChat(person, person.displayName);
   else field.focus();
 });
 
-if (door instanceof VisitorDoor) await door.comeBack();
-const known = door.known;
-if (known) await welcomeBack(known);
+if (signIn instanceof VisitorSignIn) await signIn.restore();
+const current = signIn.current;
+if (current) await resumeChat(current);
 else if (accounts && identityMode === "required") byId("elsewhere", HTMLElement).hidden = false;
-else if (accounts) await beginUnnamed();
+else if (accounts) await startAnonymously();
 else askForName();
 
 /** Start the chat for a new visitor without asking for a name. */
-async function beginUnnamed() {
+async function startAnonymously() {
   const number = String(Math.floor(1e5 + 9e5 * Math.random()));
-  field.value = around.who?.name || say("name.visitor", { number });
-  const person = await admitted(field.value.normalize("NFC").trim());
-  if (person) enter(person, around.who?.name);
+  field.value = hostPage.user?.name || say("name.visitor", { number });
+  const person = await tryRegister(field.value.normalize("NFC").trim());
+  if (person) startChat(person, hostPage.user?.name);
   else form.hidden = false; // shows the error and a retry button
 }
 
@@ -92,7 +92,7 @@ function askForName() {
  * @param {string} name
  * @returns {Promise<Person | null>} null on failure, after showing the error
  */
-async function admitted(name) {
+async function tryRegister(name) {
   problem.textContent = "";
   if (name === "") {
     problem.textContent = say("name.missing");
@@ -100,7 +100,7 @@ async function admitted(name) {
   }
   form.toggleAttribute("aria-busy", true);
   try {
-    return await door.admit(name);
+    return await signIn.register(name);
   } catch (error) {
     problem.textContent = failureWords(error);
     return null;
@@ -110,43 +110,45 @@ async function admitted(name) {
 }
 
 /** @param {Person} person a returning customer */
-async function welcomeBack(person) {
+async function resumeChat(person) {
   try {
-    await door.renew();
+    await signIn.renew();
   } catch (error) {
     if (!(error instanceof Refused)) throw error; // the connection will report the refusal
   }
-  enter(door.known ?? person);
+  startChat(signIn.current ?? person);
 }
 
 /**
  * @param {Person} person
  * @param {string} [chosenName] the name given by the customer or the site
  */
-function enter({ user, displayName }, chosenName = "") {
+function startChat({ user, displayName }, chosenName = "") {
   form.hidden = true;
   const shown = ["you", "download", "forget", "chat", "reach-open"];
   for (const id of shown) byId(id, HTMLElement).hidden = false;
   showName(displayName);
-  const reach = new Reach({
+  const contactForm = new ContactForm({
     name: chosenName,
-    called: () => names.of(user),
-    canName: door instanceof VisitorDoor && !user.includes(VOUCHED),
+    currentName: () => names.of(user),
+    canRename: signIn instanceof VisitorSignIn && !user.includes(SITE_SEPARATOR),
     save: async ({ name, email }) => {
-      if (name && door instanceof VisitorDoor) showName((await door.rename(name)).displayName);
-      if (email !== undefined) await api.tellOfCustomer(user, { email });
+      if (name && signIn instanceof VisitorSignIn) {
+        showName((await signIn.rename(name)).displayName);
+      }
+      if (email !== undefined) await api.updateCustomer(user, { email });
     },
   });
   byId("reach-open", HTMLButtonElement).addEventListener("click", () => {
     closeSettings();
-    reach.open();
+    contactForm.open();
   });
-  const visit = new Visit(api, user, (email) => reach.know(email));
-  around.changed = () => visit.tell();
-  const lostBefore = ofTab.recall(IS_GONE) ? [gone()] : [];
+  const visit = new VisitReporter(api, user, (email) => contactForm.setEmail(email));
+  hostPage.changed = () => visit.report();
+  const goneNotices = ofTab.recall(IS_GONE) ? [goneNotice()] : [];
   ofTab.remember(IS_GONE, "");
-  const hints = new Hints(user, sayWhoTypes);
-  watchLanguage(sayWhoTypes);
+  const hints = new Hints(user, showTyping);
+  watchLanguage(showTyping);
   const unread = new Unread(desk);
   watchLanguage(showTitle);
   const notices = new Notices({
@@ -163,25 +165,25 @@ function enter({ user, displayName }, chosenName = "") {
         rating.connected();
         notices.connected(data.time);
         availability.connected();
-        told(data.deskHere);
-        visit.tell();
+        setAvailable(data.deskHere);
+        visit.report();
       },
-      [KEY.DESK]: ({ data }) => told(data.here),
-      [KEY.RATE]: ({ data }) => rating.told(data),
+      [KEY.DESK]: ({ data }) => setAvailable(data.here),
+      [KEY.RATE]: ({ data }) => rating.update(data),
       [KEY.MESSAGE]: ({ data }) => {
         hints.written(data);
         notices.written(data);
         unread.add(data);
         showTitle();
-        if (data.sender === desk) availability.answered();
+        if (data.sender === desk) availability.onDeskMessage();
         if (data.sender !== user) return;
-        availability.written(data.createTime);
+        availability.onCustomerMessage(data.createTime);
         rating.close();
-        reach.written();
-        visit.tell();
+        contactForm.onCustomerMessage();
+        visit.report();
       },
       [KEY.READ]: ({ data }) => {
-        if (data.reader === user) read(data.seq);
+        if (data.reader === user) markRead(data.seq);
       },
       [KEY.TYPING]: ({ data }) => hints.told(data),
       [KEY.ERASED]: ({ data }) => {
@@ -189,14 +191,14 @@ function enter({ user, displayName }, chosenName = "") {
         else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
-    asides: () => [greeting(), ...lostBefore, ...availability.asides],
-    onRead: (_conversation, seq) => read(seq),
-    onEnded: (ending, cause) => {
+    asides: () => [greeting(), ...goneNotices, ...availability.asides],
+    onRead: (_conversation, seq) => markRead(seq),
+    onEnded: (kind, cause) => {
       // A site's user gets their conversation back once the site identifies them again.
-      const isOutlived = ending === "unknown" && cause !== "erased" && user.includes(VOUCHED);
-      if (isOutlived && around.who?.token) around.outlived();
-      else if (ending === "unknown") startAnew(user, !(isOutlived && around.who));
-      else if (ending === "banned") endForGood();
+      const isExpired = kind === "unknown" && cause !== "erased" && user.includes(SITE_SEPARATOR);
+      if (isExpired && hostPage.user?.token) hostPage.onExpired();
+      else if (kind === "unknown") startOver(user, !(isExpired && hostPage.user));
+      else if (kind === "banned") showBlocked();
     },
   });
   const rating = new RatingForm((event) => connection.send(event));
@@ -212,25 +214,25 @@ function enter({ user, displayName }, chosenName = "") {
     names.learn({ [user]: name });
   }
 
-  /** @param {boolean} isHere whether an agent is available */
-  function told(isHere) {
-    availability.told(isHere);
-    reach.told(!isHere);
+  /** @param {boolean} isAvailable whether an agent is available */
+  function setAvailable(isAvailable) {
+    availability.update(isAvailable);
+    contactForm.setAway(!isAvailable);
   }
 
   /** Disable writing. Keep the identity, or a reload would lift the block. */
-  function endForGood() {
+  function showBlocked() {
     forgetWritten(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;
     byId("blocked", HTMLElement).hidden = false;
   }
 
-  function sayWhoTypes() {
-    setText(byId("typing", HTMLElement), deskHintWords(hints.of(user)));
+  function showTyping() {
+    setText(byId("typing", HTMLElement), deskTypingText(hints.of(user)));
   }
 
   /** @param {number} seq the read mark, from this tab or another */
-  function read(seq) {
+  function markRead(seq) {
     unread.read(seq);
     showTitle();
   }
@@ -242,25 +244,25 @@ function enter({ user, displayName }, chosenName = "") {
 
   byId("download", HTMLButtonElement).addEventListener("click", async () => {
     try {
-      await download(api, { user, displayName: names.of(user) });
+      await downloadTranscript(api, { user, displayName: names.of(user) });
     } catch (error) {
       showToast(failureWords(error), "bad");
     }
   });
   byId("forget", HTMLButtonElement).addEventListener("click", async () => {
-    if (!(await mayBeLost(chat.hasUnsent))) return;
+    if (!(await confirmForget(chat.hasUnsent))) return;
     connection.stop("left");
-    startAnew(user, false);
+    startOver(user, false);
   });
   chat.open(user);
   chat.composer.focus();
 }
 
 /** @param {boolean} hasUnsent */
-function mayBeLost(hasUnsent) {
+function confirmForget(hasUnsent) {
   const answers = { yes: say("chat.forget_yes"), no: say("chat.forget_no") };
-  const lost = [say("chat.forget_question"), hasUnsent ? say("chat.unsent") : ""];
-  return isConfirmed(lost.join("\n").trim(), answers);
+  const lines = [say("chat.forget_question"), hasUnsent ? say("chat.unsent") : ""];
+  return isConfirmed(lines.join("\n").trim(), answers);
 }
 
 /**
@@ -268,7 +270,7 @@ function mayBeLost(hasUnsent) {
  * @param {string} user
  * @param {boolean} isGone whether the conversation is gone too
  */
-async function startAnew(user, isGone) {
+async function startOver(user, isGone) {
   await forget(user);
   if (isGone) ofTab.remember(IS_GONE, "yes");
   location.reload();
@@ -276,8 +278,8 @@ async function startAnew(user, isGone) {
 
 /** @param {string} user */
 async function forget(user) {
-  forgetAsked();
-  forgetClosed();
+  resetContactForm();
+  resetRatingDismissal();
   forgetWritten(user);
-  await door.forget();
+  await signIn.forget();
 }

@@ -4,10 +4,10 @@
  *
  * When opened directly or in a plain iframe, it behaves like the normal customer page.
  *
- * @typedef {import("./customer/host.js").Who} Who
+ * @typedef {import("./customer/host.js").HostUser} HostUser
  */
 
-import { around } from "./customer/visit.js";
+import { hostPage } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
 import { Host, isHosted } from "./customer/host.js";
 import { watchComposition } from "./ui/ime.js";
@@ -16,88 +16,89 @@ import { ofBrowser, ofTab } from "./ui/storage.js";
 
 const LANGUAGE = "zmqchat-language"; // storage key of the chosen language
 const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the chat
-const IN_FRONT = "dialog[open], [aria-expanded='true']"; // Escape closes these before the chat
+const OVERLAYS = "dialog[open], [aria-expanded='true']"; // Escape closes these before the chat
 
-const siteLook = () => JSON.parse(metaContent("zmqchat-look")); // from nodes.yaml
+const siteAppearance = () => JSON.parse(metaContent("zmqchat-look")); // from nodes.yaml
 
 if (isHosted()) {
-  await liveWith(await Host.meet());
+  await runHosted(await Host.connect());
 } else {
-  const { wear } = await import("./customer/appearance.js");
-  wear(siteLook());
+  const { applyAppearance } = await import("./customer/appearance.js");
+  applyAppearance(siteAppearance());
   await import("./customer.js");
 }
 
 /** @param {Host} host */
-async function liveWith(host) {
+async function runHosted(host) {
   // The 0.1 widget, which browsers may have cached, sends neither "look" nor "hasFocus".
-  const { lang, kept, who, isOpen, hasFocus = true, look } = await host.begin();
-  keepWith(host, { ...kept, browser: { [LANGUAGE]: lang, ...kept.browser } });
-  const closing = closeButton(host);
+  const { lang, kept, who, isOpen, hasFocus = true, look } = await host.start();
+  useHostStorage(host, { ...kept, browser: { [LANGUAGE]: lang, ...kept.browser } });
+  const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
   setShown(isOpen);
-  let isWanted = isOpen && hasFocus;
+  let shouldFocus = isOpen && hasFocus;
   host.on("open", () => {
     setShown(true);
-    isWanted = true;
+    shouldFocus = true;
     document.body.inert = false;
-    requestAnimationFrame(() => focusOn(closing));
-    around.changed();
+    requestAnimationFrame(() => focusInput(closeButton));
+    hostPage.changed();
   });
   host.on("close", () => setShown(false));
   // Imported late, because these modules read storage when they load.
-  const { wear } = await import("./customer/appearance.js");
-  wear(look ?? siteLook());
-  host.say("filled");
-  const { accounts, api, desk, onlookers } = await import("./chat/session.js");
-  const { News } = await import("./customer/host-events.js");
-  const { isVouchedFor, vouch } = await import("./customer/site-identity.js");
-  around.who = who;
-  around.complain = ({ code, message }) => {
-    if (code === "unauthenticated") around.outlived();
-    else host.say("error", { code, message });
+  const { applyAppearance } = await import("./customer/appearance.js");
+  applyAppearance(look ?? siteAppearance());
+  host.post("filled");
+  const { accounts, api, desk, observers } = await import("./chat/session.js");
+  const { HostEvents } = await import("./customer/host-events.js");
+  const { hasSiteIdentity, identifyWithSite } = await import("./customer/site-identity.js");
+  hostPage.user = who;
+  hostPage.reportError = ({ code, message }) => {
+    if (code === "unauthenticated") hostPage.onExpired();
+    else host.post("error", { code, message });
   };
   if (look) {
     // The 0.1 widget would never reply.
-    around.place = () => {
+    hostPage.location = () => {
       return new Promise((resolve) => {
         host.on("place", resolve);
-        host.say("place");
+        host.post("place");
       });
     };
   }
-  const admitted = (/** @type {Who} */ known) => vouch(known, { accounts, api, host });
-  let [isOutlived, isTrading] = [false, false];
-  around.outlived = async () => {
-    if (isTrading) return;
-    isOutlived = isTrading = true;
-    if (around.who && (await admitted(around.who))) return location.reload();
-    isTrading = false; // the host has received the error, and the user can retry
+  const identify = (/** @type {HostUser} */ user) =>
+    identifyWithSite(user, { accounts, api, host });
+  let [isExpired, isRenewing] = [false, false];
+  hostPage.onExpired = async () => {
+    if (isRenewing) return;
+    isExpired = isRenewing = true;
+    if (hostPage.user && (await identify(hostPage.user))) return location.reload();
+    isRenewing = false; // the host has received the error, and the user can retry
   };
-  host.on("identify", async ({ who: known }) => {
-    if ((isOutlived || !isVouchedFor()) && (await admitted(known))) return location.reload();
-    around.who = known;
-    around.changed();
+  host.on("identify", async ({ who: user }) => {
+    if ((isExpired || !hasSiteIdentity()) && (await identify(user))) return location.reload();
+    hostPage.user = user;
+    hostPage.changed();
   });
-  if (who && !isVouchedFor()) await admitted(who);
+  if (who && !hasSiteIdentity()) await identify(who);
   classList.toggle("vouched", Boolean(who?.token));
-  onlookers.push(new News(host, api, desk));
-  document.body.inert = isOpen && !isWanted; // do not steal the focus from the host page
+  observers.push(new HostEvents(host, api, desk));
+  document.body.inert = isOpen && !shouldFocus; // do not steal the focus from the host page
   await import("./customer.js");
   document.body.inert = false;
-  if (isWanted) focusOn(closing);
+  if (shouldFocus) focusInput(closeButton);
 }
 
 /**
  * @param {Host} host
  * @param {import("./customer/host.js").Start["kept"]} kept
  */
-function keepWith(host, kept) {
+function useHostStorage(host, kept) {
   const areas = { browser: ofBrowser, tab: ofTab };
-  for (const [area, memory] of Object.entries(areas)) {
+  for (const [area, storage] of Object.entries(areas)) {
     const stored = kept[/** @type {keyof typeof areas} */ (area)];
-    memory.handTo(stored, (key, text) => host.say("keep", { area, key, text }));
+    storage.handTo(stored, (key, text) => host.post("keep", { area, key, text }));
   }
   host.on("elsewhere", ({ key, text }) => {
     const oldValue = ofBrowser.recall(key) || null;
@@ -108,29 +109,29 @@ function keepWith(host, kept) {
 }
 
 /** @param {Host} host */
-function closeButton(host) {
+function addCloseButton(host) {
   const button = make("button", "close", "×");
   button.type = "button";
   button.setAttribute("data-words-label", "chat.close");
   document.querySelector(".head")?.append(button);
-  const close = () => host.say("close");
+  const close = () => host.post("close");
   button.addEventListener("click", close);
   const isComposing = watchComposition(document.documentElement);
   /** @param {KeyboardEvent} event */
   const escape = (event) => {
-    if (event.key !== "Escape" || isComposing(event) || document.querySelector(IN_FRONT)) return;
+    if (event.key !== "Escape" || isComposing(event) || document.querySelector(OVERLAYS)) return;
     close();
   };
   addEventListener("keydown", escape, { capture: true }); // before an overlay closes
   return button;
 }
 
-/** @param {HTMLElement} otherwise */
-function focusOn(otherwise) {
+/** @param {HTMLElement} fallback */
+function focusInput(fallback) {
   const fields = [byId("text", HTMLTextAreaElement), byId("name", HTMLInputElement)];
   const field = fields.find((one) => one.getClientRects().length > 0);
-  const chosen = field === undefined || matchMedia(TOUCH).matches ? otherwise : field;
+  const target = field === undefined || matchMedia(TOUCH).matches ? fallback : field;
   // Hide the focus ring, which appears for programmatic focus in a new page even after a tap.
-  chosen.classList.toggle("tapped", chosen === otherwise);
-  chosen.focus();
+  target.classList.toggle("tapped", target === fallback);
+  target.focus();
 }

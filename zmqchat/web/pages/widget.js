@@ -8,24 +8,24 @@
  */
 (() => {
   const script = /** @type {HTMLScriptElement} */ (document.currentScript);
-  const { boot, ...given } = script.dataset;
+  const { boot, ...args } = script.dataset;
   const page = /** @type {any} */ (window);
   const RUNNING = "zmqchat:running"; // keeps a second script tag from starting another chat
-  if (page[RUNNING]) return page[RUNNING](boot, given);
+  if (page[RUNNING]) return page[RUNNING](boot, args);
   const ORIGIN = new URL(script.src).origin;
   const NODES = ["{{nodes}}"]; // filled in by the server
   const ORIGINS = [...new Set([ORIGIN, ...NODES.map((url) => new URL(url, ORIGIN).origin)])];
   const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
   const IDENTITY = "zmqchat-identity"; // storage key of the frame's identity
-  const PERSON = "person"; // storage key of the site's user id; unset for anonymous visitors
+  const USER = "person"; // storage key of the site's user id; unset for anonymous visitors
   const PHONE = "(max-width: 667.98px), (max-height: 500px) and (pointer: coarse)";
-  const NAVIGATION_MS = 3000; // polling interval for URL and title changes
+  const POLL_MS = 3000; // polling interval for URL and title changes
   /** @type {Record<string, any>} */
   const LOOKS = {}; // appearance by site, filled in by the server
   const STYLE = "{{style}}"; // styles/widget.css
 
-  const browser = new Keeper(() => localStorage, PREFIX);
-  const tab = new Keeper(() => sessionStorage, PREFIX);
+  const browser = new HostStorage(() => localStorage, PREFIX);
+  const tab = new HostStorage(() => sessionStorage, PREFIX);
   /** @type {Record<string, any>} */
   const settings = { site: "", lang: "" };
   /** @type {Record<string, any[]>} */
@@ -38,17 +38,17 @@
   let frame = null;
   /** @type {any} */
   let opener; // the previously focused element
-  let isMet = false; // whether the frame has answered
+  let ready = false; // whether the frame has answered
   let isBlank = false; // whether it has nothing to show yet
   let isOpen = false;
   let unread = 0;
   let tries = 0;
   let node = 0; // selects the frame's origin from ORIGINS
-  let problem = ""; // error code if the chat is unavailable
+  let error = ""; // error code if the chat is unavailable
   let timer = 0;
   let place = ""; // the URL and title last reported to the frame
 
-  const backButton = new BackButton(() => methods.close());
+  const back = new BackButton(() => methods.close());
   const view = window.visualViewport;
   const root = document.createElement("zmqchat-widget");
   const shadow = root.attachShadow({ mode: "open" });
@@ -91,30 +91,30 @@
     shadow.append(panel, launcher);
     if (view) for (const event of ["resize", "scroll"]) view.addEventListener(event, fit);
     matchMedia(PHONE).addListener(fit);
-    setInterval(followPage, NAVIGATION_MS);
-    new MutationObserver(returnToPage).observe(document, { childList: true });
+    setInterval(checkPage, POLL_MS);
+    new MutationObserver(remount).observe(document, { childList: true });
   }
 
   /** Append to <html>: sites may replace <body>, or transform it, which moves the launcher. */
-  function enterPage() {
+  function mount() {
     document.documentElement.append(root);
   }
 
   /** Mount again if the site replaced the document, but not if it removed only the widget. */
-  function returnToPage() {
-    if (root.parentNode && !root.isConnected) enterPage();
+  function remount() {
+    if (root.parentNode && !root.isConnected) mount();
   }
 
   function language() {
-    const wanted = [settings.lang, document.documentElement.lang, ...navigator.languages];
-    return wanted.map((code) => code.slice(0, 2).toLowerCase()).find((code) => code in WORDS) || "en";
+    const codes = [settings.lang, document.documentElement.lang, ...navigator.languages];
+    return codes.map((code) => code.slice(0, 2).toLowerCase()).find((code) => code in WORDS) || "en";
   }
 
-  /** @param {Record<string, any>} given from the script tag or a `boot` call */
-  function choose(given) {
-    Object.assign(settings, settingsOf(given));
-    const asked = settings.site.toLowerCase();
-    settings.site = Object.keys(LOOKS).find((site) => site.toLowerCase() === asked) || settings.site;
+  /** @param {Record<string, any>} args from the script tag or a `boot` call */
+  function configure(args) {
+    Object.assign(settings, parseSettings(args));
+    const name = settings.site.toLowerCase();
+    settings.site = Object.keys(LOOKS).find((site) => site.toLowerCase() === name) || settings.site;
   }
 
   /** Merge the page's settings over the site's defaults from nodes.yaml. */
@@ -126,26 +126,26 @@
   }
 
   function render() {
-    dress(root, look());
-    const words = Object.assign({}, WORDS[language()]);
-    words.title = look().name || words.title;
+    applyTheme(root, look());
+    const texts = Object.assign({}, WORDS[language()]);
+    texts.title = look().name || texts.title;
     const count = unread > 99 ? "99+" : `${unread}`;
-    const label = words.open + (unread ? words.unread.replace("#", count) : "");
+    const label = texts.open + (unread ? texts.unread.replace("#", count) : "");
     launcher.setAttribute("aria-expanded", `${isOpen}`);
-    launcher.setAttribute("aria-label", isOpen ? words.close : label);
+    launcher.setAttribute("aria-label", isOpen ? texts.close : label);
     badge.textContent = count;
     badge.hidden = !unread || isOpen;
     panel.hidden = !isOpen;
-    cover.hidden = isMet && !isBlank;
-    heading.textContent = words.title;
-    cover.setAttribute("aria-label", words.title); // makes it a landmark
-    closer.setAttribute("aria-label", words.close);
-    const said = words[problem || "connecting"].replace("#", location.origin);
-    line.textContent = said.replace("@", settings.site);
-    again.textContent = words.again;
-    again.hidden = !problem;
+    cover.hidden = ready && !isBlank;
+    heading.textContent = texts.title;
+    cover.setAttribute("aria-label", texts.title); // makes it a landmark
+    closer.setAttribute("aria-label", texts.close);
+    const text = texts[error || "connecting"].replace("#", location.origin);
+    line.textContent = text.replace("@", settings.site);
+    again.textContent = texts.again;
+    again.hidden = !error;
     panel.lang = launcher.lang = language();
-    if (frame) frame.title = words.title;
+    if (frame) frame.title = texts.title;
     fit();
   }
 
@@ -168,15 +168,15 @@
 
   /** @param {string} event @param {object} [detail] */
   function emit(event, detail = {}) {
-    const told = listeners[event] || [];
-    for (const listener of told) Promise.resolve(detail).then(listener);
-    if (event === "error" && !told.length) console.error("zmqchat:", detail);
+    const list = listeners[event] || [];
+    for (const listener of list) Promise.resolve(detail).then(listener);
+    if (event === "error" && !list.length) console.error("zmqchat:", detail);
   }
 
   /** Whether the stored data belongs to an anonymous visitor or the current user. */
   function isOurs() {
-    const person = browser.all()[PERSON];
-    return !person || (who && who.id === person);
+    const userId = browser.all()[USER];
+    return !userId || (who && who.id === userId);
   }
 
   function origin() {
@@ -187,15 +187,15 @@
   function load() {
     const isKnown = (who && who.token) || (browser.all()[IDENTITY] && isOurs());
     if (frame || !root.isConnected || !(isOpen || isKnown)) return;
-    if (location.protocol === "file:") return give("file", "a page from a file has no origin");
-    if (!isOurs()) forget(); // the previous user left without `shutdown`
+    if (location.protocol === "file:") return fail("file", "a page from a file has no origin");
+    if (!isOurs()) reset(); // the previous user left without `shutdown`
     frame = make("iframe");
-    const asked = new URLSearchParams({ site: settings.site });
-    if (location.origin !== origin()) asked.set("host", location.origin);
-    frame.src = `${origin()}/chat?${asked}#widget`;
+    const query = new URLSearchParams({ site: settings.site });
+    if (location.origin !== origin()) query.set("host", location.origin);
+    frame.src = `${origin()}/chat?${query}#widget`;
     frame.addEventListener("load", greet);
     panel.prepend(frame);
-    later(6000, failed);
+    later(6000, retry);
     render();
   }
 
@@ -203,34 +203,34 @@
     clearTimeout(timer);
     if (frame) frame.remove();
     frame = null;
-    isMet = false;
-    problem = "";
+    ready = false;
+    error = "";
     setUnread(0);
   }
 
-  function forget() {
+  function reset() {
     unload();
-    browser.forget();
-    tab.forget();
+    browser.clear();
+    tab.clear();
   }
 
   function greet() {
-    isMet = false;
-    say("hello");
-    later(5000, failed);
+    ready = false;
+    post("hello");
+    later(5000, retry);
   }
 
-  function failed() {
-    give("unreachable", `no answer from ${origin()}; does your policy allow frames of it?`);
+  function retry() {
+    fail("unreachable", `no answer from ${origin()}; does your policy allow frames of it?`);
     node += 1;
     tries += 1;
     if (tries < 5) later(1000 * (2 ** tries - 2), load); // the first retry is immediate
   }
 
   /** @param {string} code @param {string} message */
-  function give(code, message) {
+  function fail(code, message) {
     unload();
-    problem = code;
+    error = code;
     render();
     emit("error", { code, message });
   }
@@ -242,31 +242,31 @@
   }
 
   /** @param {string} type @param {object} [fields] */
-  function say(type, fields) {
-    const target = frame && (isMet || type === "hello") && frame.contentWindow;
+  function post(type, fields) {
+    const target = frame && (ready || type === "hello") && frame.contentWindow;
     if (target) target.postMessage(Object.assign({ zmqchat: 1, type }, fields), origin());
   }
 
-  /** @type {Record<string, (said: any) => void>} */
-  const heard = {
+  /** @type {Record<string, (data: any) => void>} */
+  const handlers = {
     here({ isBlank: blank }) {
       isBlank = blank;
       clearTimeout(timer);
       if (isOpen && document.activeElement === root && frame) frame.focus();
-      isMet = true;
+      ready = true;
       tries = 0;
-      problem = "";
+      error = "";
       render();
       setUnread(0);
       const kept = { browser: browser.all(), tab: tab.all() };
       const hasFocus = document.activeElement === root;
-      say("start", { lang: language(), kept, who, isOpen, hasFocus, look: look() });
+      post("start", { lang: language(), kept, who, isOpen, hasFocus, look: look() });
     },
     filled() {
       isBlank = false;
       render();
     },
-    not_listed: () => give("not_listed", `no site "${settings.site}" lists ${location.origin}`),
+    not_listed: () => fail("not_listed", `no site "${settings.site}" lists ${location.origin}`),
     keep: ({ area, key, text }) => (area === "tab" ? tab : browser).put(key, text),
     unread: ({ count }) => setUnread(count),
     close: () => methods.close(),
@@ -275,17 +275,17 @@
     error: ({ code, message }) => emit("error", { code, message }),
     // Omit the query string, which may contain secrets.
     place: () =>
-      say("place", { title: document.title, address: location.origin + location.pathname }),
+      post("place", { title: document.title, address: location.origin + location.pathname }),
   };
 
   addEventListener("message", ({ source, origin: from, data }) => {
     if (!frame || source !== frame.contentWindow || from !== origin()) return;
-    if (data && data.zmqchat === 1 && heard[data.type]) heard[data.type](data);
+    if (data && data.zmqchat === 1 && handlers[data.type]) handlers[data.type](data);
   });
 
   // Another tab of this site stored a value or changed the user.
   addEventListener("storage", ({ key, newValue }) => {
-    if (key === null || key === PREFIX + PERSON) {
+    if (key === null || key === PREFIX + USER) {
       if (who && who.id === newValue) return;
       former = who || former;
       who = null;
@@ -293,54 +293,54 @@
       methods.close();
       unload();
     } else if (key.startsWith(PREFIX)) {
-      say("elsewhere", { key: key.slice(PREFIX.length), text: newValue || "" });
+      post("elsewhere", { key: key.slice(PREFIX.length), text: newValue || "" });
     }
   });
 
   /** Detect client-side navigation, which fires no event. */
-  function followPage() {
+  function checkPage() {
     const now = `${location.href} ${document.title}`;
-    if (!isMet || now === place) return;
+    if (!ready || now === place) return;
     place = now;
-    say("moved");
+    post("moved");
   }
 
   // The public JavaScript API.
 
-  /** @type {Record<string, (...given: any[]) => void>} */
+  /** @type {Record<string, (...args: any[]) => void>} */
   const methods = {
-    boot(given) {
-      choose(given || {});
+    boot(args) {
+      configure(args || {});
       methods.close();
       unload();
-      enterPage();
+      mount();
       render();
       emit("ready");
       load();
     },
 
-    identify(known) {
+    identify(user) {
       former = null;
-      who = personOf(known || {});
-      const { [PERSON]: person = "", [IDENTITY]: identity } = browser.all();
-      if (who.id !== person && (person || identity)) forget();
-      browser.put(PERSON, who.id);
-      say("identify", { who });
+      who = toUser(user || {});
+      const { [USER]: userId = "", [IDENTITY]: identity } = browser.all();
+      if (who.id !== userId && (userId || identity)) reset();
+      browser.put(USER, who.id);
+      post("identify", { who });
       load();
     },
 
     open() {
       if (!root.isConnected || isOpen) return;
       isOpen = true;
-      problem = "";
+      error = "";
       tries = 0;
       opener = document.activeElement;
       render();
-      if (root.hasAttribute("phone")) backButton.enter();
+      if (root.hasAttribute("phone")) back.enter();
       load();
-      if (frame && isMet) frame.focus();
+      if (frame && ready) frame.focus();
       else closer.focus();
-      say("open");
+      post("open");
       emit("open");
       // Reported only on opening: the page's reaction would end the chat in the other tab.
       if (former) emit("error", { code: "unauthenticated", message: "another tab ended it" });
@@ -351,10 +351,10 @@
       if (!isOpen) return;
       const hadFocus = document.activeElement === root;
       isOpen = false;
-      backButton.leave();
+      back.leave();
       render();
       if (hadFocus) for (const one of [launcher, opener]) one.focus();
-      say("close");
+      post("close");
       emit("close");
     },
 
@@ -362,7 +362,7 @@
 
     shutdown() {
       methods.close();
-      forget();
+      reset();
       who = former = null;
       root.remove();
     },
@@ -378,22 +378,22 @@
   };
 
   /** @type {(call: any) => void} */
-  const take = ([name, ...given]) => methods[name](...given);
+  const run = ([name, ...args]) => methods[name](...args);
 
-  function begin() {
+  function start() {
     const queued = (page.zmqchat && page.zmqchat.q) || [];
-    page.zmqchat = (/** @type {any} */ ...call) => take(call);
-    page.zmqchat.q = { push: take }; // for callers that still hold the stub function
+    page.zmqchat = (/** @type {any} */ ...call) => run(call);
+    page.zmqchat.q = { push: run }; // for callers that still hold the stub function
     if (boot !== "manual") methods.boot();
-    for (const call of queued) take(call);
+    for (const call of queued) run(call);
   }
 
   /** Client-side navigation can run the script tag again, even after `shutdown`. */
-  page[RUNNING] = (/** @type {string | undefined} */ mode, /** @type {object} */ again) => {
-    if (mode !== "manual" && document.body && !root.isConnected) methods.boot(again);
+  page[RUNNING] = (/** @type {string | undefined} */ mode, /** @type {object} */ args) => {
+    if (mode !== "manual" && document.body && !root.isConnected) methods.boot(args);
   };
-  choose(given);
+  configure(args);
   build();
-  if (document.body) begin();
-  else addEventListener("DOMContentLoaded", begin);
+  if (document.body) start();
+  else addEventListener("DOMContentLoaded", start);
 })();

@@ -9,40 +9,40 @@
  * @typedef {object} Attachment
  * @property {SentFile} file
  * @property {(() => Promise<Blob>) | null} load null if the content is unavailable
- * @property {number | null} part uploaded so far, from 0 to 1; null if not uploading
+ * @property {number | null} fraction uploaded so far, from 0 to 1; null if not uploading
  *
- * @typedef {object} Source Provides the content of files.
+ * @typedef {object} FileSource Provides the content of files.
  * @property {(conversation: string, id: string) => Promise<Blob>} stored
- * @property {(clientId: string) => {file: File | null, part: number}} unsent
+ * @property {(clientId: string) => {file: File | null, fraction: number}} unsent
  */
 
 import { icon, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
-import { isPicture, sizeWords } from "../compose/file-kinds.js";
+import { isPicture, formatSize } from "../compose/file-kinds.js";
 import { makePicture, updatePicture } from "./picture.js";
-import { save } from "../compose/download.js";
+import { saveBlob } from "../compose/download.js";
 import { say } from "../i18n.js";
 
 /**
  * @param {Message} message
- * @param {Source} source
+ * @param {FileSource} source
  * @returns {Attachment | null}
  */
 export function storedAttachment({ conversation, file }, source) {
   if (!file) return null;
-  return { file, load: () => source.stored(conversation, file.id), part: null };
+  return { file, load: () => source.stored(conversation, file.id), fraction: null };
 }
 
 /**
  * @param {Unsent} unsent
- * @param {Source} source
+ * @param {FileSource} source
  * @returns {Attachment | null}
  */
 export function unsentAttachment({ clientId, file, state }, source) {
   if (file === null) return null;
-  const { file: bytes, part } = source.unsent(clientId);
+  const { file: bytes, fraction } = source.unsent(clientId);
   const load = bytes && (() => Promise.resolve(bytes));
-  return { file, load, part: state === "uploading" ? part : null };
+  return { file, load, fraction: state === "uploading" ? fraction : null };
 }
 
 /**
@@ -59,21 +59,21 @@ export function makeFileSign() {
 }
 
 /**
- * @param {HTMLElement} sign
+ * @param {HTMLElement} marker
  * @param {boolean} isFile
  */
-export function updateFileSign(sign, isFile) {
-  sign.hidden = !isFile;
-  setText(/** @type {HTMLElement} */ (sign.lastElementChild), `${say("files.one")} `);
+export function updateFileSign(marker, isFile) {
+  marker.hidden = !isFile;
+  setText(/** @type {HTMLElement} */ (marker.lastElementChild), `${say("files.one")} `);
 }
 
 /** @param {Attachment} attachment */
 export function makeAttachment(attachment) {
   const { file, load } = attachment;
-  const shown = load && isPicture(file.type) ? makePicture(file, load) : makeCard(attachment);
+  const content = load && isPicture(file.type) ? makePicture(file, load) : makeCard(attachment);
   const progress = make("progress");
   progress.max = 1;
-  return make("div", "attachment", shown, progress);
+  return make("div", "attachment", content, progress);
 }
 
 /**
@@ -81,9 +81,9 @@ export function makeAttachment(attachment) {
  * @param {Attachment} attachment
  */
 export function updateAttachment(element, attachment) {
-  const [shown, progress] = /** @type {HTMLElement[]} */ ([...element.children]);
-  if (shown.classList.contains("picture")) updatePicture(shown, attachment);
-  else updateCard(shown, attachment);
+  const [content, progress] = /** @type {HTMLElement[]} */ ([...element.children]);
+  if (content.classList.contains("picture")) updatePicture(content, attachment);
+  else updateCard(content, attachment);
   showProgress(/** @type {HTMLProgressElement} */ (progress), attachment);
 }
 
@@ -91,9 +91,9 @@ export function updateAttachment(element, attachment) {
  * @param {HTMLProgressElement} progress
  * @param {Attachment} attachment
  */
-function showProgress(progress, { file, part }) {
-  progress.hidden = part === null;
-  progress.value = part ?? 0;
+function showProgress(progress, { file, fraction }) {
+  progress.hidden = fraction === null;
+  progress.value = fraction ?? 0;
   progress.setAttribute("aria-label", say("files.progress", { name: file.name }));
 }
 
@@ -109,7 +109,7 @@ function makeCard({ file, load }) {
     button.ariaBusy = "true";
     setText(problem, "");
     try {
-      save(await load(), file.name);
+      saveBlob(await load(), file.name);
     } catch (error) {
       setText(problem, failureWords(error));
     } finally {
@@ -125,6 +125,6 @@ function makeCard({ file, load }) {
  */
 function updateCard(card, { file }) {
   const [, names, button] = /** @type {HTMLElement[]} */ ([...card.children]);
-  setText(/** @type {HTMLElement} */ (names.children[1]), sizeWords(file.bytes));
+  setText(/** @type {HTMLElement} */ (names.children[1]), formatSize(file.bytes));
   button.setAttribute("aria-label", say("files.save_name", { name: file.name }));
 }

@@ -5,14 +5,14 @@
  * @typedef {import("../compose/unsent.js").Unsent} Unsent
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  *
- * @typedef {Unsent["state"] | "unanswered" | "lost"} Fate
+ * @typedef {Unsent["state"] | "unanswered" | "lost"} DeliveryState
  *
  * @typedef {object} View The viewer's side of the conversation.
  * @property {string} desk the desk's account
  * @property {string} side the account that this side of the conversation writes as
  * @property {string | null} agent display name of the signed-in agent
  * @property {DisplayNames} names
- * @property {import("./attachment.js").Source} files
+ * @property {import("./attachment.js").FileSource} files
  * @property {number} otherRead seq up to which the other side has read
  *
  * @typedef {object} Entry A message in the thread, stored or unsent.
@@ -25,7 +25,7 @@
  * @property {import("./attachment.js").Attachment | null} attachment
  * @property {number} seq 0 while it is not stored
  * @property {Date} moment when it was stored, or written
- * @property {Fate | "stored"} state
+ * @property {DeliveryState | "stored"} state
  * @property {boolean} read whether this side wrote it and the other side has read it
  * @property {string} note delivery status text
  * @property {string} clientId "" when it is stored
@@ -41,24 +41,24 @@ import {
 } from "./attachment.js";
 import { make, setText } from "../ui/dom.js";
 import { makeFace, updateFace } from "../ui/avatar.js";
-import { refusalWords } from "../net/failures.js";
+import { describeRefusal } from "../net/failures.js";
 import { withLinks } from "./links.js";
 import { LOST } from "../compose/unsent.js";
 import { formatted, say, spoken } from "../i18n.js";
 
-/** @type {Readonly<Record<Fate, (unsent: Unsent) => string>>} */
-const NOTES = Object.freeze({
+/** @type {Readonly<Record<DeliveryState, (unsent: Unsent) => string>>} */
+const STATUS_TEXTS = Object.freeze({
   uploading: () => say("message.uploading"),
   waiting: () => say("message.waiting"),
   sending: () => say("message.sending"),
   unanswered: () => say("message.unanswered"),
   refused: ({ refusal, refusalText }) =>
-    say("message.refused", { reason: refusalWords(refusal, refusalText) }),
+    say("message.refused", { reason: describeRefusal(refusal, refusalText) }),
   lost: () => say("message.lost"),
 });
 
 /** @type {Readonly<Record<string, readonly string[]>>} the actions offered in each state */
-const ACTIONS_OF = Object.freeze({
+const ACTIONS_BY_STATE = Object.freeze({
   uploading: ["cancel"],
   unanswered: ["retry", "discard"],
   refused: ["retry", "edit", "discard"],
@@ -66,7 +66,7 @@ const ACTIONS_OF = Object.freeze({
 });
 
 /** @type {Readonly<Record<string, import("../i18n.js").Key>>} */
-const ACTIONS = Object.freeze({
+const ACTION_LABELS = Object.freeze({
   retry: "message.retry",
   edit: "message.edit",
   cancel: "message.cancel",
@@ -103,7 +103,7 @@ export function storedEntry(message, { side, desk, names, files, otherRead }) {
  * @returns {Entry}
  */
 export function unsentEntry(unsent, { desk, agent, names, files }) {
-  const state = fateOf(unsent);
+  const state = deliveryState(unsent);
   return {
     key: unsent.clientId,
     author: agent ?? names.of(unsent.sender),
@@ -116,7 +116,7 @@ export function unsentEntry(unsent, { desk, agent, names, files }) {
     moment: new Date(unsent.writtenAt),
     state,
     read: false,
-    note: NOTES[state](unsent),
+    note: STATUS_TEXTS[state](unsent),
     clientId: unsent.clientId,
     after: unsent.after ?? null,
   };
@@ -124,9 +124,9 @@ export function unsentEntry(unsent, { desk, agent, names, files }) {
 
 /**
  * @param {Unsent} unsent
- * @returns {Fate}
+ * @returns {DeliveryState}
  */
-function fateOf({ state, overdue, refusal }) {
+function deliveryState({ state, overdue, refusal }) {
   if (state === "refused") return refusal === LOST ? "lost" : "refused";
   return overdue ? "unanswered" : state;
 }
@@ -135,7 +135,7 @@ function fateOf({ state, overdue, refusal }) {
  * Label this side's newest message as sent, and its newest read message as read.
  * @param {Entry[]} entries in order; changed in place
  */
-export function markOwn(entries) {
+export function addReceipts(entries) {
   const own = entries.filter((entry) => entry.own && entry.seq > 0).reverse();
   const newest = own[0];
   const newestRead = own.find(({ read }) => read);
@@ -145,22 +145,22 @@ export function markOwn(entries) {
 
 /** @param {Entry} entry */
 export function makeBubble(entry) {
-  const by = make("p", "by", make("bdi", "author"), make("time"));
-  const foot = make("p", "foot", make("span", "note"));
+  const byline = make("p", "by", make("bdi", "author"), make("time"));
+  const footer = make("p", "foot", make("span", "note"));
   const attachment = entry.attachment ? [makeAttachment(entry.attachment)] : [];
-  return make("li", "message", makeFace(), by, ...attachment, ...makeText(entry.text), foot);
+  return make("li", "message", makeFace(), byline, ...attachment, ...makeText(entry.text), footer);
 }
 
 // Longer texts start collapsed: a message can have thousands of lines.
-const MOST_LINES = 40;
-const MOST_CHARS = 4000;
+const MAX_LINES = 40;
+const MAX_CHARS = 4000;
 
 /**
  * @param {string} text
  * @returns {HTMLElement[]} the text, and a button for the rest of it if there is one
  */
 function makeText(text) {
-  const end = foldAt(text);
+  const end = collapseAt(text);
   const shown = make("p", "text", ...withLinks(text.slice(0, end)));
   shown.dir = "auto";
   shown.hidden = text === "";
@@ -181,15 +181,15 @@ function makeText(text) {
  * @param {string} text
  * @returns {number} the end of the initially visible part
  */
-function foldAt(text) {
+function collapseAt(text) {
   let end = 0;
-  for (let lines = 0; lines < MOST_LINES && end < text.length; lines += 1) {
+  for (let lines = 0; lines < MAX_LINES && end < text.length; lines += 1) {
     end = text.indexOf("\n", end) + 1 || text.length;
   }
-  if (end <= MOST_CHARS) return end;
-  const space = text.lastIndexOf(" ", MOST_CHARS) + 1; // split only very long words
-  if (space > MOST_CHARS / 2) return space;
-  return MOST_CHARS + Number(/^[\uDC00-\uDFFF]/.test(text.slice(MOST_CHARS, MOST_CHARS + 1)));
+  if (end <= MAX_CHARS) return end;
+  const space = text.lastIndexOf(" ", MAX_CHARS) + 1; // split only very long words
+  if (space > MAX_CHARS / 2) return space;
+  return MAX_CHARS + Number(/^[\uDC00-\uDFFF]/.test(text.slice(MAX_CHARS, MAX_CHARS + 1)));
 }
 
 /**
@@ -199,9 +199,9 @@ function foldAt(text) {
  * @param {boolean} continued whether it is grouped with the previous message
  */
 export function updateBubble(bubble, entry, continued) {
-  const shown = appearance(entry, continued);
-  if (drawn.get(bubble) === shown && entry.attachment === null) return;
-  drawn.set(bubble, shown);
+  const shown = renderKey(entry, continued);
+  if (renderKeys.get(bubble) === shown && entry.attachment === null) return;
+  renderKeys.set(bubble, shown);
   bubble.dataset.state = entry.state;
   bubble.dataset.clientId = entry.clientId;
   bubble.dataset.read = String(entry.read);
@@ -221,7 +221,7 @@ export function updateBubble(bubble, entry, continued) {
   if (failed) note.setAttribute("role", "alert");
   else note.removeAttribute("role");
   setText(note, entry.note);
-  offer(part(bubble, ".foot"), ACTIONS_OF[entry.state] ?? []);
+  showActions(part(bubble, ".foot"), ACTIONS_BY_STATE[entry.state] ?? []);
   if (entry.attachment) updateAttachment(part(bubble, ".attachment"), entry.attachment);
 }
 
@@ -230,32 +230,32 @@ export function updateBubble(bubble, entry, continued) {
  *
  * @type {WeakMap<HTMLElement, string>}
  */
-const drawn = new WeakMap();
+const renderKeys = new WeakMap();
 
 /**
  * Serialize the mutable values that affect a bubble, except its attachment.
  * @param {Entry} entry
  * @param {boolean} continued
  */
-function appearance(entry, continued) {
+function renderKey(entry, continued) {
   const { account, author, byDesk, clientId, moment, note, own, read, seq, state } = entry;
-  const looks = [byDesk, own, read, continued, seq, moment.getTime()];
-  return [spoken(), state, clientId, account, author, note, ...looks].join("\n");
+  const values = [byDesk, own, read, continued, seq, moment.getTime()];
+  return [spoken(), state, clientId, account, author, note, ...values].join("\n");
 }
 
 /**
  * Show buttons for exactly these actions. They are created on demand, as most messages need none.
- * @param {HTMLElement} foot
+ * @param {HTMLElement} footer
  * @param {readonly string[]} actions
  */
-function offer(foot, actions) {
-  const there = [...foot.querySelectorAll("button")];
-  if (there.map(({ dataset }) => dataset.action).join() !== actions.join()) {
-    for (const button of there) button.remove();
-    foot.append(...actions.map(buttonFor));
+function showActions(footer, actions) {
+  const existing = [...footer.querySelectorAll("button")];
+  if (existing.map(({ dataset }) => dataset.action).join() !== actions.join()) {
+    for (const button of existing) button.remove();
+    footer.append(...actions.map(buttonFor));
   }
-  for (const button of foot.querySelectorAll("button")) {
-    setText(button, say(ACTIONS[button.dataset.action ?? ""]));
+  for (const button of footer.querySelectorAll("button")) {
+    setText(button, say(ACTION_LABELS[button.dataset.action ?? ""]));
   }
 }
 

@@ -13,32 +13,32 @@
  * @typedef {import("../net/rest.js").Refused} Refused
  */
 
-import { markOwn, storedEntry, unsentEntry } from "./bubble.js";
+import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
 import { Composer } from "../compose/composer.js";
 import { watchDays } from "./days.js";
 import { byId, gathered } from "../ui/dom.js";
-import { refusalWords } from "../net/failures.js";
+import { describeRefusal } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { KEY } from "../net/protocol.js";
 import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
 import { Thread } from "./thread.js";
-import { firstOf, merged, timeline } from "./timeline.js";
-import { Tray } from "../compose/attachment-preview.js";
+import { firstUnread, interleave, timeline } from "./timeline.js";
+import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { Watermarks } from "./watermarks.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const MOST_NEW = 500; // loading more to reach the first unread would take too long
+const MAX_UNREAD_TO_LOAD = 500; // loading more to reach the first unread would take too long
 
 export class Chat {
   #view;
-  #parts;
+  #conversationOptions;
   #send;
   #onProblem;
   #onRead;
   #asides;
   #outgoing;
-  #tray;
+  #attachments;
   #watermarks;
   #thread;
   /** @type {Composer} */
@@ -50,52 +50,52 @@ export class Chat {
   #render = gathered(() => this.#show());
 
   /**
-   * @param {object} parts
-   * @param {string} parts.user the current user's account
-   * @param {string | null} parts.agent display name of the signed-in agent
-   * @param {string} parts.side the account that this side of the conversation writes as
-   * @param {string} parts.desk the desk's account
-   * @param {DisplayNames} parts.names
-   * @param {Api} parts.api
-   * @param {(event: object) => boolean} parts.send
-   * @param {(refused: Refused, conversation: string) => void} parts.onRefused loading history
+   * @param {object} options
+   * @param {string} options.user the current user's account
+   * @param {string | null} options.agent display name of the signed-in agent
+   * @param {string} options.side the account that this side of the conversation writes as
+   * @param {string} options.desk the desk's account
+   * @param {DisplayNames} options.names
+   * @param {Api} options.api
+   * @param {(event: object) => boolean} options.send
+   * @param {(refused: Refused, conversation: string) => void} options.onRefused loading history
    *   failed
-   * @param {(text: string) => void} parts.onProblem
-   * @param {(conversation: string, seq: number) => void} [parts.onRead] a read mark was sent
-   * @param {() => import("./timeline.js").Aside[]} [parts.asides] extra rows for the thread
+   * @param {(text: string) => void} options.onProblem
+   * @param {(conversation: string, seq: number) => void} [options.onRead] a read mark was sent
+   * @param {() => import("./timeline.js").Aside[]} [options.asides] extra rows for the thread
    */
-  constructor(parts) {
-    const { user, agent, side, desk, names, api, send, onRefused, onProblem } = parts;
+  constructor(options) {
+    const { user, agent, side, desk, names, api, send, onRefused, onProblem } = options;
     const files = {
       stored: api.file.bind(api),
       unsent: (/** @type {string} */ clientId) => this.#outgoing.uploadOf(clientId),
     };
     this.#view = { agent, side, desk, names, files };
-    this.#parts = {
+    this.#conversationOptions = {
       api,
       send,
       onPage: (/** @type {Message[]} */ messages) => this.#onPage(messages),
       onChanged: this.#render,
       onRefused: (/** @type {Refused} */ refused, /** @type {string} */ conversation) => {
-        this.#thread.begin(); // older messages are unavailable
+        this.#thread.initPosition(); // older messages are unavailable
         onRefused(refused, conversation);
       },
       onUnreachable: () => {
-        this.#thread.begin();
+        this.#thread.initPosition();
         onProblem(say("chat.older_failed"));
       },
     };
     this.#send = send;
     this.#onProblem = onProblem;
-    this.#onRead = parts.onRead ?? (() => {});
-    this.#asides = parts.asides ?? (() => []);
+    this.#onRead = options.onRead ?? (() => {});
+    this.#asides = options.asides ?? (() => []);
     this.#outgoing = new Outgoing({
       user,
       api,
       send,
       changed: this.#render,
-      onDraft: (conversation, before, now) => {
-        if (conversation === this.name && this.composer.text === before) this.composer.text = now;
+      onDraft: (conversation, before, after) => {
+        if (conversation === this.name && this.composer.text === before) this.composer.text = after;
       },
     });
     const byDesk = side === desk;
@@ -104,26 +104,26 @@ export class Chat {
       log: byId("log", HTMLElement),
       newest: byId("newest", HTMLButtonElement),
       onRead: () => this.#markRead(),
-      onOlder: () => this.#open?.readBack(),
+      onOlder: () => this.#open?.loadOlder(),
       actions: {
         retry: (clientId) => this.#outgoing.retry(clientId),
         edit: (clientId) => this.#edit(clientId),
-        cancel: (clientId) => this.#takeBack(clientId),
+        cancel: (clientId) => this.#restoreText(clientId),
         discard: (clientId) => this.#discard(clientId),
       },
     });
-    this.#tray = new Tray({
+    this.#attachments = new AttachmentPreview({
       zone: byId("chat", HTMLElement),
       onChanged: () => this.composer.filesChanged(),
     });
     this.composer = new Composer({
-      files: () => this.#tray.files,
+      files: () => this.#attachments.files,
       form: byId("composer", HTMLFormElement),
       field: byId("text", HTMLTextAreaElement),
-      left: byId("text-left", HTMLElement),
+      remaining: byId("text-left", HTMLElement),
       problem: byId("text-problem", HTMLElement),
       onSend: (text, files) => this.#write(text, files),
-      onDraft: (text) => this.#keepDraft(text),
+      onDraft: (text) => this.#saveDraft(text),
     });
     names.watch(this.#render);
     watchLanguage(this.#render);
@@ -139,7 +139,7 @@ export class Chat {
 
   /** @returns {string} the other side's latest text, "" if none is loaded */
   get heardLast() {
-    const messages = this.#open?.known.messages ?? [];
+    const messages = this.#open?.state.messages ?? [];
     const texts = messages.filter(({ sender, msg, file }) => {
       return sender !== this.#view.side && msg !== file?.name; // skip files without a caption
     });
@@ -148,7 +148,7 @@ export class Chat {
 
   /** Whether there are drafts, unsent messages or selected files. */
   get hasUnsent() {
-    return !this.#outgoing.isEmpty || this.#tray.holdsAny;
+    return !this.#outgoing.isEmpty || this.#attachments.hasFiles;
   }
 
   /**
@@ -158,9 +158,9 @@ export class Chat {
    */
   open(name, from = 0) {
     this.close();
-    this.#open = new OpenConversation(name, this.#parts, from);
+    this.#open = new OpenConversation(name, this.#conversationOptions, from);
     if (from) this.#thread.seek(from);
-    this.#tray.open(name);
+    this.#attachments.open(name);
     this.composer.text = this.#outgoing.draftOf(name);
     this.#watermarks.open(name);
     this.#render();
@@ -172,7 +172,7 @@ export class Chat {
    */
   goTo(seq) {
     if (this.#open === null) return;
-    const { name, loaded, oldest, upTo } = this.#open.known;
+    const { name, loaded, oldest, upTo } = this.#open.state;
     if (!loaded || seq < oldest || seq > upTo) return this.open(name, seq);
     this.#thread.seek(seq);
     this.#render();
@@ -185,7 +185,7 @@ export class Chat {
     this.#readUpTo = 0;
     this.#answered = false;
     this.#thread.clear();
-    this.#tray.open(null);
+    this.#attachments.open(null);
     this.composer.text = "";
   }
 
@@ -201,7 +201,7 @@ export class Chat {
   forget(conversation) {
     if (this.name === conversation) this.close();
     this.#outgoing.forget(conversation);
-    this.#tray.forget(conversation);
+    this.#attachments.forget(conversation);
   }
 
   /** Send queued messages and request missed ones. */
@@ -219,8 +219,8 @@ export class Chat {
 
   /** @param {Message} message */
   onMessage(message) {
-    this.#open?.heard();
-    this.#settleOwn(message);
+    this.#open?.extendTimeout();
+    this.#confirmOwn(message);
     this.#open?.merge(message);
   }
 
@@ -236,23 +236,23 @@ export class Chat {
 
   /** @param {Ack} ack */
   onAck({ clientId, id, seq, createTime }) {
-    const unsent = this.#settle(clientId, seq);
+    const unsent = this.#confirm(clientId, seq);
     if (unsent === undefined) return;
     const { conversation, sender, receiver, file } = unsent;
-    const what = file ? { kind: "file", msg: unsent.msg || file.name, file } : textOf(unsent);
-    const who = { conversation, sender, receiver, agent: this.#view.agent };
-    this.#open?.merge({ id, seq, createTime, clientId, ...who, ...what });
+    const body = file ? { kind: "file", msg: unsent.msg || file.name, file } : textBody(unsent);
+    const envelope = { conversation, sender, receiver, agent: this.#view.agent };
+    this.#open?.merge({ id, seq, createTime, clientId, ...envelope, ...body });
   }
 
   /** @param {Failure} failure */
   onError(failure) {
     if (this.#outgoing.failed(failure)) return;
-    this.#onProblem(refusalWords(failure.code, failure.msg));
+    this.#onProblem(describeRefusal(failure.code, failure.msg));
   }
 
   /** @param {Message[]} messages a history page, already merged */
   #onPage(messages) {
-    for (const message of messages) this.#settleOwn(message);
+    for (const message of messages) this.#confirmOwn(message);
     this.#render();
   }
 
@@ -260,15 +260,15 @@ export class Chat {
    * Treat a stored message as acknowledged, since its ACK may have been lost.
    * @param {Message} message
    */
-  #settleOwn({ sender, clientId, seq }) {
-    if (sender === this.#view.side && clientId !== null) this.#settle(clientId, seq);
+  #confirmOwn({ sender, clientId, seq }) {
+    if (sender === this.#view.side && clientId !== null) this.#confirm(clientId, seq);
   }
 
   /**
    * @param {string} clientId
    * @param {number} seq
    */
-  #settle(clientId, seq) {
+  #confirm(clientId, seq) {
     const unsent = this.#outgoing.drop(clientId, seq);
     if (unsent?.conversation === this.name) this.#thread.stored(clientId, seq);
     return unsent;
@@ -290,19 +290,20 @@ export class Chat {
    */
   #edit(clientId) {
     const { file } = this.#outgoing.uploadOf(clientId);
-    const unsent = this.#outgoing.of(this.name ?? "").find((one) => one.clientId === clientId);
-    if (unsent?.file && !file) return this.#tray.choose(() => this.#takeBack(clientId));
-    this.#takeBack(clientId);
-    if (file) this.#tray.add([file]);
+    const queued = this.#outgoing.messagesIn(this.name ?? "");
+    const unsent = queued.find((one) => one.clientId === clientId);
+    if (unsent?.file && !file) return this.#attachments.choose(() => this.#restoreText(clientId));
+    this.#restoreText(clientId);
+    if (file) this.#attachments.add([file]);
   }
 
   /**
    * Move the text of an unsent message back into the composer.
    * @param {string} clientId
    */
-  #takeBack(clientId) {
+  #restoreText(clientId) {
     const unsent = this.#outgoing.drop(clientId);
-    if (unsent) this.composer.putBack(unsent.msg);
+    if (unsent) this.composer.prepend(unsent.msg);
   }
 
   /**
@@ -315,11 +316,11 @@ export class Chat {
     const { side, desk } = this.#view;
     this.#answered = true;
     const receiver = side === desk ? this.name : desk;
-    this.#thread.begin();
+    this.#thread.initPosition();
     this.#thread.toEnd();
     this.#outgoing.write({ conversation: this.name, sender: side, receiver }, text, files);
     this.#show();
-    this.#tray.clear();
+    this.#attachments.clear();
     return true;
   }
 
@@ -334,52 +335,52 @@ export class Chat {
   }
 
   /** @param {string} text */
-  #keepDraft(text) {
-    if (this.name !== null) this.#outgoing.keepDraft(this.name, text);
+  #saveDraft(text) {
+    if (this.name !== null) this.#outgoing.saveDraft(this.name, text);
   }
 
   #show() {
     if (this.#open === null) return;
-    const { name, messages, loaded, hasOlder, newest } = this.#open.known;
+    const { name, messages, loaded, hasOlder, newest } = this.#open.state;
     const view = { ...this.#view, otherRead: this.#watermarks.otherRead };
     const stored = messages.map((message) => storedEntry(message, view));
-    markOwn(stored);
-    if (loaded) this.#outgoing.settle(name, newest);
+    addReceipts(stored);
+    if (loaded) this.#outgoing.pinStuck(name, newest);
     const [oldest] = hasOlder ? stored : [];
     const unsent = this.#outgoing
-      .of(name)
+      .messagesIn(name)
       .filter(({ after }) => !oldest || typeof after !== "number" || after >= oldest.seq - 1)
       .map((one) => unsentEntry(one, view));
-    const { news } = this.#watermarks;
-    if (news !== null && !this.#thread.hasBegun) this.#begin(news, stored);
+    const { unread } = this.#watermarks;
+    if (unread !== null && !this.#thread.isPositioned) this.#scrollToUnread(unread, stored);
     const asides = loaded ? this.#asides() : [];
-    const beside = asides.filter(({ moment }) => !oldest || moment >= oldest.moment);
-    const rows = timeline(merged(stored, unsent), this.#answered ? null : news, beside);
-    this.#thread.show(rows, this.#open.known, news?.after ?? Infinity);
+    const inRange = asides.filter(({ moment }) => !oldest || moment >= oldest.moment);
+    const rows = timeline(interleave(stored, unsent), this.#answered ? null : unread, inRange);
+    this.#thread.show(rows, this.#open.state, unread?.after ?? Infinity);
     this.#markRead();
   }
 
   /**
    * Scroll to the first unread message, loading older pages if necessary.
-   * @param {import("./watermarks.js").News} news
+   * @param {import("./watermarks.js").UnreadRange} unread
    * @param {import("./bubble.js").Entry[]} stored
    */
-  #begin(news, stored) {
-    const { loaded, hasOlder, oldest } = /** @type {OpenConversation} */ (this.#open).known;
+  #scrollToUnread(unread, stored) {
+    const { loaded, hasOlder, oldest } = /** @type {OpenConversation} */ (this.#open).state;
     if (!loaded) return;
-    const isHere = !hasOlder || oldest <= news.after + 1;
-    const isNear = news.after > 0 && news.upTo - news.after <= MOST_NEW;
-    if (isHere) this.#thread.begin(firstOf(news, stored)?.seq);
-    else if (isNear) this.#open?.readBack();
-    else this.#thread.begin();
+    const isLoaded = !hasOlder || oldest <= unread.after + 1;
+    const isNear = unread.after > 0 && unread.upTo - unread.after <= MAX_UNREAD_TO_LOAD;
+    if (isLoaded) this.#thread.initPosition(firstUnread(unread, stored)?.seq);
+    else if (isNear) this.#open?.loadOlder();
+    else this.#thread.initPosition();
   }
 
   /** Send a read mark, but only for messages that the user can have seen. */
   #markRead() {
-    const { name, loaded, upTo } = this.#open?.known ?? {};
+    const { name, loaded, upTo } = this.#open?.state ?? {};
     if (!name || !loaded || !upTo || upTo <= this.#readUpTo) return;
     // Otherwise opening a conversation would mark all of it as read.
-    if (this.#watermarks.news === null || !this.#thread.hasBegun) return;
+    if (this.#watermarks.unread === null || !this.#thread.isPositioned) return;
     if (!isInSight() || !this.#thread.atEnd) return;
     // A desk may be left open and unattended all day.
     if (this.#view.agent !== null && !isAttended()) return;
@@ -390,6 +391,6 @@ export class Chat {
 }
 
 /** @param {import("../compose/unsent.js").Unsent} unsent */
-function textOf({ msg }) {
+function textBody({ msg }) {
   return { kind: "text", msg };
 }

@@ -41,7 +41,7 @@ export class Conversation {
   }
 
   /** Mark for reloading. The current messages stay until the newest page replaces them. */
-  loadAnew() {
+  invalidate() {
     this.loaded = false;
     this.upTo = 0;
   }
@@ -58,7 +58,7 @@ export class Conversation {
     const oldest = page[0]?.seq ?? seen + 1;
     for (const seq of this.#bySeq.keys()) if (seq < oldest) this.#bySeq.delete(seq);
     this.#put(page);
-    this.#settle(page, seen);
+    this.#markComplete(page, seen);
   }
 
   /**
@@ -70,7 +70,7 @@ export class Conversation {
    */
   addMissed(page, hasNewer, seen) {
     this.#put(page);
-    this.#settle(page, hasNewer ? 0 : seen);
+    this.#markComplete(page, hasNewer ? 0 : seen);
   }
 
   /**
@@ -112,7 +112,7 @@ export class Conversation {
    * @param {Message[]} page
    * @param {number} final
    */
-  #settle(page, final) {
+  #markComplete(page, final) {
     this.upTo = Math.max(this.upTo, final, page[page.length - 1]?.seq ?? 0);
     this.#advance();
   }

@@ -12,12 +12,12 @@ const otherYear = formatted({ weekday: "long", day: "numeric", month: "long", ye
  * @returns {string} as 2025-11-07, in the viewer's zone
  */
 export function dayOf(moment) {
-  const parts = [moment.getFullYear(), moment.getMonth() + 1, moment.getDate()];
-  return parts.map((part) => String(part).padStart(2, "0")).join("-");
+  const options = [moment.getFullYear(), moment.getMonth() + 1, moment.getDate()];
+  return options.map((part) => String(part).padStart(2, "0")).join("-");
 }
 
 /** @param {Date} moment */
-export function dayWords(moment) {
+export function formatDay(moment) {
   const now = new Date();
   const yesterday = new Date(now.getFullYear(), now.getMonth(), now.getDate() - 1);
   if (dayOf(moment) === dayOf(now)) return say("day.today");

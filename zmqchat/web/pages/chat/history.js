@@ -16,8 +16,8 @@ export class History {
   #onPage;
   #from;
   #closed = false;
-  #readingOn = new Reading(() => this.#readToEnd());
-  #readingBack = false;
+  #newerLoad = new Reading(() => this.#loadToEnd());
+  #isLoadingOlder = false;
 
   /**
    * @param {Api} api
@@ -35,20 +35,20 @@ export class History {
   /** The conversation is no longer shown. */
   close() {
     this.#closed = true;
-    this.#readingOn.stop();
+    this.#newerLoad.stop();
   }
 
   /** Load the newest page (or everything from `from`) at first, and missed messages afterwards. */
-  readOn() {
-    return this.#readingOn.want();
+  loadNewer() {
+    return this.#newerLoad.want();
   }
 
   /** Load the page before the oldest message. */
-  async readBack() {
+  async loadOlder() {
     const conversation = this.#conversation;
     const { oldest, loaded } = conversation;
-    if (this.#readingBack || !loaded || !conversation.hasOlder) return;
-    this.#readingBack = true;
+    if (this.#isLoadingOlder || !loaded || !conversation.hasOlder) return;
+    this.#isLoadingOlder = true;
     try {
       const page = await this.#api.history(conversation.name, { before: oldest });
       // If the newest page was reloaded in the meantime, merging this one would leave a gap.
@@ -56,22 +56,22 @@ export class History {
       conversation.addOlder(page.messages, page.hasMore);
       this.#onPage(page.messages);
     } finally {
-      this.#readingBack = false;
+      this.#isLoadingOlder = false;
     }
   }
 
-  async #readToEnd() {
+  async #loadToEnd() {
     const from = this.#from;
     this.#from = 0;
-    if (from && !this.#conversation.loaded) await this.#readAround(from);
-    while (!this.#closed && (await this.#readPage()));
+    if (from && !this.#conversation.loaded) await this.#loadAround(from);
+    while (!this.#closed && (await this.#loadPage()));
   }
 
   /**
    * Load both directions together; otherwise the target would briefly look like the newest message.
    * @param {number} seq
    */
-  async #readAround(seq) {
+  async #loadAround(seq) {
     const conversation = this.#conversation;
     const { name, newest } = conversation;
     const [older, newer] = await Promise.all([
@@ -85,7 +85,7 @@ export class History {
   }
 
   /** @returns {Promise<boolean>} whether there is more to load */
-  async #readPage() {
+  async #loadPage() {
     const conversation = this.#conversation;
     const { loaded, newest, upTo } = conversation;
     const page = await this.#api.history(conversation.name, loaded ? { after: upTo } : {});

@@ -3,7 +3,7 @@
  */
 
 import { make } from "../ui/dom.js";
-import { save } from "../compose/download.js";
+import { saveBlob } from "../compose/download.js";
 import { say } from "../i18n.js";
 
 /**
@@ -11,14 +11,15 @@ import { say } from "../i18n.js";
  * @param {string} name
  * @param {HTMLElement} opener receives the focus when the dialog closes
  */
-export function showLarge(blob, name, opener) {
+export function openLightbox(blob, name, opener) {
   const image = make("img");
   image.src = URL.createObjectURL(blob);
   image.alt = name;
-  const saving = button(say("files.save"), "light", () => save(blob, name));
-  const closing = button(say("files.close"), "", () => dialog.close());
+  const saveButton = button(say("files.save"), "light", () => saveBlob(blob, name));
+  const closeButton = button(say("files.close"), "", () => dialog.close());
   const title = make("bdi", "name", name);
-  const dialog = make("dialog", "large", image, make("div", "answers", title, saving, closing));
+  const toolbar = make("div", "answers", title, saveButton, closeButton);
+  const dialog = make("dialog", "large", image, toolbar);
   dialog.setAttribute("aria-label", say("files.picture", { name }));
   dialog.addEventListener("click", ({ target }) => {
     if (target === dialog) dialog.close(); // clicked outside the picture
@@ -30,7 +31,7 @@ export function showLarge(blob, name, opener) {
   });
   document.body.append(dialog);
   dialog.showModal();
-  closing.focus();
+  closeButton.focus();
 }
 
 /**

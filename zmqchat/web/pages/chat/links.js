@@ -4,7 +4,7 @@
  * URLs must start with http:// or https:// and may contain letters of any script. Letters of
  * scripts without word spacing, such as Chinese, count only at the start of a URL segment: all of
  * "https://a.example/中文" is a link, but "https://a.example/x谢谢" ends after the x. URLs with
- * credentials stay text, because they can disguise the host. Only the first `MOST_LINKS` are
+ * credentials stay text, because they can disguise the host. Only the first `MAX_LINKS` are
  * linked: a message can hold thousands, which would block the page.
  */
 
@@ -12,12 +12,15 @@ import { make } from "../ui/dom.js";
 
 const LETTER = "\\p{L}\\p{M}\\p{N}";
 const SCRIPTS = ["Han", "Hiragana", "Katakana", "Hangul", "Thai", "Lao", "Khmer", "Myanmar"];
-const DENSE = `[\\u30fc${SCRIPTS.map((name) => `\\p{Script=${name}}`).join("")}]`;
-const SIGNS = "\\w\\-.~:/?#[\\]@!$&'()*+,;=%";
-const PART = `[\\-_.~/?#&+=]${DENSE}[${LETTER}]*`;
-const ADDRESS = new RegExp(`\\bhttps?:/(?=/)(?:${PART}|[${SIGNS}]|(?!${DENSE})[${LETTER}])+`, "giu");
-const MOST_LINKS = 50;
-const SENTENCE = /[.,;:!?'*]/;
+const UNSPACED = `[\\u30fc${SCRIPTS.map((name) => `\\p{Script=${name}}`).join("")}]`;
+const URL_CHARS = "\\w\\-.~:/?#[\\]@!$&'()*+,;=%";
+const SEGMENT = `[\\-_.~/?#&+=]${UNSPACED}[${LETTER}]*`;
+const URL_PATTERN = new RegExp(
+  `\\bhttps?:/(?=/)(?:${SEGMENT}|[${URL_CHARS}]|(?!${UNSPACED})[${LETTER}])+`,
+  "giu",
+);
+const MAX_LINKS = 50;
+const PUNCTUATION = /[.,;:!?'*]/;
 
 /**
  * @param {string} text
@@ -28,15 +31,15 @@ export function withLinks(text) {
   const parts = [];
   let end = 0;
   let links = 0;
-  for (const found of text.matchAll(ADDRESS)) {
-    const address = trimmed(found[0]);
-    const url = target(address);
+  for (const match of text.matchAll(URL_PATTERN)) {
+    const address = trimPunctuation(match[0]);
+    const url = parseUrl(address);
     if (url === null) continue;
-    const start = found.index ?? 0;
+    const start = match.index ?? 0;
     parts.push(text.slice(end, start), link(address, url));
     end = start + address.length;
     links += 1;
-    if (links === MOST_LINKS) break;
+    if (links === MAX_LINKS) break;
   }
   parts.push(text.slice(end));
   return parts.filter((part) => part !== "");
@@ -46,7 +49,7 @@ export function withLinks(text) {
  * Strip trailing punctuation that belongs to the surrounding sentence.
  * @param {string} address
  */
-function trimmed(address) {
+function trimPunctuation(address) {
   /** @type {Record<string, number>} number of unmatched closing brackets */
   const excess = {
     ")": count(address, ")") - count(address, "("),
@@ -58,7 +61,7 @@ function trimmed(address) {
     if (last in excess) {
       if (excess[last] <= 0) break;
       excess[last] -= 1;
-    } else if (!SENTENCE.test(last)) {
+    } else if (!PUNCTUATION.test(last)) {
       break;
     }
   }
@@ -67,17 +70,17 @@ function trimmed(address) {
 
 /**
  * @param {string} text
- * @param {string} letter
+ * @param {string} char
  */
-function count(text, letter) {
-  return text.split(letter).length - 1;
+function count(text, char) {
+  return text.split(char).length - 1;
 }
 
 /**
  * @param {string} address
  * @returns {URL | null} null if it must not be linked
  */
-function target(address) {
+function parseUrl(address) {
   try {
     const url = new URL(address);
     return url.username || url.password ? null : url;

@@ -18,31 +18,31 @@ import { Refused, Unreachable } from "../net/rest.js";
 export class OpenConversation {
   #conversation;
   #history;
-  #resuming;
+  #pendingResume;
   #onChanged;
   #onRefused;
   #onUnreachable;
 
   /**
    * @param {string} name
-   * @param {object} parts
-   * @param {Api} parts.api
-   * @param {(event: object) => boolean} parts.send
-   * @param {(messages: Message[]) => void} parts.onPage gets each history page after merging
-   * @param {() => void} parts.onChanged
-   * @param {(refused: Refused, conversation: string) => void} parts.onRefused loading history
+   * @param {object} options
+   * @param {Api} options.api
+   * @param {(event: object) => boolean} options.send
+   * @param {(messages: Message[]) => void} options.onPage gets each history page after merging
+   * @param {() => void} options.onChanged
+   * @param {(refused: Refused, conversation: string) => void} options.onRefused loading history
    *   failed
-   * @param {() => void} parts.onUnreachable no node could be reached for older messages
+   * @param {() => void} options.onUnreachable no node could be reached for older messages
    * @param {number} [from] seq of the message to start at instead of the newest
    */
   constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, from = 0) {
     this.#conversation = new Conversation(name);
     this.#history = new History(api, this.#conversation, onPage, from);
-    this.#resuming = new Asking(send, () => this.#readOn());
+    this.#pendingResume = new Asking(send, () => this.#loadNewer());
     this.#onChanged = onChanged;
     this.#onRefused = onRefused;
     this.#onUnreachable = onUnreachable;
-    this.#readOn();
+    this.#loadNewer();
   }
 
   get name() {
@@ -50,38 +50,38 @@ export class OpenConversation {
   }
 
   /** The loaded messages and their paging state. */
-  get known() {
+  get state() {
     return this.#conversation;
   }
 
   /** Stop loading and resuming. */
   close() {
     this.#history.close();
-    this.#resuming.stop();
+    this.#pendingResume.stop();
   }
 
   connected() {
     const { name, loaded, upTo } = this.#conversation;
     const resume = { key: KEY.RESUME, data: { conversation: name, after: upTo } };
-    if (!loaded || !this.#resuming.ask(resume)) this.#readOn();
+    if (!loaded || !this.#pendingResume.ask(resume)) this.#loadNewer();
   }
 
   disconnected() {
-    this.#resuming.stop();
+    this.#pendingResume.stop();
   }
 
   /** Extend the RESUME timeout after a message that may be part of the reply. */
-  heard() {
-    this.#resuming.heard();
+  extendTimeout() {
+    this.#pendingResume.extendTimeout();
   }
 
   /** @param {Resumed} resumed */
   resumed({ conversation, upTo, complete }) {
-    if (!this.#resuming.waits || conversation !== this.name) return;
-    this.#resuming.stop();
+    if (!this.#pendingResume.waits || conversation !== this.name) return;
+    this.#pendingResume.stop();
     if (complete) this.#conversation.resumed(upTo);
-    else this.#conversation.loadAnew();
-    if (!complete || this.#conversation.incomplete) this.#readOn();
+    else this.#conversation.invalidate();
+    if (!complete || this.#conversation.incomplete) this.#loadNewer();
     this.#onChanged();
   }
 
@@ -90,22 +90,22 @@ export class OpenConversation {
     if (message.conversation !== this.name) return;
     this.#conversation.add(message);
     const { loaded, incomplete } = this.#conversation;
-    if (loaded && incomplete && !this.#resuming.waits) this.#readOn();
+    if (loaded && incomplete && !this.#pendingResume.waits) this.#loadNewer();
     this.#onChanged();
   }
 
-  readBack() {
-    this.#reading(this.#history.readBack());
+  loadOlder() {
+    this.#reportErrors(this.#history.loadOlder());
   }
 
-  #readOn() {
-    this.#reading(this.#history.readOn());
+  #loadNewer() {
+    this.#reportErrors(this.#history.loadNewer());
   }
 
-  /** @param {Promise<void>} reading */
-  async #reading(reading) {
+  /** @param {Promise<void>} load */
+  async #reportErrors(load) {
     try {
-      await reading;
+      await load;
     } catch (error) {
       if (error instanceof Refused) this.#onRefused(error, this.name);
       else if (error instanceof Unreachable) this.#onUnreachable();

@@ -7,10 +7,10 @@
 
 import { make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
-import { showLarge } from "./lightbox.js";
+import { openLightbox } from "./lightbox.js";
 import { say } from "../i18n.js";
 
-const NEAR = "600px";
+const PRELOAD_MARGIN = "600px";
 
 /** @type {WeakMap<Element, (isNear: boolean) => void>} */
 const watched = new WeakMap();
@@ -24,16 +24,16 @@ let observer = null;
 export function makePicture({ name }, load) {
   const image = make("img");
   image.alt = "";
-  const words = make("span", "words");
-  const button = make("button", "picture", image, words);
+  const label = make("span", "words");
+  const button = make("button", "picture", image, label);
   button.type = "button";
-  const picture = new Picture(button, image, words, load);
-  image.addEventListener("error", () => picture.broken());
+  const picture = new Picture(button, image, label, load);
+  image.addEventListener("error", () => picture.onDecodeError());
   button.addEventListener("click", () => {
-    if (picture.blob) showLarge(picture.blob, name, button);
+    if (picture.blob) openLightbox(picture.blob, name, button);
     else picture.fetch();
   });
-  watch(button, (isNear) => (isNear ? picture.fetch() : picture.letGo()));
+  watch(button, (isNear) => (isNear ? picture.fetch() : picture.unload()));
   return button;
 }
 
@@ -51,7 +51,7 @@ class Picture {
   blob = null;
   #button;
   #image;
-  #words;
+  #label;
   #load;
   #isNear = false;
   #isLoading = false;
@@ -59,53 +59,53 @@ class Picture {
   /**
    * @param {HTMLElement} button
    * @param {HTMLImageElement} image
-   * @param {HTMLElement} words
+   * @param {HTMLElement} label
    * @param {() => Promise<Blob>} load
    */
-  constructor(button, image, words, load) {
+  constructor(button, image, label, load) {
     this.#button = button;
     this.#image = image;
-    this.#words = words;
+    this.#label = label;
     this.#load = load;
-    this.#enter("away", "");
+    this.#setState("away", "");
   }
 
   async fetch() {
     this.#isNear = true;
     if (this.blob !== null || this.#isLoading) return;
     this.#isLoading = true;
-    this.#enter("loading", "");
+    this.#setState("loading", "");
     try {
       const blob = await this.#load();
       if (this.#isNear) this.#show(blob);
-      else this.#enter("away", "");
+      else this.#setState("away", "");
     } catch (error) {
-      this.#enter("failed", say("files.load_failed", { reason: failureWords(error) }));
+      this.#setState("failed", say("files.load_failed", { reason: failureWords(error) }));
     } finally {
       this.#isLoading = false;
     }
   }
 
-  letGo() {
+  unload() {
     this.#isNear = false;
     if (this.blob === null) return;
     this.blob = null;
     this.#release();
-    this.#enter("away", "");
+    this.#setState("away", "");
   }
 
   /** Handle a file that was downloaded but cannot be decoded. */
-  broken() {
+  onDecodeError() {
     if (this.blob === null) return;
     this.#release();
-    this.#enter("failed", say("files.no_picture"));
+    this.#setState("failed", say("files.no_picture"));
   }
 
   /** @param {Blob} blob */
   #show(blob) {
     this.blob = blob;
     this.#image.src = URL.createObjectURL(blob);
-    this.#enter("shown", "");
+    this.#setState("shown", "");
   }
 
   #release() {
@@ -115,28 +115,28 @@ class Picture {
 
   /**
    * @param {"away" | "loading" | "shown" | "failed"} state
-   * @param {string} words
+   * @param {string} label
    */
-  #enter(state, words) {
+  #setState(state, label) {
     this.#button.dataset.picture = state;
-    setText(this.#words, words);
+    setText(this.#label, label);
   }
 }
 
 /**
  * @param {Element} element
- * @param {(isNear: boolean) => void} moved
+ * @param {(isNear: boolean) => void} onChange
  */
-function watch(element, moved) {
-  observer ??= new IntersectionObserver(tell, {
+function watch(element, onChange) {
+  observer ??= new IntersectionObserver(onIntersection, {
     root: document.getElementById("log"),
-    rootMargin: NEAR,
+    rootMargin: PRELOAD_MARGIN,
   });
-  watched.set(element, moved);
+  watched.set(element, onChange);
   observer.observe(element);
 }
 
 /** @param {IntersectionObserverEntry[]} entries includes removed elements */
-function tell(entries) {
+function onIntersection(entries) {
   for (const { target, isIntersecting } of entries) watched.get(target)?.(isIntersecting);
 }

@@ -12,7 +12,7 @@ import { DisplayNames } from "../ui/display-names.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { NodeList } from "../net/nodes.js";
-import { ENDINGS, KEY } from "../net/protocol.js";
+import { CLOSE_KINDS, KEY } from "../net/protocol.js";
 import { StatusLine } from "../net/status.js";
 import { showToast } from "../ui/toasts.js";
 import { fitVisibleArea } from "../ui/visible-area.js";
@@ -27,63 +27,63 @@ export const accounts = metaContent("zmqchat-auth") === "accounts";
 /** Whether customers need a site identity: "off", "optional" or "required". */
 export const identityMode = metaContent("zmqchat-identity");
 
-export const nodes = new NodeList([location.origin, ...words(metaContent("zmqchat-nodes"))]);
+export const nodes = new NodeList([location.origin, ...splitWords(metaContent("zmqchat-nodes"))]);
 export const credentials = new Credentials(accounts);
 export const api = new Api(nodes, credentials);
 export const names = new DisplayNames();
 
-/** @type {Onlooker[]} additional listeners for events and connection states */
-export const onlookers = [];
+/** @type {SessionObserver[]} additional listeners for events and connection states */
+export const observers = [];
 
 /**
- * @typedef {import("../net/protocol.js").Ending} Ending
+ * @typedef {import("../net/protocol.js").CloseKind} CloseKind
  * @typedef {import("../net/rest.js").Refused} Refused
  *
- * @typedef {object} Onlooker
+ * @typedef {object} SessionObserver
  * @property {(event: any) => void} onEvent
  * @property {(state: import("../net/connection.js").State) => void} onState
  *
- * @typedef {object} More
+ * @typedef {object} SessionOptions
  * @property {string | null} [agent] display name of the signed-in agent
  * @property {Record<number, (event: any) => void>} [handlers] by key
  * @property {(conversation: string) => void} [onErased] a node reported it as erased
  * @property {(conversation: string, seq: number) => void} [onRead]
  * @property {() => import("./timeline.js").Aside[]} [asides]
  * @property {() => void} [onDisconnected]
- * @property {(ending: Ending, cause: string) => void} [onEnded] the connection closed permanently
+ * @property {(kind: CloseKind, cause: string) => void} [onEnded] the connection closed permanently
  * @property {() => void} [onSignIn]
  */
 
 /**
  * Connect as a user and start the chat. Call once per page.
  * @param {string} user
- * @param {More} more
+ * @param {SessionOptions} options
  */
-export function startSession(user, more = {}) {
+export function startSession(user, options = {}) {
   const status = new StatusLine({
     line: byId("status", HTMLElement),
-    again: byId("reconnect", HTMLButtonElement),
+    reconnect: byId("reconnect", HTMLButtonElement),
     problem: byId("problem", HTMLElement),
-    onAgain: () => connection.start(),
-    onSignIn: more.onSignIn,
+    onReconnect: () => connection.start(),
+    onSignIn: options.onSignIn,
   });
   const connection = new Connection({
     user,
     api,
     nodes,
     onEvent: (event) => {
-      own[event.key]?.(event);
-      more.handlers?.[event.key]?.(event);
-      for (const onlooker of onlookers) onlooker.onEvent(event);
+      handlers[event.key]?.(event);
+      options.handlers?.[event.key]?.(event);
+      for (const observer of observers) observer.onEvent(event);
     },
     onState: (state) => {
       status.show(state);
-      announce(state.name, status.words);
-      for (const onlooker of onlookers) onlooker.onState(state);
+      announce(state.name, status.text);
+      for (const observer of observers) observer.onState(state);
       if (state.name === "online") return;
       chat.disconnected();
-      more.onDisconnected?.();
-      if (state.name === "closed") more.onEnded?.(ENDINGS[state.cause] ?? "", state.cause);
+      options.onDisconnected?.();
+      if (state.name === "closed") options.onEnded?.(CLOSE_KINDS[state.cause] ?? "", state.cause);
     },
   });
   /**
@@ -91,29 +91,29 @@ export function startSession(user, more = {}) {
    * @param {string} [conversation] the conversation that was requested
    */
   const onRefused = (refused, conversation) => {
-    const aboutOther = refused.code === "erased" && conversation !== undefined && more.onErased;
-    if (aboutOther) aboutOther(conversation);
-    else if (ENDINGS[refused.code]) connection.stop(refused.code, refused.message);
-    else status.complain(failureWords(refused));
+    const onErased = refused.code === "erased" && conversation !== undefined && options.onErased;
+    if (onErased) onErased(conversation);
+    else if (CLOSE_KINDS[refused.code]) connection.stop(refused.code, refused.message);
+    else status.showError(failureWords(refused));
   };
   const chat = new Chat({
     user,
-    agent: more.agent ?? null,
-    side: more.agent ? desk : user,
+    agent: options.agent ?? null,
+    side: options.agent ? desk : user,
     desk,
     names,
     api,
     send: connection.send.bind(connection),
     onRefused,
-    onProblem: status.complain.bind(status),
-    onRead: more.onRead,
-    asides: more.asides,
+    onProblem: status.showError.bind(status),
+    onRead: options.onRead,
+    asides: options.asides,
   });
   /** @type {Record<number, (event: any) => void>} */
-  const own = {
+  const handlers = {
     [KEY.WELCOME]: ({ data }) => {
       reloadIfReplaced(data.databaseEpoch);
-      if (data.renewal) credentials.bear(data.renewal);
+      if (data.renewal) credentials.setBearerToken(data.renewal);
       chat.connected();
     },
     [KEY.ANNOUNCEMENT]: ({ data }) => showAnnouncement(data),
@@ -123,7 +123,7 @@ export function startSession(user, more = {}) {
     [KEY.READ]: ({ data }) => chat.onRead(data),
     [KEY.RESUME]: ({ data }) => chat.onResumed(data),
   };
-  wakeWithPage(connection);
+  checkOnWake(connection);
   fitVisibleArea();
   connection.start();
   return { chat, connection, onRefused };
@@ -135,12 +135,12 @@ let wasLost = false;
 /**
  * Show a toast when the connection is lost or restored, but not for each retry.
  * @param {import("../net/connection.js").State["name"]} name
- * @param {string} words
+ * @param {string} text
  */
-function announce(name, words) {
+function announce(name, text) {
   const isOnline = name === "online";
-  if (isOnline && wasLost) showToast(words, "good");
-  else if (name === "closed") showToast(words, "bad");
+  if (isOnline && wasLost) showToast(text, "good");
+  else if (name === "closed") showToast(text, "bad");
   else if (wasOnline && !isOnline) showToast(say("status.lost"), "bad");
   wasLost = !isOnline && (wasLost || wasOnline);
   wasOnline = isOnline;
@@ -161,7 +161,7 @@ function reloadIfReplaced(databaseEpoch) {
  * Check the connection immediately when the page or the network wakes up.
  * @param {Connection} connection
  */
-function wakeWithPage(connection) {
+function checkOnWake(connection) {
   const nudge = () => {
     if (document.visibilityState === "visible") connection.nudge();
   };
@@ -171,6 +171,6 @@ function wakeWithPage(connection) {
 }
 
 /** @param {string} text */
-function words(text) {
+function splitWords(text) {
   return text.split(/\s+/).filter(Boolean);
 }

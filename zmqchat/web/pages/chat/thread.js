@@ -10,7 +10,7 @@
  */
 
 import { makeBubble, updateBubble } from "./bubble.js";
-import { dayOf, dayWords } from "./days.js";
+import { dayOf, formatDay } from "./days.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedChildren } from "../ui/keyed-list.js";
 import { formatted, say } from "../i18n.js";
@@ -29,21 +29,21 @@ export class Thread {
   #onOlder;
   #following = true;
   #height = 0; // the log's height at the last resize
-  #hasBegun = false;
+  #isPositioned = false;
   #newestSeq = 0; // the highest seq rendered
   #seen = 0; // the highest seq that has been visible
   /** @type {Entry[]} the other side's messages that have not been visible yet */
   #unseen = [];
-  #sought = ""; // key of the message to scroll to
+  #target = ""; // key of the message to scroll to
   #isHit = false; // whether that message is a search result
 
   /**
-   * @param {object} parts
-   * @param {HTMLElement} parts.log the scrolling element
-   * @param {HTMLButtonElement} parts.newest shown while there are unseen messages below
-   * @param {() => void} parts.onRead the newest message became visible
-   * @param {() => void} parts.onOlder the user requested older messages
-   * @param {Record<string, (clientId: string) => void>} parts.actions handlers for the buttons of
+   * @param {object} options
+   * @param {HTMLElement} options.log the scrolling element
+   * @param {HTMLButtonElement} options.newest shown while there are unseen messages below
+   * @param {() => void} options.onRead the newest message became visible
+   * @param {() => void} options.onOlder the user requested older messages
+   * @param {Record<string, (clientId: string) => void>} options.actions handlers for the buttons of
    *   unsent messages, by action name
    */
   constructor({ log, newest, onRead, onOlder, actions }) {
@@ -59,7 +59,7 @@ export class Thread {
     });
     log.append(this.#older, this.#list, this.#empty);
     log.addEventListener("scroll", () => this.#scrolled());
-    this.#older.addEventListener("click", () => this.#askForOlder());
+    this.#older.addEventListener("click", () => this.#requestOlder());
     newest.addEventListener("click", () => this.#goToEnd());
     new ResizeObserver(() => this.#resized()).observe(log);
     this.#listenForActions(actions);
@@ -67,31 +67,31 @@ export class Thread {
 
   /** Whether the thread follows the newest message and is visible (a phone may show the lists). */
   get atEnd() {
-    return this.#following && this.#sought === "" && this.#log.clientHeight > 0;
+    return this.#following && this.#target === "" && this.#log.clientHeight > 0;
   }
 
   /** Whether the initial scroll position has been chosen, by the user or automatically. */
-  get hasBegun() {
-    return this.#hasBegun;
+  get isPositioned() {
+    return this.#isPositioned;
   }
 
   /**
    * @param {Row[]} rows
    * @param {{hasOlder: boolean, loaded: boolean}} conversation
-   * @param {number} known seq up to which the user has already read
+   * @param {number} readUpTo seq up to which the user has already read
    */
-  show(rows, { hasOlder, loaded }, known) {
-    const held = this.#following ? null : this.#firstInSight();
-    const top = held?.offsetTop ?? 0;
+  show(rows, { hasOlder, loaded }, readUpTo) {
+    const anchor = this.#following ? null : this.#firstVisible();
+    const top = anchor?.offsetTop ?? 0;
     setText(this.#older, say("chat.older"));
     setText(this.#empty, say("chat.empty"));
     this.#showOlder(hasOlder);
     this.#empty.hidden = !loaded || rows.length > 0;
     this.#rows.show(rows);
-    if (held === null) this.toEnd();
-    else this.#hold(held, top);
-    this.#reach();
-    this.#findUnseen(rows, known);
+    if (anchor === null) this.toEnd();
+    else this.#keepPosition(anchor, top);
+    this.#scrollToTarget();
+    this.#findUnseen(rows, readUpTo);
     this.#log.setAttribute("aria-busy", String(!loaded));
   }
 
@@ -110,8 +110,8 @@ export class Thread {
     this.#newestSeq = 0;
     this.#seen = 0;
     this.#unseen = [];
-    this.#sought = "";
-    this.#hasBegun = false;
+    this.#target = "";
+    this.#isPositioned = false;
     this.#empty.hidden = true;
     this.#showOlder(false);
     this.toEnd();
@@ -122,20 +122,20 @@ export class Thread {
    * @param {number} seq
    */
   seek(seq) {
-    this.#sought = String(seq);
+    this.#target = String(seq);
     this.#isHit = true;
     this.#following = false;
-    this.#hasBegun = true;
+    this.#isPositioned = true;
   }
 
   /**
    * Choose the initial scroll position.
    * @param {number} [firstNew] seq of the first unread message; omit to keep the position
    */
-  begin(firstNew) {
-    this.#hasBegun = true;
+  initPosition(firstNew) {
+    this.#isPositioned = true;
     if (firstNew === undefined) return;
-    this.#sought = String(firstNew);
+    this.#target = String(firstNew);
     this.#isHit = false;
     this.#following = false;
     this.#seen = firstNew - 1;
@@ -148,13 +148,13 @@ export class Thread {
   }
 
   /** Scroll to the target if it is rendered and the thread is visible. */
-  #reach() {
-    const bubble = this.#rows.child(this.#sought);
+  #scrollToTarget() {
+    const bubble = this.#rows.child(this.#target);
     if (bubble === undefined || this.#log.clientHeight === 0) return;
     const middle = (this.#log.clientHeight - bubble.offsetHeight) / 2;
     const above = this.#isHit ? Math.max(0, middle) : NEAR_PX; // room for the unread divider
     this.#log.scrollTop = bubble.offsetTop - above;
-    this.#sought = "";
+    this.#target = "";
     this.#following = this.#isNearEnd();
     if (!this.#isHit) return;
     this.#list.querySelector("[aria-current]")?.removeAttribute("aria-current");
@@ -163,7 +163,7 @@ export class Thread {
 
   #resized() {
     this.#height = this.#log.clientHeight;
-    this.#reach(); // on a phone, the thread may have been hidden until now
+    this.#scrollToTarget(); // on a phone, the thread may have been hidden until now
     if (!this.#following) return this.#showUnseen();
     this.toEnd();
     this.#onRead();
@@ -171,12 +171,12 @@ export class Thread {
 
   /**
    * @param {Row[]} rows
-   * @param {number} known
+   * @param {number} readUpTo
    */
-  #findUnseen(rows, known) {
+  #findUnseen(rows, readUpTo) {
     const entries = rows.flatMap((row) => (row.kind === "message" ? [row.entry] : []));
     this.#newestSeq = entries.reduce((newest, { seq }) => Math.max(newest, seq), 0);
-    const seen = Math.max(this.#seen, known);
+    const seen = Math.max(this.#seen, readUpTo);
     this.#unseen = entries.filter(({ seq, own }) => seq > seen && !own);
     this.#showUnseen();
   }
@@ -206,7 +206,7 @@ export class Thread {
    * @param {HTMLElement} bubble
    * @param {number} top its previous offset
    */
-  #hold(bubble, top) {
+  #keepPosition(bubble, top) {
     if (bubble.isConnected) this.#log.scrollTop += bubble.offsetTop - top;
     this.#following = this.#isNearEnd();
   }
@@ -220,8 +220,8 @@ export class Thread {
       if (!wasFollowing) this.#onRead();
       return;
     }
-    this.#hasBegun = true;
-    if (this.#log.scrollTop <= NEAR_PX && !this.#older.hidden) this.#askForOlder();
+    this.#isPositioned = true;
+    if (this.#log.scrollTop <= NEAR_PX && !this.#older.hidden) this.#requestOlder();
   }
 
   #isNearEnd() {
@@ -229,7 +229,7 @@ export class Thread {
     return scrollHeight - clientHeight - scrollTop <= NEAR_PX;
   }
 
-  #askForOlder() {
+  #requestOlder() {
     // Keep screen readers from announcing the old messages.
     this.#log.setAttribute("aria-busy", "true");
     this.#following = false;
@@ -244,7 +244,7 @@ export class Thread {
   }
 
   /** @returns {HTMLElement | null} */
-  #firstInSight() {
+  #firstVisible() {
     const top = this.#log.scrollTop;
     // Skip day headings, which move when older messages are prepended.
     for (const child of this.#list.querySelectorAll(".message")) {
@@ -289,10 +289,10 @@ function updateRow(item, row) {
  * @param {import("./timeline.js").Aside} aside
  */
 function showAside(item, { kind, title, text, moment }) {
-  const [heading, words] = /** @type {HTMLElement[]} */ ([...item.children]);
+  const [heading, body] = /** @type {HTMLElement[]} */ ([...item.children]);
   item.dataset.kind = kind;
   setText(heading, title === "" ? "" : `${title} · ${timeOfDay(moment)}`);
-  setText(words, text);
+  setText(body, text);
 }
 
 /**
@@ -301,7 +301,7 @@ function showAside(item, { kind, title, text, moment }) {
  */
 function showDay(element, moment) {
   element.dateTime = dayOf(moment);
-  setText(element, dayWords(moment));
+  setText(element, formatDay(moment));
 }
 
 /** @param {string} className */

@@ -19,7 +19,7 @@
 
 import { dayOf } from "./days.js";
 
-const TOGETHER_MS = 5 * 60_000;
+const GROUP_WINDOW_MS = 5 * 60_000;
 
 /**
  * Interleave unsent and stored messages. A stuck message stays where it was written, so that it
@@ -28,7 +28,7 @@ const TOGETHER_MS = 5 * 60_000;
  * @param {Entry[]} unsent in the order they were written
  * @returns {Entry[]}
  */
-export function merged(stored, unsent) {
+export function interleave(stored, unsent) {
   const entries = [];
   let next = 0; // index into `stored`
   for (const entry of unsent) {
@@ -43,18 +43,18 @@ export function merged(stored, unsent) {
 
 /**
  * @param {Entry[]} entries in order
- * @param {import("./watermarks.js").News | null} news
+ * @param {import("./watermarks.js").UnreadRange | null} unread
  * @param {Aside[]} [asides] in order
  * @returns {Row[]}
  */
-export function timeline(entries, news, asides = []) {
+export function timeline(entries, unread, asides = []) {
   /** @type {Row[]} */
   const rows = [];
   /** @type {Entry | null} */
   let last = null;
   let day = "";
-  const isAllNew = !news?.after; // no divider is needed then
-  const firstNew = isAllNew ? null : firstOf(news, entries);
+  const isAllNew = !unread?.after; // no divider is needed then
+  const firstNew = isAllNew ? null : firstUnread(unread, entries);
   let next = 0; // index into `asides`
   const beginDay = (/** @type {Date} */ moment) => {
     if (dayOf(moment) === day) return false;
@@ -74,7 +74,7 @@ export function timeline(entries, news, asides = []) {
     asidesUntil(entry.moment.getTime());
     const isNewDay = entry.seq > 0 && beginDay(entry.moment);
     if (entry === firstNew) rows.push({ kind: "new", key: "new" });
-    const continued = !isNewDay && entry !== firstNew && last !== null && together(last, entry);
+    const continued = !isNewDay && entry !== firstNew && last !== null && isSameGroup(last, entry);
     rows.push({ kind: "message", key: entry.key, entry, continued });
     last = entry;
   }
@@ -83,11 +83,11 @@ export function timeline(entries, news, asides = []) {
 }
 
 /**
- * @param {import("./watermarks.js").News} news
+ * @param {import("./watermarks.js").UnreadRange} unread
  * @param {Entry[]} entries
  * @returns {Entry | undefined} the first message that this side has not read
  */
-export function firstOf({ after, upTo }, entries) {
+export function firstUnread({ after, upTo }, entries) {
   return entries.find(({ seq, own }) => seq > after && seq <= upTo && !own);
 }
 
@@ -95,7 +95,7 @@ export function firstOf({ after, upTo }, entries) {
  * @param {Entry} left
  * @param {Entry} right
  */
-function together(left, right) {
+function isSameGroup(left, right) {
   const same = left.account === right.account && left.author === right.author;
-  return same && right.moment.getTime() - left.moment.getTime() < TOGETHER_MS;
+  return same && right.moment.getTime() - left.moment.getTime() < GROUP_WINDOW_MS;
 }

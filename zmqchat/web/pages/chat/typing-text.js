@@ -15,11 +15,11 @@ import { localeInUse, say } from "../i18n.js";
 export function hintWords(hints, customer) {
   const others = hints.filter(({ user }) => user !== customer);
   const typing = others.filter((hint) => hint.typing);
-  const looking = others.filter((hint) => !hint.typing);
+  const viewing = others.filter((hint) => !hint.typing);
   const parts = [];
   if (hints.some(({ user }) => user === customer)) parts.push(say("typing.customer"));
-  if (typing.length > 0) parts.push(say("typing.agents", { names: listed(typing) }));
-  if (looking.length > 0) parts.push(say("typing.looking", { names: listed(looking) }));
+  if (typing.length > 0) parts.push(say("typing.agents", { names: formatNames(typing) }));
+  if (viewing.length > 0) parts.push(say("typing.looking", { names: formatNames(viewing) }));
   return parts.join(" · ");
 }
 
@@ -27,12 +27,12 @@ export function hintWords(hints, customer) {
  * Text for the customer, which does not name the agent.
  * @param {Hint[]} hints
  */
-export function deskHintWords(hints) {
+export function deskTypingText(hints) {
   return hints.some(({ typing }) => typing) ? say("typing.desk") : "";
 }
 
 /** @param {Hint[]} hints */
-function listed(hints) {
+function formatNames(hints) {
   const names = hints.map(({ shownName }) => shownName);
   return new Intl.ListFormat(localeInUse(), { type: "unit", style: "short" }).format(names);
 }

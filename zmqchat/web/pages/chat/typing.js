@@ -10,13 +10,13 @@
  * @property {string} shownName
  * @property {boolean} typing false if only viewing
  *
- * @typedef {{conversation: string, typing: boolean, viewing: boolean}} Doing
+ * @typedef {{conversation: string, typing: boolean, viewing: boolean}} Activity
  */
 
 import { KEY } from "../net/protocol.js";
 
 const REPEAT_MS = 4000;
-const FORGET_MS = 6000;
+const EXPIRY_MS = 6000;
 const PAUSE_MS = 5000; // typing ends after this long without input
 
 export class Telling {
@@ -26,23 +26,23 @@ export class Telling {
   /** @type {string | null} */
   #conversation = null;
   #typedAt = -Infinity;
-  /** @type {Doing | null} the last activity sent, null if idle */
-  #told = null;
+  /** @type {Activity | null} the last activity sent, null if idle */
+  #lastSent = null;
 
   /**
-   * @param {object} parts
-   * @param {(event: object) => boolean} parts.send false if there is no connection
-   * @param {HTMLTextAreaElement} parts.field where messages are written
-   * @param {() => boolean} [parts.isViewing] whether the user is viewing the conversation
+   * @param {object} options
+   * @param {(event: object) => boolean} options.send false if there is no connection
+   * @param {HTMLTextAreaElement} options.field where messages are written
+   * @param {() => boolean} [options.isViewing] whether the user is viewing the conversation
    */
   constructor({ send, field, isViewing = () => false }) {
     this.#send = send;
     this.#field = field;
     this.#isViewing = isViewing;
-    field.addEventListener("input", () => this.#typed());
+    field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#stopTyping());
-    field.addEventListener("keyup", () => this.#emptied());
-    field.form?.addEventListener("submit", () => setTimeout(() => this.#emptied()));
+    field.addEventListener("keyup", () => this.#stopIfEmpty());
+    field.form?.addEventListener("submit", () => setTimeout(() => this.#stopIfEmpty()));
     document.addEventListener("visibilitychange", () => this.tell());
     for (const name of ["focus", "blur"]) addEventListener(name, () => this.tell());
     setInterval(() => this.#repeat(), REPEAT_MS);
@@ -57,23 +57,23 @@ export class Telling {
 
   /** Resend the activity, which the new session does not know yet. */
   connected() {
-    this.#told = null;
+    this.#lastSent = null;
     this.tell();
   }
 
   /** Send the activity if it has changed. */
   tell() {
-    const doing = this.#doing;
-    const told = this.#told;
+    const activity = this.#activity;
+    const last = this.#lastSent;
     const isSame =
-      doing?.conversation === told?.conversation &&
-      doing?.typing === told?.typing &&
-      doing?.viewing === told?.viewing;
-    if (!isSame) this.#say(doing);
+      activity?.conversation === last?.conversation &&
+      activity?.typing === last?.typing &&
+      activity?.viewing === last?.viewing;
+    if (!isSame) this.#sendActivity(activity);
   }
 
-  /** @returns {Doing | null} */
-  get #doing() {
+  /** @returns {Activity | null} */
+  get #activity() {
     const conversation = this.#conversation;
     if (conversation === null || document.visibilityState !== "visible") return null;
     const typing = performance.now() - this.#typedAt < PAUSE_MS;
@@ -81,26 +81,26 @@ export class Telling {
     return typing || viewing ? { conversation, typing, viewing } : null;
   }
 
-  /** @param {Doing | null} doing */
-  #say(doing) {
-    const left = this.#told?.conversation ?? "";
-    const data = doing ?? { conversation: left, typing: false, viewing: false };
+  /** @param {Activity | null} activity */
+  #sendActivity(activity) {
+    const previous = this.#lastSent?.conversation ?? "";
+    const data = activity ?? { conversation: previous, typing: false, viewing: false };
     // Activity in another conversation implies leaving the previous one.
-    this.#told = this.#send({ key: KEY.TYPING, data }) ? doing : null;
+    this.#lastSent = this.#send({ key: KEY.TYPING, data }) ? activity : null;
   }
 
   #repeat() {
-    const doing = this.#doing;
-    if (doing === null) this.tell();
-    else this.#say(doing);
+    const activity = this.#activity;
+    if (activity === null) this.tell();
+    else this.#sendActivity(activity);
   }
 
-  #typed() {
+  #onInput() {
     this.#typedAt = this.#field.value === "" ? -Infinity : performance.now();
     this.tell();
   }
 
-  #emptied() {
+  #stopIfEmpty() {
     if (this.#field.value === "") this.#stopTyping();
   }
 
@@ -111,26 +111,26 @@ export class Telling {
 }
 
 export class Hints {
-  #own;
+  #ownUser;
   #changed;
   /** @type {Map<string, Map<string, Hint & {timer: number}>>} by conversation, and by user */
   #hints = new Map();
 
   /**
-   * @param {string} own the current user, whose activity in other sessions is ignored
+   * @param {string} ownUser the current user, whose activity in other sessions is ignored
    * @param {() => void} changed
    */
-  constructor(own, changed) {
-    this.#own = own;
+  constructor(ownUser, changed) {
+    this.#ownUser = ownUser;
     this.#changed = changed;
   }
 
-  /** @param {Doing & {user: string, displayName?: string}} doing */
+  /** @param {Activity & {user: string, displayName?: string}} activity */
   told({ conversation, user, displayName, typing, viewing }) {
-    if (user === this.#own) return;
+    if (user === this.#ownUser) return;
     this.#drop(conversation, user);
     if (typing || viewing) {
-      const timer = setTimeout(() => this.#end(conversation, user), FORGET_MS);
+      const timer = setTimeout(() => this.#end(conversation, user), EXPIRY_MS);
       const hints = this.#hints.get(conversation) ?? new Map();
       hints.set(user, { user, shownName: displayName || user, typing, timer });
       this.#hints.set(conversation, hints);

@@ -7,15 +7,15 @@
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  *
- * @typedef {{after: number, upTo: number}} News seqs; empty if `upTo` <= `after`
+ * @typedef {{after: number, upTo: number}} UnreadRange seqs; empty if `upTo` <= `after`
  */
 
 import { Reading } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 
 export class Watermarks {
-  /** @type {News | null} unread when the conversation was opened; null until loaded */
-  news = null;
+  /** @type {UnreadRange | null} unread when the conversation was opened; null until loaded */
+  unread = null;
   #api;
   #desk;
   #byDesk;
@@ -23,14 +23,14 @@ export class Watermarks {
   #conversation = "";
   #customerRead = 0;
   #deskRead = 0;
-  #asking = new Reading(() => this.#ask());
+  #loader = new Reading(() => this.#load());
 
   /**
-   * @param {object} parts
-   * @param {Api} parts.api
-   * @param {string} parts.desk the desk's account
-   * @param {boolean} parts.byDesk whether this side is the desk
-   * @param {() => void} parts.changed
+   * @param {object} options
+   * @param {Api} options.api
+   * @param {string} options.desk the desk's account
+   * @param {boolean} options.byDesk whether this side is the desk
+   * @param {() => void} options.changed
    */
   constructor({ api, desk, byDesk, changed }) {
     this.#api = api;
@@ -41,7 +41,7 @@ export class Watermarks {
 
   /** @param {string} conversation */
   open(conversation) {
-    this.news = null;
+    this.unread = null;
     this.#conversation = conversation;
     this.#customerRead = 0;
     this.#deskRead = 0;
@@ -50,7 +50,7 @@ export class Watermarks {
 
   /** Reload the marks, which may have changed while disconnected. */
   refresh() {
-    return this.#asking.want();
+    return this.#loader.want();
   }
 
   /** How far the other side has read. */
@@ -61,23 +61,23 @@ export class Watermarks {
   /** @param {ReadMark} mark */
   onRead({ conversation, seq, reader }) {
     if (conversation !== this.#conversation) return;
-    if (reader === this.#desk) this.#raise(0, seq);
-    else this.#raise(seq, 0);
+    if (reader === this.#desk) this.#advance(0, seq);
+    else this.#advance(seq, 0);
   }
 
-  async #ask() {
+  async #load() {
     const conversation = this.#conversation;
-    const standing = await this.#standing(conversation);
+    const readState = await this.#fetchReadState(conversation);
     if (conversation !== this.#conversation) return; // it was closed meanwhile
-    const { lastSeq, customerReadSeq, deskReadSeq } = standing;
-    this.news ??= { after: this.#byDesk ? deskReadSeq : customerReadSeq, upTo: lastSeq };
-    this.#raise(customerReadSeq, deskReadSeq);
+    const { lastSeq, customerReadSeq, deskReadSeq } = readState;
+    this.unread ??= { after: this.#byDesk ? deskReadSeq : customerReadSeq, upTo: lastSeq };
+    this.#advance(customerReadSeq, deskReadSeq);
   }
 
   /** @param {string} conversation */
-  async #standing(conversation) {
+  async #fetchReadState(conversation) {
     try {
-      return await this.#api.standing(conversation);
+      return await this.#api.readState(conversation);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       // The history request fails too, and reports the reason.
@@ -89,7 +89,7 @@ export class Watermarks {
    * @param {number} customerRead
    * @param {number} deskRead
    */
-  #raise(customerRead, deskRead) {
+  #advance(customerRead, deskRead) {
     this.#customerRead = Math.max(this.#customerRead, customerRead);
     this.#deskRead = Math.max(this.#deskRead, deskRead);
     this.#changed();

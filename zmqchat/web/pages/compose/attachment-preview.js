@@ -2,45 +2,45 @@
  * Previews the selected files above the composer, each with a thumbnail or icon, its name and size,
  * and a remove button. The selection is per conversation and lasts until the page is closed.
  *
- * @typedef {object} Chosen
+ * @typedef {object} SelectedFile
  * @property {string} key
  * @property {File} file
  * @property {string} url object URL of the thumbnail, "" to show an icon
  */
 
 import { byId, icon, make, setText } from "../ui/dom.js";
-import { isPicture, problemWith, sizeWords, typeOf } from "./file-kinds.js";
+import { isPicture, validateFile, formatSize, typeOf } from "./file-kinds.js";
 import { watchFiles } from "./file-input.js";
 import { KeyedChildren } from "../ui/keyed-list.js";
 import { FILE_TYPES } from "./limits.js";
-import { holdPage } from "./unload-guard.js";
+import { guardUnload } from "./unload-guard.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const MOST_FILES = 10;
+const MAX_FILES = 10;
 
-export class Tray {
+export class AttachmentPreview {
   #button = byId("attach", HTMLButtonElement);
   #problem = byId("file-problem", HTMLElement);
   #rows;
   #onChanged;
   #choose;
-  /** @type {Map<string, Chosen[]>} by conversation */
-  #chosen = new Map();
+  /** @type {Map<string, SelectedFile[]>} by conversation */
+  #selected = new Map();
   /** @type {string | null} */
   #conversation = null;
   #lastKey = 0;
 
   /**
-   * @param {object} parts
-   * @param {HTMLElement} parts.zone where files may be pasted and dropped
-   * @param {() => void} parts.onChanged
+   * @param {object} options
+   * @param {HTMLElement} options.zone where files may be pasted and dropped
+   * @param {() => void} options.onChanged
    */
   constructor({ zone, onChanged }) {
     this.#onChanged = onChanged;
-    /** @type {KeyedChildren<Chosen>} */
+    /** @type {KeyedChildren<SelectedFile>} */
     this.#rows = new KeyedChildren(byId("tray", HTMLElement), {
       keyOf: ({ key }) => key,
-      make: (chosen) => makeRow(chosen, () => this.#remove(chosen)),
+      make: (selected) => makeRow(selected, () => this.#remove(selected)),
       update: updateRow,
     });
     this.#button.hidden = FILE_TYPES.length === 0;
@@ -52,17 +52,17 @@ export class Tray {
       onFiles: (files) => this.add(files),
     });
     watchLanguage(() => this.#show());
-    holdPage(() => this.holdsAny);
+    guardUnload(() => this.hasFiles);
   }
 
   /** Whether any conversation has selected files. */
-  get holdsAny() {
-    return [...this.#chosen.values()].some(({ length }) => length > 0);
+  get hasFiles() {
+    return [...this.#selected.values()].some(({ length }) => length > 0);
   }
 
   /** @returns {File[]} */
   get files() {
-    return this.#shown.map(({ file }) => file);
+    return this.#current.map(({ file }) => file);
   }
 
   /**
@@ -86,12 +86,12 @@ export class Tray {
   /** @param {File[]} files */
   add(files) {
     if (this.#conversation === null || files.length === 0) return;
-    const problems = files.map(problemWith);
-    const good = files.filter((_file, place) => problems[place] === null);
-    const chosen = [...this.#shown, ...good.map((file) => this.#shownAs(file))];
-    if (chosen.length > MOST_FILES) problems.push(say("files.too_many", { most: MOST_FILES }));
-    for (const { url } of chosen.slice(MOST_FILES)) URL.revokeObjectURL(url);
-    this.#chosen.set(this.#conversation, chosen.slice(0, MOST_FILES));
+    const problems = files.map(validateFile);
+    const valid = files.filter((_file, index) => problems[index] === null);
+    const selected = [...this.#current, ...valid.map((file) => this.#toSelected(file))];
+    if (selected.length > MAX_FILES) problems.push(say("files.too_many", { most: MAX_FILES }));
+    for (const { url } of selected.slice(MAX_FILES)) URL.revokeObjectURL(url);
+    this.#selected.set(this.#conversation, selected.slice(0, MAX_FILES));
     this.#problem.textContent = problems.filter(Boolean).join(" ");
     this.#changed();
   }
@@ -104,20 +104,20 @@ export class Tray {
 
   /** @param {string} conversation */
   forget(conversation) {
-    for (const { url } of this.#chosen.get(conversation) ?? []) URL.revokeObjectURL(url);
-    this.#chosen.delete(conversation);
+    for (const { url } of this.#selected.get(conversation) ?? []) URL.revokeObjectURL(url);
+    this.#selected.delete(conversation);
     this.#changed();
   }
 
-  get #shown() {
-    return this.#chosen.get(this.#conversation ?? "") ?? [];
+  get #current() {
+    return this.#selected.get(this.#conversation ?? "") ?? [];
   }
 
-  /** @param {Chosen} chosen */
-  #remove(chosen) {
-    URL.revokeObjectURL(chosen.url);
-    const left = this.#shown.filter((one) => one !== chosen);
-    this.#chosen.set(this.#conversation ?? "", left);
+  /** @param {SelectedFile} selected */
+  #remove(selected) {
+    URL.revokeObjectURL(selected.url);
+    const remaining = this.#current.filter((one) => one !== selected);
+    this.#selected.set(this.#conversation ?? "", remaining);
     this.#problem.textContent = "";
     this.#changed();
     this.#button.focus();
@@ -125,9 +125,9 @@ export class Tray {
 
   /**
    * @param {File} file
-   * @returns {Chosen}
+   * @returns {SelectedFile}
    */
-  #shownAs(file) {
+  #toSelected(file) {
     this.#lastKey += 1;
     const url = isPicture(typeOf(file)) ? URL.createObjectURL(file) : "";
     return { key: String(this.#lastKey), file, url };
@@ -139,30 +139,30 @@ export class Tray {
   }
 
   #show() {
-    this.#rows.show(this.#shown);
+    this.#rows.show(this.#current);
   }
 }
 
 /**
- * @param {Chosen} chosen
+ * @param {SelectedFile} selected
  * @param {() => void} onRemove
  */
 function makeRow({ file, url }, onRemove) {
-  const sign = url ? make("img") : icon("file");
-  if (sign instanceof HTMLImageElement) Object.assign(sign, { src: url, alt: "" });
+  const thumbnail = url ? make("img") : icon("file");
+  if (thumbnail instanceof HTMLImageElement) Object.assign(thumbnail, { src: url, alt: "" });
   const remove = make("button", "quiet", icon("remove"));
   remove.type = "button";
   remove.addEventListener("click", onRemove);
   const names = make("span", "names", make("bdi", "name", file.name), make("span", "size"));
-  return make("li", "chosen", make("span", "sign", sign), names, remove);
+  return make("li", "chosen", make("span", "sign", thumbnail), names, remove);
 }
 
 /**
  * @param {HTMLElement} row
- * @param {Chosen} chosen
+ * @param {SelectedFile} selected
  */
 function updateRow(row, { file }) {
   const [, names, remove] = /** @type {HTMLElement[]} */ ([...row.children]);
-  setText(/** @type {HTMLElement} */ (names.lastElementChild), sizeWords(file.size));
+  setText(/** @type {HTMLElement} */ (names.lastElementChild), formatSize(file.size));
   remove.setAttribute("aria-label", say("files.remove", { name: file.name }));
 }

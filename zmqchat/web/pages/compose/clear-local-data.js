@@ -4,8 +4,8 @@
  */
 
 import { Drafts, NOTES } from "./drafts.js";
-import { releasePage } from "./unload-guard.js";
-import { Shelf } from "./stored-messages.js";
+import { allowUnload } from "./unload-guard.js";
+import { StoredMessages } from "./stored-messages.js";
 
 /**
  * Delete the user's drafts and unsent messages.
@@ -14,6 +14,6 @@ import { Shelf } from "./stored-messages.js";
 export function forgetWritten(user) {
   new Drafts(user).forgetAll();
   new Drafts(user, NOTES).forgetAll();
-  new Shelf(user).clear();
-  releasePage();
+  new StoredMessages(user).clear();
+  allowUnload();
 }

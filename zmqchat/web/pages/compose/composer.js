@@ -7,7 +7,7 @@
 import { setText } from "../ui/dom.js";
 import { hasTouchKeyboard, isToSend, meaningOfEnter, watchEnter } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
-import { MESSAGE_BYTES, bytesOf } from "./limits.js";
+import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
 import { wellFormed } from "../net/protocol.js";
 import { say, watchLanguage } from "../i18n.js";
 
@@ -17,7 +17,7 @@ export class Composer {
   #form;
   #field;
   #button;
-  #left;
+  #remaining;
   #problem;
   #files;
   #onSend;
@@ -25,26 +25,26 @@ export class Composer {
   #grow;
 
   /**
-   * @param {object} parts
-   * @param {HTMLFormElement} parts.form
-   * @param {HTMLTextAreaElement} parts.field
-   * @param {HTMLElement} parts.left shows the remaining bytes
-   * @param {HTMLElement} parts.problem shows an error if the text is too long
-   * @param {() => File[]} parts.files returns the files to attach
-   * @param {(text: string, files: File[]) => boolean} parts.onSend returns whether the message was
+   * @param {object} options
+   * @param {HTMLFormElement} options.form
+   * @param {HTMLTextAreaElement} options.field
+   * @param {HTMLElement} options.remaining shows the remaining bytes
+   * @param {HTMLElement} options.problem shows an error if the text is too long
+   * @param {() => File[]} options.files returns the files to attach
+   * @param {(text: string, files: File[]) => boolean} options.onSend whether the message was
    *   queued and displayed
-   * @param {(text: string) => void} parts.onDraft called when the text changes
+   * @param {(text: string) => void} options.onDraft called when the text changes
    */
-  constructor({ form, field, left, problem, files, onSend, onDraft }) {
+  constructor({ form, field, remaining, problem, files, onSend, onDraft }) {
     this.#form = form;
     this.#field = field;
     this.#button = /** @type {HTMLButtonElement} */ (form.querySelector("[type=submit]"));
-    this.#left = left;
+    this.#remaining = remaining;
     this.#problem = problem;
     this.#files = files;
     this.#onSend = onSend;
     this.#onDraft = onDraft;
-    this.#grow = growing(field);
+    this.#grow = autoGrow(field);
     field.addEventListener("input", () => this.#changed());
     const isComposing = watchComposition(field);
     field.addEventListener("keydown", (event) => {
@@ -76,7 +76,7 @@ export class Composer {
    * Prepend the text of an unsent message to the current input.
    * @param {string} text
    */
-  putBack(text) {
+  prepend(text) {
     this.text = [text, this.text].filter(Boolean).join("\n");
     this.#onDraft(this.text);
     this.#field.focus();
@@ -104,17 +104,17 @@ export class Composer {
 
   /** Update the composer after files were added or removed. */
   filesChanged() {
-    this.#offerToSend();
+    this.#updateButton();
     if (this.#files().length > 0) this.focus();
   }
 
-  get #hasSomething() {
+  get #hasContent() {
     return this.text.trim() !== "" || this.#files().length > 0;
   }
 
   /** Enable the button only while there is something to send. */
-  #offerToSend() {
-    this.#button.disabled = !this.#hasSomething;
+  #updateButton() {
+    this.#button.disabled = !this.#hasContent;
   }
 
   #changed() {
@@ -123,18 +123,19 @@ export class Composer {
   }
 
   #measure() {
-    this.#offerToSend();
+    this.#updateButton();
     this.#grow();
-    const left = MESSAGE_BYTES - bytesOf(this.text.trimEnd());
-    const isNear = left < (1 - NEAR_LIMIT) * MESSAGE_BYTES;
-    setText(this.#left, isNear ? leftWords(left) : "");
+    const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());
+    const isNear = remaining < (1 - NEAR_LIMIT) * MAX_MESSAGE_BYTES;
+    setText(this.#remaining, isNear ? remainingText(remaining) : "");
     // The error text is constant, so that it is announced once rather than on every keystroke.
-    setText(this.#problem, left < 0 ? say("composer.too_long", { most: MESSAGE_BYTES }) : "");
+    const problem = remaining < 0 ? say("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
+    setText(this.#problem, problem);
   }
 
   #send() {
     const text = wellFormed(this.text).trimEnd();
-    if (!this.#hasSomething || bytesOf(text) > MESSAGE_BYTES) return;
+    if (!this.#hasContent || byteLength(text) > MAX_MESSAGE_BYTES) return;
     if (this.#onSend(text, this.#files())) this.text = "";
   }
 
@@ -144,10 +145,10 @@ export class Composer {
   }
 }
 
-/** @param {number} left bytes; negative if over the limit */
-function leftWords(left) {
-  if (left < 0) return say("composer.too_many", { count: -left });
-  return say("composer.left", { count: left });
+/** @param {number} remaining bytes; negative if over the limit */
+function remainingText(remaining) {
+  if (remaining < 0) return say("composer.too_many", { count: -remaining });
+  return say("composer.left", { count: remaining });
 }
 
 /**
@@ -155,7 +156,7 @@ function leftWords(left) {
  * @param {HTMLTextAreaElement} field
  * @returns {() => void} to be called when the text has changed
  */
-function growing(field) {
+function autoGrow(field) {
   if (CSS.supports("field-sizing", "content")) return () => {};
   return () => {
     field.style.height = "0";

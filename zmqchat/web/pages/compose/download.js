@@ -4,16 +4,16 @@
 
 import { make } from "../ui/dom.js";
 
-const HANDED_OVER_MS = 60_000;
+const REVOKE_AFTER_MS = 60_000;
 
 /**
  * @param {Blob} blob
  * @param {string} name
  */
-export function save(blob, name) {
+export function saveBlob(blob, name) {
   const link = make("a");
   link.href = URL.createObjectURL(blob);
   link.download = name;
   link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), HANDED_OVER_MS);
+  setTimeout(() => URL.revokeObjectURL(link.href), REVOKE_AFTER_MS);
 }

@@ -2,7 +2,7 @@
  * Downscales pictures that exceed the upload limit, as many phone photos do.
  */
 
-import { FILE_BYTES, FILE_TYPES } from "./limits.js";
+import { MAX_FILE_BYTES, FILE_TYPES } from "./limits.js";
 import { Refused } from "../net/rest.js";
 import { make } from "../ui/dom.js";
 
@@ -20,19 +20,20 @@ export function isScalable(type) {
 
 /**
  * @template {{file: File, type: string}} T
- * @param {T} parcel
+ * @param {T} payload
  * @returns {Promise<T>} unchanged if the file is small enough
  * @throws {Refused} if it is too large and cannot be decoded
  */
-export async function fitting(parcel) {
-  const { file, type } = parcel;
-  if (file.size <= FILE_BYTES || !isScalable(type)) return parcel;
+export async function downscaleToFit(payload) {
+  const { file, type } = payload;
+  if (file.size <= MAX_FILE_BYTES || !isScalable(type)) return payload;
   const picture = make("img");
   picture.src = URL.createObjectURL(file);
   try {
     await picture.decode();
     const name = file.name.replace(/(\.\w+)?$/, ".jpg");
-    return { ...parcel, file: new File([await scaled(picture)], name, { type: JPEG }), type: JPEG };
+    const smaller = new File([await downscale(picture)], name, { type: JPEG });
+    return { ...payload, file: smaller, type: JPEG };
   } catch (error) {
     if (!(error instanceof DOMException)) throw error;
     throw new Refused(`${file.name} cannot be drawn: ${error}`, "file_too_large");
@@ -45,7 +46,7 @@ export async function fitting(parcel) {
  * @param {HTMLImageElement} picture
  * @returns {Promise<Blob>}
  */
-async function scaled(picture) {
+async function downscale(picture) {
   const { naturalWidth: width, naturalHeight: height } = picture; // EXIF rotation is applied
   const canvas = make("canvas");
   let scale = Math.min(1, Math.sqrt(MAX_PIXELS / (width * height)));
@@ -59,7 +60,7 @@ async function scaled(picture) {
     /** @type {Blob | null} */
     const blob = await new Promise((resolve) => canvas.toBlob(resolve, JPEG, QUALITY));
     if (blob === null) throw new DOMException("", "EncodingError");
-    if (blob.size <= FILE_BYTES || canvas.width * canvas.height === 1) return blob;
+    if (blob.size <= MAX_FILE_BYTES || canvas.width * canvas.height === 1) return blob;
     scale *= STEP;
   }
 }

@@ -13,15 +13,15 @@ export const MESSAGES = "zmqchat-draft/";
 export const NOTES = "zmqchat-note/";
 const PAUSE_MS = 300;
 /** @type {Readonly<Draft>} */
-const NOTHING = Object.freeze({ text: "", sentAs: "" });
+const EMPTY = Object.freeze({ text: "", sentAs: "" });
 
 /** @type {Map<string, Draft>} unsaved drafts of all users, by storage key */
 const pending = new Map();
 /** @type {number | undefined} */
 let timer;
 
-addEventListener("pagehide", writeDown);
-document.addEventListener("visibilitychange", writeDown);
+addEventListener("pagehide", flush);
+document.addEventListener("visibilitychange", flush);
 
 export class Drafts {
   #prefix;
@@ -36,14 +36,14 @@ export class Drafts {
 
   /**
    * Watch for drafts changed by other tabs, except those with unsaved changes in this tab.
-   * @param {(conversation: string, before: string, now: string) => void} onChange gets the old and
-   *   the new text; the new text is "" once sent
+   * @param {(conversation: string, before: string, after: string) => void} onChange gets the old
+   *   and the new text; the new text is "" once sent
    */
   follow(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
       if (!key?.startsWith(this.#prefix) || pending.has(key)) return;
-      const [before, now] = [oldValue, newValue].map((text) => parsed(text ?? "") ?? NOTHING);
-      onChange(key.slice(this.#prefix.length), before.text, now.sentAs ? "" : now.text);
+      const [before, after] = [oldValue, newValue].map((text) => parse(text ?? "") ?? EMPTY);
+      onChange(key.slice(this.#prefix.length), before.text, after.sentAs ? "" : after.text);
     });
   }
 
@@ -53,7 +53,7 @@ export class Drafts {
    * @returns {string} the text for the composer, "" if there is no draft
    */
   of(conversation, isUnsent) {
-    const { text, sentAs } = recalled(this.#prefix + conversation);
+    const { text, sentAs } = read(this.#prefix + conversation);
     return isUnsent(sentAs) ? "" : text;
   }
 
@@ -64,8 +64,8 @@ export class Drafts {
   keep(conversation, text) {
     pending.set(this.#prefix + conversation, { text, sentAs: "" });
     clearTimeout(timer);
-    if (ofBrowser.isElsewhere) writeDown();
-    else timer = setTimeout(writeDown, PAUSE_MS);
+    if (ofBrowser.isElsewhere) flush();
+    else timer = setTimeout(flush, PAUSE_MS);
   }
 
   /**
@@ -76,7 +76,7 @@ export class Drafts {
    */
   sent(conversation, text, clientId) {
     pending.set(this.#prefix + conversation, { text, sentAs: clientId });
-    writeDown();
+    flush();
   }
 
   /**
@@ -86,7 +86,7 @@ export class Drafts {
    */
   settled(conversation, clientId) {
     const key = this.#prefix + conversation;
-    if (recalled(key).sentAs === clientId) forget(key);
+    if (read(key).sentAs === clientId) forget(key);
   }
 
   /** @param {string} conversation */
@@ -95,7 +95,7 @@ export class Drafts {
   }
 
   get isEmpty() {
-    writeDown();
+    flush();
     return ofBrowser.keys(this.#prefix).length === 0;
   }
 
@@ -111,7 +111,7 @@ function forget(key) {
   ofBrowser.remember(key, "");
 }
 
-function writeDown() {
+function flush() {
   clearTimeout(timer);
   for (const [key, draft] of pending) {
     ofBrowser.remember(key, draft.text && JSON.stringify(draft));
@@ -123,19 +123,19 @@ function writeDown() {
  * @param {string} key
  * @returns {Draft}
  */
-function recalled(key) {
-  return pending.get(key) ?? parsed(ofBrowser.recall(key)) ?? NOTHING;
+function read(key) {
+  return pending.get(key) ?? parse(ofBrowser.recall(key)) ?? EMPTY;
 }
 
 /**
  * @param {string} text
  * @returns {Draft | null} null if missing or malformed
  */
-function parsed(text) {
+function parse(text) {
   try {
     const draft = JSON.parse(text);
-    const whole = typeof draft.text === "string" && typeof draft.sentAs === "string";
-    return whole ? draft : null;
+    const isValid = typeof draft.text === "string" && typeof draft.sentAs === "string";
+    return isValid ? draft : null;
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
     return null;

@@ -5,30 +5,30 @@
 import { acceptedFiles } from "./file-kinds.js";
 
 /**
- * @param {object} parts
- * @param {HTMLElement} parts.zone where files may be pasted and dropped
- * @param {HTMLElement} parts.hint shown while files are dragged over the zone
- * @param {HTMLButtonElement} parts.button opens the file picker
- * @param {HTMLInputElement} parts.picker
- * @param {(files: File[]) => void} parts.onFiles
+ * @param {object} options
+ * @param {HTMLElement} options.zone where files may be pasted and dropped
+ * @param {HTMLElement} options.hint shown while files are dragged over the zone
+ * @param {HTMLButtonElement} options.button opens the file picker
+ * @param {HTMLInputElement} options.picker
+ * @param {(files: File[]) => void} options.onFiles
  * @returns {(onChosen: () => void) => void} opens the picker; `onChosen` is called before `onFiles`
  */
 export function watchFiles({ zone, hint, button, picker, onFiles }) {
   picker.accept = acceptedFiles();
-  let chosen = () => {};
+  let beforeFiles = () => {};
   /** @param {() => void} [onChosen] */
   const choose = (onChosen = () => {}) => {
-    chosen = onChosen;
+    beforeFiles = onChosen;
     picker.click();
   };
   button.addEventListener("click", () => choose());
   picker.addEventListener("change", () => {
-    if (picker.files?.length) chosen();
+    if (picker.files?.length) beforeFiles();
     onFiles([...(picker.files ?? [])]);
     picker.value = ""; // allow selecting the same file again
   });
   zone.addEventListener("paste", (event) => {
-    const files = pasted(event.clipboardData);
+    const files = pastedFiles(event.clipboardData);
     if (files.length === 0) return;
     event.preventDefault();
     onFiles(files);
@@ -43,7 +43,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
  * @param {DataTransfer | null} clipboard
  * @returns {File[]} empty if the text should be pasted
  */
-function pasted(clipboard) {
+function pastedFiles(clipboard) {
   const files = [...(clipboard?.files ?? [])];
   const text = clipboard?.getData("text/plain").trim() ?? "";
   const names = text.split(/\r?\n/).map((line) => line.split(/[\\/]/).pop());

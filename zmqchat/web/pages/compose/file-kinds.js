@@ -4,7 +4,7 @@
  * @typedef {import("../net/protocol.js").SentFile} SentFile
  */
 
-import { FILE_BYTES, FILE_TYPES } from "./limits.js";
+import { MAX_FILE_BYTES, FILE_TYPES } from "./limits.js";
 import { isScalable } from "./downscale.js";
 import { localeInUse, say } from "../i18n.js";
 
@@ -13,13 +13,13 @@ const PICTURES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp", 
 
 const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
-const OPEN = "application/vnd.oasis.opendocument";
+const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
 
 /** Types of files that only the node can recognise, by their first bytes. */
-const UNCLEAR = /^($|application\/octet-stream$|image\/(?!svg))/;
+const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
 
 /** @type {Readonly<Record<string, string>>} fallback media types by file extension */
-const TYPE_OF_ENDING = Object.freeze({
+const TYPE_BY_EXTENSION = Object.freeze({
   png: "image/png",
   jpg: "image/jpeg",
   jpeg: "image/jpeg",
@@ -42,9 +42,9 @@ const TYPE_OF_ENDING = Object.freeze({
   docx: `${OFFICE}.wordprocessingml.document`,
   xlsx: `${OFFICE}.spreadsheetml.sheet`,
   pptx: `${OFFICE}.presentationml.presentation`,
-  odt: `${OPEN}.text`,
-  ods: `${OPEN}.spreadsheet`,
-  odp: `${OPEN}.presentation`,
+  odt: `${OPEN_DOCUMENT}.text`,
+  ods: `${OPEN_DOCUMENT}.spreadsheet`,
+  odp: `${OPEN_DOCUMENT}.presentation`,
   ogg: "audio/ogg",
   oga: "audio/ogg",
   opus: "audio/ogg",
@@ -66,8 +66,8 @@ export function isPicture(type) {
 export function acceptedFiles() {
   const isSafari = "GestureEvent" in window;
   const types = FILE_TYPES.filter((type) => type !== HEIC || !isSafari);
-  const endings = Object.entries(TYPE_OF_ENDING).filter(([, type]) => types.includes(type));
-  return [...types, ...endings.map(([ending]) => `.${ending}`)].join(",");
+  const extensions = Object.entries(TYPE_BY_EXTENSION).filter(([, type]) => types.includes(type));
+  return [...types, ...extensions.map(([extension]) => `.${extension}`)].join(",");
 }
 
 /**
@@ -77,8 +77,8 @@ export function acceptedFiles() {
  */
 export function typeOf(file) {
   if (FILE_TYPES.includes(file.type)) return file.type;
-  const ending = file.name.split(".").pop() ?? "";
-  return TYPE_OF_ENDING[ending.toLowerCase()] ?? file.type;
+  const extension = file.name.split(".").pop() ?? "";
+  return TYPE_BY_EXTENSION[extension.toLowerCase()] ?? file.type;
 }
 
 /**
@@ -86,7 +86,7 @@ export function typeOf(file) {
  * @param {File} file
  * @returns {SentFile}
  */
-export function described(file) {
+export function fileMetadata(file) {
   return { id: "", name: file.name, type: typeOf(file), bytes: file.size };
 }
 
@@ -94,17 +94,17 @@ export function described(file) {
  * @param {File} file
  * @returns {string | null} why it cannot be sent; null if it can
  */
-export function problemWith(file) {
+export function validateFile(file) {
   const { name, size } = file;
   const type = typeOf(file);
-  if (!FILE_TYPES.includes(type) && !UNCLEAR.test(type)) return say("files.kind", { name });
+  if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return say("files.kind", { name });
   if (size === 0) return say("files.empty", { name });
-  if (size <= FILE_BYTES || isScalable(type)) return null;
-  return say("files.too_large", { name, size: sizeWords(size), most: sizeWords(FILE_BYTES) });
+  if (size <= MAX_FILE_BYTES || isScalable(type)) return null;
+  return say("files.too_large", { name, size: formatSize(size), most: formatSize(MAX_FILE_BYTES) });
 }
 
 /** @param {number} bytes */
-export function sizeWords(bytes) {
+export function formatSize(bytes) {
   const kilobytes = Math.max(bytes / KILO, 0.1);
   const [amount, unit] =
     kilobytes < KILO ? [kilobytes, "kilobyte"] : [kilobytes / KILO, "megabyte"];

@@ -6,10 +6,10 @@
 import { metaContent } from "../ui/dom.js";
 
 /** UTF-8 bytes of one message's text. */
-export const MESSAGE_BYTES = Number(metaContent("zmqchat-message-bytes"));
+export const MAX_MESSAGE_BYTES = Number(metaContent("zmqchat-message-bytes"));
 
 /** Bytes of one file. */
-export const FILE_BYTES = Number(metaContent("zmqchat-file-bytes"));
+export const MAX_FILE_BYTES = Number(metaContent("zmqchat-file-bytes"));
 
 /** Allowed file types; empty if uploads are disabled. */
 export const FILE_TYPES = metaContent("zmqchat-file-types").split(" ").filter(Boolean);
@@ -20,6 +20,6 @@ const encoder = new TextEncoder();
  * @param {string} text
  * @returns {number} in UTF-8
  */
-export function bytesOf(text) {
+export function byteLength(text) {
   return encoder.encode(text).length;
 }

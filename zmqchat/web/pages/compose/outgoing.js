@@ -11,7 +11,7 @@
  */
 
 import { Drafts } from "./drafts.js";
-import { described } from "./file-kinds.js";
+import { fileMetadata } from "./file-kinds.js";
 import { LOST, UnsentMessages } from "./unsent.js";
 import { Uploads } from "./uploads.js";
 
@@ -28,13 +28,13 @@ export class Outgoing {
   #timer;
 
   /**
-   * @param {object} parts
-   * @param {string} parts.user
-   * @param {Api} parts.api
-   * @param {(event: object) => boolean} parts.send
-   * @param {() => void} parts.changed
-   * @param {(conversation: string, before: string, now: string) => void} parts.onDraft another tab
-   *   has changed a draft
+   * @param {object} options
+   * @param {string} options.user
+   * @param {Api} options.api
+   * @param {(event: object) => boolean} options.send
+   * @param {() => void} options.changed
+   * @param {(conversation: string, before: string, after: string) => void} options.onDraft another
+   *   tab has changed a draft
    */
   constructor({ user, api, send, changed, onDraft }) {
     this.#user = user;
@@ -46,7 +46,7 @@ export class Outgoing {
       onDone: (clientId, file) => this.#unsent.uploaded(clientId, file),
       onRefused: (clientId, { code, message }) => this.#unsent.refuse(clientId, code, message),
       onFailed: (clientId) => this.#unsent.uploadFailed(clientId),
-      onProgress: (clientId) => this.#progressed(clientId),
+      onProgress: (clientId) => this.#onProgress(clientId),
     });
   }
 
@@ -64,10 +64,10 @@ export class Outgoing {
   write(envelope, text, files) {
     const { conversation } = envelope;
     const sent = files.length > 0 ? files : [null];
-    for (const [place, file] of sent.entries()) {
-      const msg = place === 0 ? text : "";
-      const clientId = this.#unsent.add({ ...envelope, msg, file: file && described(file) });
-      if (place === 0) this.#drafts.sent(conversation, text, clientId);
+    for (const [index, file] of sent.entries()) {
+      const msg = index === 0 ? text : "";
+      const clientId = this.#unsent.add({ ...envelope, msg, file: file && fileMetadata(file) });
+      if (index === 0) this.#drafts.sent(conversation, text, clientId);
       if (file) this.#upload(clientId, conversation, file);
     }
   }
@@ -76,8 +76,8 @@ export class Outgoing {
    * @param {string} conversation
    * @returns {Unsent[]} in the order they were written
    */
-  of(conversation) {
-    return this.#unsent.of(conversation);
+  messagesIn(conversation) {
+    return this.#unsent.messagesIn(conversation);
   }
 
   /**
@@ -85,17 +85,17 @@ export class Outgoing {
    * @param {string} conversation
    * @param {number} newest the conversation's newest seq
    */
-  settle(conversation, newest) {
-    this.#unsent.settle(conversation, newest);
+  pinStuck(conversation, newest) {
+    this.#unsent.pinStuck(conversation, newest);
   }
 
   /**
    * @param {string} clientId
-   * @returns {{file: File | null, part: number}} the message's file, if this page has it, and the
-   *   fraction uploaded
+   * @returns {{file: File | null, fraction: number}} the message's file, if this page has it, and
+   *   the fraction uploaded
    */
   uploadOf(clientId) {
-    return { file: this.#uploads.fileOf(clientId), part: this.#uploads.partOf(clientId) };
+    return { file: this.#uploads.fileOf(clientId), fraction: this.#uploads.progressOf(clientId) };
   }
 
   /** Resume sending and uploading. */
@@ -126,7 +126,7 @@ export class Outgoing {
     if (unsent === undefined) return;
     const needsFile = unsent.file !== null && (!unsent.file.id || unsent.refusal === NO_FILE);
     if (!needsFile) this.#unsent.retry(clientId);
-    else if (this.#uploads.again(clientId)) this.#unsent.uploading(clientId);
+    else if (this.#uploads.restart(clientId)) this.#unsent.uploading(clientId);
     else this.#unsent.refuse(clientId, LOST, "");
   }
 
@@ -148,7 +148,7 @@ export class Outgoing {
    * @param {string} conversation
    */
   forget(conversation) {
-    for (const { clientId } of this.of(conversation)) this.drop(clientId);
+    for (const { clientId } of this.messagesIn(conversation)) this.drop(clientId);
     this.#drafts.forget(conversation);
   }
 
@@ -161,7 +161,7 @@ export class Outgoing {
    * @param {string} conversation
    * @param {string} text
    */
-  keepDraft(conversation, text) {
+  saveDraft(conversation, text) {
     this.#drafts.keep(conversation, text);
   }
 
@@ -171,15 +171,15 @@ export class Outgoing {
    * @param {File} file
    */
   #upload(clientId, conversation, file) {
-    const { type } = described(file);
-    this.#uploads.begin(clientId, { conversation, uploader: this.#user, file, type });
+    const { type } = fileMetadata(file);
+    this.#uploads.add(clientId, { conversation, uploader: this.#user, file, type });
   }
 
   /**
    * Handle upload progress, also after a retry. Rendering is throttled.
    * @param {string} clientId
    */
-  #progressed(clientId) {
+  #onProgress(clientId) {
     if (this.#unsent.get(clientId)?.state === "waiting") this.#unsent.uploading(clientId);
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;

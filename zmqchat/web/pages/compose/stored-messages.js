@@ -4,7 +4,7 @@
  * Each message has a separate key, so tabs cannot overwrite each other. A message whose file is
  * still uploading is stored per tab, because no other tab has the file.
  *
- * @typedef {object} Kept
+ * @typedef {object} SavedMessage
  * @property {string} clientId
  * @property {string} conversation
  * @property {string} sender
@@ -20,51 +20,51 @@
 import { ofBrowser, ofTab } from "../ui/storage.js";
 
 const PREFIX = "zmqchat-unsent/";
-const MEMORIES = [ofTab, ofBrowser];
+const STORAGES = [ofTab, ofBrowser];
 
-export class Shelf {
+export class StoredMessages {
   #prefix;
 
   /**
    * @param {string} user
-   * @param {(clientId: string) => void} [onTaken] another tab removed the message
+   * @param {(clientId: string) => void} [onRemoved] another tab removed the message
    */
-  constructor(user, onTaken = () => {}) {
+  constructor(user, onRemoved = () => {}) {
     this.#prefix = `${PREFIX}${encodeURIComponent(user)}/`;
     addEventListener("storage", ({ key, newValue }) => {
-      if (key?.startsWith(this.#prefix) && newValue === null) onTaken(this.#clientIdOf(key));
+      if (key?.startsWith(this.#prefix) && newValue === null) onRemoved(this.#clientIdOf(key));
     });
   }
 
-  /** @param {Kept} message */
-  put({ clientId, conversation, sender, receiver, msg, file, writtenAt, after, ...fate }) {
-    const { refusal, refusalText } = fate;
+  /** @param {SavedMessage} message */
+  put({ clientId, conversation, sender, receiver, msg, file, writtenAt, after, ...delivery }) {
+    const { refusal, refusalText } = delivery;
     const message = { clientId, conversation, sender, receiver, msg, file, writtenAt, after };
-    const kept = JSON.stringify({ ...message, refusal, refusalText });
-    const isOnItsWay = file !== null && file.id === "";
+    const saved = JSON.stringify({ ...message, refusal, refusalText });
+    const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;
-    ofTab.remember(key, isOnItsWay ? kept : "");
-    ofBrowser.remember(key, isOnItsWay ? "" : kept);
+    ofTab.remember(key, isUploading ? saved : "");
+    ofBrowser.remember(key, isUploading ? "" : saved);
   }
 
   /** @param {string} clientId */
-  take(clientId) {
-    for (const memory of MEMORIES) memory.remember(this.#prefix + clientId, "");
+  remove(clientId) {
+    for (const storage of STORAGES) storage.remember(this.#prefix + clientId, "");
   }
 
   /** Remove all of the user's messages. */
   clear() {
-    for (const memory of MEMORIES) memory.forgetAll(this.#prefix);
+    for (const storage of STORAGES) storage.forgetAll(this.#prefix);
   }
 
-  /** @returns {Kept[]} in the order they were written */
+  /** @returns {SavedMessage[]} in the order they were written */
   all() {
-    /** @type {Kept[]} */
+    /** @type {SavedMessage[]} */
     const found = [];
-    for (const memory of MEMORIES) {
-      for (const key of memory.keys(this.#prefix)) {
-        const kept = parsed(memory.recall(key));
-        if (kept?.clientId === this.#clientIdOf(key)) found.push(kept);
+    for (const storage of STORAGES) {
+      for (const key of storage.keys(this.#prefix)) {
+        const saved = parse(storage.recall(key));
+        if (saved?.clientId === this.#clientIdOf(key)) found.push(saved);
       }
     }
     return found.sort((left, right) => left.writtenAt - right.writtenAt);
@@ -78,15 +78,15 @@ export class Shelf {
 
 /**
  * @param {string} text
- * @returns {Kept | null} null if malformed
+ * @returns {SavedMessage | null} null if malformed
  */
-function parsed(text) {
+function parse(text) {
   try {
-    const kept = JSON.parse(text);
-    const { clientId, conversation, sender, receiver, msg, refusal, refusalText } = kept;
+    const saved = JSON.parse(text);
+    const { clientId, conversation, sender, receiver, msg, refusal, refusalText } = saved;
     const texts = [clientId, conversation, sender, receiver, msg, refusal, refusalText];
-    const whole = texts.every((field) => typeof field === "string");
-    return whole && typeof kept.writtenAt === "number" && isFile(kept.file) ? kept : null;
+    const isValid = texts.every((field) => typeof field === "string");
+    return isValid && typeof saved.writtenAt === "number" && isFile(saved.file) ? saved : null;
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
     return null;

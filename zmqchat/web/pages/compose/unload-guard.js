@@ -4,19 +4,19 @@
  */
 
 /** @type {(() => boolean)[]} */
-const holders = [];
-let released = false;
+const guards = [];
+let isAllowed = false;
 
 addEventListener("beforeunload", (event) => {
-  if (!released && holders.some((holds) => holds())) event.preventDefault();
+  if (!isAllowed && guards.some((wouldLoseData) => wouldLoseData())) event.preventDefault();
 });
 
-/** @param {() => boolean} holds returns whether leaving would lose data */
-export function holdPage(holds) {
-  holders.push(holds);
+/** @param {() => boolean} wouldLoseData returns whether leaving would lose data */
+export function guardUnload(wouldLoseData) {
+  guards.push(wouldLoseData);
 }
 
 /** Disable the prompt because the user has already confirmed. */
-export function releasePage() {
-  released = true;
+export function allowUnload() {
+  isAllowed = true;
 }

@@ -8,25 +8,25 @@
  *
  * @typedef {import("../net/protocol.js").Failure} Failure
  * @typedef {import("../net/protocol.js").SentFile} SentFile
- * @typedef {import("./stored-messages.js").Kept} Kept
+ * @typedef {import("./stored-messages.js").SavedMessage} SavedMessage
  *
- * @typedef {Pick<Kept, "conversation" | "sender" | "receiver" | "msg" | "file">} Draft
+ * @typedef {Pick<SavedMessage, "conversation" | "sender" | "receiver" | "msg" | "file">} Draft
  *
- * @typedef {object} Fate
+ * @typedef {object} Delivery
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
  * @property {boolean} overdue whether it has waited long enough to warn the user
  * @property {number} failures consecutive failures on this connection
- * @property {number | undefined} answerTimer
+ * @property {number | undefined} ackTimer
  * @property {number | undefined} overdueTimer
  *
- * @typedef {Kept & Fate} Unsent
+ * @typedef {SavedMessage & Delivery} Unsent
  */
 
 import { retryDelayMs } from "../net/backoff.js";
 import { KEY } from "../net/protocol.js";
-import { Shelf } from "./stored-messages.js";
+import { StoredMessages } from "./stored-messages.js";
 
-const ACK_DEADLINE_MS = 10_000;
+const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
 
 /** Refusal code for a message whose file was lost in a reload. */
@@ -40,7 +40,7 @@ export class UnsentMessages {
   #byClientId = new Map();
   /** @type {Map<string, number>} retry timers by conversation */
   #retries = new Map();
-  #shelf;
+  #storage;
   #send;
   #changed;
   #lastWrittenAt = 0;
@@ -53,8 +53,8 @@ export class UnsentMessages {
   constructor(user, send, changed) {
     this.#send = send;
     this.#changed = changed;
-    this.#shelf = new Shelf(user, (clientId) => this.#drop(clientId));
-    this.#adopt();
+    this.#storage = new StoredMessages(user, (clientId) => this.#drop(clientId));
+    this.#restore();
   }
 
   /**
@@ -66,9 +66,9 @@ export class UnsentMessages {
     // Preserve the order of messages written within the same millisecond.
     const writtenAt = Math.max(Date.now(), this.#lastWrittenAt + 1);
     this.#lastWrittenAt = writtenAt;
-    const unsent = this.#note({ ...draft, clientId, writtenAt, refusal: "", refusalText: "" });
-    this.#shelf.put(unsent);
-    this.#begin(unsent);
+    const unsent = this.#track({ ...draft, clientId, writtenAt, refusal: "", refusalText: "" });
+    this.#storage.put(unsent);
+    this.#dispatch(unsent);
     return clientId;
   }
 
@@ -79,19 +79,19 @@ export class UnsentMessages {
 
   /** Send all sendable messages in the order they were written. */
   connected() {
-    this.#adopt(); // pick up messages left by closed tabs
+    this.#restore(); // pick up messages left by closed tabs
     for (const timer of this.#retries.values()) clearTimeout(timer);
     this.#retries.clear();
     for (const unsent of this.#inOrder()) {
       unsent.failures = 0;
-      if (maySend(unsent)) this.#try(unsent);
+      if (maySend(unsent)) this.#trySend(unsent);
     }
   }
 
   /** Requeue in-flight messages, which will not be acknowledged now. */
   disconnected() {
     for (const unsent of this.#byClientId.values()) {
-      if (maySend(unsent)) this.#enter(unsent, "waiting");
+      if (maySend(unsent)) this.#setState(unsent, "waiting");
     }
   }
 
@@ -102,12 +102,12 @@ export class UnsentMessages {
    * @returns {Unsent | undefined} undefined if the client id is unknown
    */
   remove(clientId, seq = 0) {
-    if (this.#byClientId.has(clientId)) this.#shelf.take(clientId);
+    if (this.#byClientId.has(clientId)) this.#storage.remove(clientId);
     const removed = this.#drop(clientId);
-    const later = removed ? this.of(removed.conversation) : [];
+    const later = removed ? this.messagesIn(removed.conversation) : [];
     for (const unsent of later) {
       const isAbove = typeof unsent.after === "number" && unsent.after < seq;
-      if (isAbove && unsent.writtenAt > (removed?.writtenAt ?? 0)) this.#place(unsent, seq);
+      if (isAbove && unsent.writtenAt > (removed?.writtenAt ?? 0)) this.#pin(unsent, seq);
     }
     return removed;
   }
@@ -117,10 +117,10 @@ export class UnsentMessages {
    * @param {string} conversation
    * @param {number} newest the conversation's newest seq
    */
-  settle(conversation, newest) {
-    for (const unsent of this.of(conversation)) {
+  pinStuck(conversation, newest) {
+    for (const unsent of this.messagesIn(conversation)) {
       const isStuck = unsent.overdue || !maySend(unsent);
-      if (isStuck && typeof unsent.after !== "number") this.#place(unsent, newest);
+      if (isStuck && typeof unsent.after !== "number") this.#pin(unsent, newest);
     }
   }
 
@@ -152,8 +152,8 @@ export class UnsentMessages {
     if (unsent === undefined) return;
     // Move it to the end, where the user will notice it.
     Object.assign(unsent, { refusal: code, refusalText: text, after: null });
-    this.#enter(unsent, "refused");
-    this.#shelf.put(unsent);
+    this.#setState(unsent, "refused");
+    this.#storage.put(unsent);
   }
 
   /**
@@ -165,10 +165,10 @@ export class UnsentMessages {
     if (unsent === undefined) return;
     Object.assign(unsent, { refusal: "", refusalText: "", after: null });
     this.#setOverdue(unsent, false);
-    this.#shelf.put(unsent);
-    this.#enter(unsent, "waiting");
+    this.#storage.put(unsent);
+    this.#setState(unsent, "waiting");
     this.#sendWaiting(unsent.conversation);
-    this.#startToWait(unsent);
+    this.#startOverdueTimer(unsent);
   }
 
   /**
@@ -179,9 +179,9 @@ export class UnsentMessages {
     const unsent = this.#byClientId.get(clientId);
     if (!unsent?.file) return;
     Object.assign(unsent, { refusal: "", refusalText: "", file: { ...unsent.file, id: "" } });
-    this.#shelf.put(unsent);
+    this.#storage.put(unsent);
     this.#setOverdue(unsent, false);
-    this.#enter(unsent, "uploading");
+    this.#setState(unsent, "uploading");
   }
 
   /**
@@ -191,8 +191,8 @@ export class UnsentMessages {
   uploadFailed(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
-    this.#enter(unsent, "waiting");
-    this.#startToWait(unsent);
+    this.#setState(unsent, "waiting");
+    this.#startOverdueTimer(unsent);
   }
 
   /**
@@ -203,15 +203,15 @@ export class UnsentMessages {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
     Object.assign(unsent, { file, after: null });
-    this.#shelf.put(unsent);
-    this.#begin(unsent);
+    this.#storage.put(unsent);
+    this.#dispatch(unsent);
   }
 
   /**
    * @param {string} conversation
    * @returns {Unsent[]} in the order they were written
    */
-  of(conversation) {
+  messagesIn(conversation) {
     return this.#inOrder().filter((one) => one.conversation === conversation);
   }
 
@@ -219,9 +219,9 @@ export class UnsentMessages {
    * @param {Unsent} unsent
    * @param {number} after
    */
-  #place(unsent, after) {
+  #pin(unsent, after) {
     unsent.after = after;
-    this.#shelf.put(unsent);
+    this.#storage.put(unsent);
   }
 
   #inOrder() {
@@ -229,11 +229,11 @@ export class UnsentMessages {
   }
 
   /** @param {Unsent} unsent */
-  #begin(unsent) {
-    if (!hasItsFile(unsent)) this.#enter(unsent, "uploading");
-    else if (this.#retries.has(unsent.conversation)) this.#enter(unsent, "waiting"); // keep order
-    else this.#try(unsent);
-    if (hasItsFile(unsent)) this.#startToWait(unsent);
+  #dispatch(unsent) {
+    if (!isFileReady(unsent)) this.#setState(unsent, "uploading");
+    else if (this.#retries.has(unsent.conversation)) this.#setState(unsent, "waiting"); // in order
+    else this.#trySend(unsent);
+    if (isFileReady(unsent)) this.#startOverdueTimer(unsent);
   }
 
   /**
@@ -243,7 +243,7 @@ export class UnsentMessages {
    * @param {number} pauseMs minimum delay
    */
   #retryLater(unsent, pauseMs) {
-    this.#enter(unsent, "waiting");
+    this.#setState(unsent, "waiting");
     unsent.failures += 1;
     const { conversation, failures } = unsent;
     if (this.#retries.has(conversation)) return;
@@ -258,36 +258,36 @@ export class UnsentMessages {
   #sendWaiting(conversation) {
     clearTimeout(this.#retries.get(conversation));
     this.#retries.delete(conversation);
-    for (const one of this.of(conversation)) {
-      if (one.state === "waiting" && maySend(one)) this.#try(one);
+    for (const one of this.messagesIn(conversation)) {
+      if (one.state === "waiting" && maySend(one)) this.#trySend(one);
     }
   }
 
   /** Load messages persisted before a reload or by another tab. */
-  #adopt() {
-    for (const kept of this.#shelf.all()) {
-      if (this.#byClientId.has(kept.clientId)) continue;
-      const isLost = !hasItsFile(kept) && !kept.refusal;
-      const unsent = this.#note(isLost ? { ...kept, refusal: LOST } : kept);
-      if (!unsent.refusal) this.#startToWait(unsent);
+  #restore() {
+    for (const saved of this.#storage.all()) {
+      if (this.#byClientId.has(saved.clientId)) continue;
+      const isLost = !isFileReady(saved) && !saved.refusal;
+      const unsent = this.#track(isLost ? { ...saved, refusal: LOST } : saved);
+      if (!unsent.refusal) this.#startOverdueTimer(unsent);
     }
     this.#changed();
   }
 
   /**
-   * @param {Kept} kept
+   * @param {SavedMessage} saved
    * @returns {Unsent}
    */
-  #note(kept) {
-    /** @type {Fate} */
-    const fate = {
-      state: kept.refusal ? "refused" : "waiting",
+  #track(saved) {
+    /** @type {Delivery} */
+    const delivery = {
+      state: saved.refusal ? "refused" : "waiting",
       overdue: false,
       failures: 0,
-      answerTimer: undefined,
+      ackTimer: undefined,
       overdueTimer: undefined,
     };
-    const unsent = { ...kept, ...fate };
+    const unsent = { ...saved, ...delivery };
     this.#byClientId.set(unsent.clientId, unsent);
     return unsent;
   }
@@ -299,7 +299,7 @@ export class UnsentMessages {
   #drop(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return undefined;
-    clearTimeout(unsent.answerTimer);
+    clearTimeout(unsent.ackTimer);
     clearTimeout(unsent.overdueTimer);
     this.#byClientId.delete(clientId);
     this.#changed();
@@ -307,20 +307,20 @@ export class UnsentMessages {
   }
 
   /** @param {Unsent} unsent */
-  #try(unsent) {
+  #trySend(unsent) {
     const { msg, sender, receiver, clientId, file } = unsent;
     const data = { msg, sender, receiver, clientId, ...(file && { file: file.id }) };
     const sent = this.#send({ key: KEY.MESSAGE, data });
-    this.#enter(unsent, sent ? "sending" : "waiting");
-    if (sent) unsent.answerTimer = setTimeout(() => this.#retryLater(unsent, 0), ACK_DEADLINE_MS);
+    this.#setState(unsent, sent ? "sending" : "waiting");
+    if (sent) unsent.ackTimer = setTimeout(() => this.#retryLater(unsent, 0), ACK_TIMEOUT_MS);
   }
 
   /**
    * @param {Unsent} unsent
    * @param {Unsent["state"]} state
    */
-  #enter(unsent, state) {
-    clearTimeout(unsent.answerTimer);
+  #setState(unsent, state) {
+    clearTimeout(unsent.ackTimer);
     unsent.state = state;
     this.#changed();
   }
@@ -329,7 +329,7 @@ export class UnsentMessages {
    * Short delays are normal. After a longer one, warn the user and offer to discard the message.
    * @param {Unsent} unsent
    */
-  #startToWait(unsent) {
+  #startOverdueTimer(unsent) {
     if (unsent.overdue || unsent.overdueTimer !== undefined) return;
     unsent.overdueTimer = setTimeout(() => this.#setOverdue(unsent, true), OVERDUE_MS);
   }
@@ -349,15 +349,15 @@ export class UnsentMessages {
 
 /**
  * Whether the message has no file, or its file is uploaded.
- * @param {Kept} kept
+ * @param {SavedMessage} saved
  */
-function hasItsFile({ file }) {
+function isFileReady({ file }) {
   return file === null || file.id !== "";
 }
 
 /** @param {Unsent} unsent */
 function maySend(unsent) {
-  return unsent.state !== "refused" && hasItsFile(unsent);
+  return unsent.state !== "refused" && isFileReady(unsent);
 }
 
 /**

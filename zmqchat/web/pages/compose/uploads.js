@@ -5,18 +5,18 @@
  * its message is stored, because the upload may expire on the node before then.
  *
  * @typedef {import("../net/protocol.js").SentFile} SentFile
- * @typedef {import("../net/files.js").Parcel} Parcel
+ * @typedef {import("../net/files.js").UploadRequest} UploadRequest
  *
  * @typedef {object} Upload
- * @property {Parcel} parcel
- * @property {number} part uploaded so far, from 0 to 1
+ * @property {UploadRequest} payload
+ * @property {number} fraction uploaded so far, from 0 to 1
  * @property {boolean} isDone
  */
 
 import { retryDelayMs } from "../net/backoff.js";
-import { holdPage } from "./unload-guard.js";
-import { fitting } from "./downscale.js";
-import { Limited, Refused, Unreachable } from "../net/rest.js";
+import { guardUnload } from "./unload-guard.js";
+import { downscaleToFit } from "./downscale.js";
+import { RateLimited, Refused, Unreachable } from "../net/rest.js";
 
 export class Uploads {
   #upload;
@@ -40,16 +40,16 @@ export class Uploads {
   constructor(upload, listener) {
     this.#upload = upload;
     this.#listener = listener;
-    holdPage(() => [...this.#uploads.values()].some(({ isDone }) => !isDone));
+    guardUnload(() => [...this.#uploads.values()].some(({ isDone }) => !isDone));
   }
 
   /**
    * @param {string} clientId
-   * @param {Parcel} parcel
+   * @param {UploadRequest} payload
    */
-  begin(clientId, parcel) {
-    this.#uploads.set(clientId, { parcel, part: 0, isDone: false });
-    this.#goOn();
+  add(clientId, payload) {
+    this.#uploads.set(clientId, { payload, fraction: 0, isDone: false });
+    this.#startNext();
   }
 
   /**
@@ -57,10 +57,10 @@ export class Uploads {
    * @param {string} clientId
    * @returns {boolean} false if this page does not have it
    */
-  again(clientId) {
+  restart(clientId) {
     const upload = this.#uploads.get(clientId);
     if (upload === undefined) return false;
-    Object.assign(upload, { part: 0, isDone: false });
+    Object.assign(upload, { fraction: 0, isDone: false });
     this.wake();
     return true;
   }
@@ -69,7 +69,7 @@ export class Uploads {
   wake() {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#goOn();
+    this.#startNext();
   }
 
   /**
@@ -83,22 +83,22 @@ export class Uploads {
 
   /** @param {string} clientId */
   fileOf(clientId) {
-    return this.#uploads.get(clientId)?.parcel.file ?? null;
+    return this.#uploads.get(clientId)?.payload.file ?? null;
   }
 
   /**
    * @param {string} clientId
    * @returns {number} from 0 to 1
    */
-  partOf(clientId) {
-    return this.#uploads.get(clientId)?.part ?? 0;
+  progressOf(clientId) {
+    return this.#uploads.get(clientId)?.fraction ?? 0;
   }
 
-  #goOn() {
+  #startNext() {
     if (this.#current !== null || this.#timer !== undefined) return;
     for (const [clientId, upload] of this.#uploads) {
       if (!upload.isDone) {
-        this.#carry(clientId, upload);
+        this.#run(clientId, upload);
         return;
       }
     }
@@ -108,17 +108,17 @@ export class Uploads {
    * @param {string} clientId
    * @param {Upload} upload
    */
-  async #carry(clientId, upload) {
+  async #run(clientId, upload) {
     const abort = new AbortController();
     this.#current = { clientId, abort };
-    const onProgress = (/** @type {number} */ part) => {
-      upload.part = part;
+    const onProgress = (/** @type {number} */ fraction) => {
+      upload.fraction = fraction;
       this.#listener.onProgress(clientId);
     };
     try {
-      upload.parcel = await fitting(upload.parcel);
+      upload.payload = await downscaleToFit(upload.payload);
       if (abort.signal.aborted) return;
-      const file = await this.#upload(upload.parcel, { onProgress, signal: abort.signal });
+      const file = await this.#upload(upload.payload, { onProgress, signal: abort.signal });
       this.#failures = 0;
       upload.isDone = true;
       if (!abort.signal.aborted) this.#listener.onDone(clientId, file);
@@ -126,7 +126,7 @@ export class Uploads {
       if (!abort.signal.aborted) this.#failed(clientId, upload, error);
     } finally {
       this.#current = null;
-      this.#goOn();
+      this.#startNext();
     }
   }
 
@@ -138,7 +138,7 @@ export class Uploads {
   #failed(clientId, upload, error) {
     if (error instanceof Unreachable) {
       this.#failures += 1;
-      const pauseMs = error instanceof Limited ? error.retryAfterS * 1000 : 0;
+      const pauseMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
       this.#timer = setTimeout(() => this.wake(), pauseMs + retryDelayMs(this.#failures));
       this.#listener.onFailed(clientId);
     } else if (error instanceof Refused) {

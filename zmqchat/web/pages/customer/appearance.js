@@ -4,7 +4,7 @@
  * A site sets one colour. The palette is derived by mixing it with black or white until text
  * reaches the WCAG 2 contrast ratio of 4.5:1.
  *
- * @typedef {object} Look Omitted properties keep their defaults.
+ * @typedef {object} Appearance Omitted properties keep their defaults.
  * @property {string} [colour] "#rrggbb"
  * @property {string} [name]
  * @property {string} [logo] image URL
@@ -17,36 +17,36 @@
 import { preferTheme } from "../ui/theme.js";
 import { sayInstead } from "../i18n.js";
 
-const READABLE = 4.5;
+const MIN_CONTRAST = 4.5;
 const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];
-const GROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // see tokens.css
+const BACKGROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // see tokens.css
 
-/** @param {Look} look */
-export function wear({ colour, name, logo, greeting, theme }) {
-  if (colour) paint(rgbOf(colour));
+/** @param {Appearance} appearance */
+export function applyAppearance({ colour, name, logo, greeting, theme }) {
+  if (colour) applyColour(rgbOf(colour));
   if (theme) preferTheme(theme);
   // Avoid encoding the URL twice.
-  if (logo) putLogo(`url("${encodeURI(logo).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`);
+  if (logo) applyLogo(`url("${encodeURI(logo).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`);
   /** @type {Record<string, string>} */
-  const named = name ? { en: name, zh: name } : {};
-  sayInstead({ "service.name": named, "composer.greeting": greeting ?? {} });
-  for (const place of document.querySelectorAll(".logo")) {
-    const { style } = /** @type {HTMLElement} */ (place);
+  const names = name ? { en: name, zh: name } : {};
+  sayInstead({ "service.name": names, "composer.greeting": greeting ?? {} });
+  for (const element of document.querySelectorAll(".logo")) {
+    const { style } = /** @type {HTMLElement} */ (element);
     if (colour && !logo) style.display = "none"; // the default logo would clash with the colour
   }
 }
 
 /** @param {string} picture CSS image for the header and the desk's avatar */
-function putLogo(picture) {
+function applyLogo(picture) {
   document.documentElement.classList.add("own-logo");
   addRule("tokens", `:root{--logo:${picture}}`);
 }
 
 /** @param {Rgb} colour */
-function paint(colour) {
-  addRule("tokens", `:root{${palette(colour, GROUNDS.light)}}`);
-  addRule("dark", `:root{${palette(colour, GROUNDS.dark)}}`);
+function applyColour(colour) {
+  addRule("tokens", `:root{${palette(colour, BACKGROUNDS.light)}}`);
+  addRule("dark", `:root{${palette(colour, BACKGROUNDS.dark)}}`);
 }
 
 /**
@@ -64,13 +64,13 @@ function addRule(id, rule) {
 
 /**
  * @param {Rgb} colour
- * @param {Rgb} ground
+ * @param {Rgb} background
  */
-export function palette(colour, ground) {
-  const on = contrast(colour, WHITE) >= READABLE ? WHITE : BLACK;
-  const strong = mixed(colour, on === WHITE ? BLACK : WHITE, 0.15);
-  const soft = mixed(colour, ground, 0.88);
-  const text = readable(colour, [soft, ground]);
+export function palette(colour, background) {
+  const on = contrast(colour, WHITE) >= MIN_CONTRAST ? WHITE : BLACK;
+  const strong = mix(colour, on === WHITE ? BLACK : WHITE, 0.15);
+  const soft = mix(colour, background, 0.88);
+  const text = readable(colour, [soft, background]);
   const colours = {
     ...{ head: colour, "head-strong": strong, "on-head": on, "focus-on-head": on },
     ...{ accent: colour, "accent-strong": strong, "on-accent": on },
@@ -84,14 +84,14 @@ export function palette(colour, ground) {
 
 /**
  * @param {Rgb} colour
- * @param {Rgb[]} grounds
+ * @param {Rgb[]} backgrounds
  * @returns {Rgb} the closest colour that is readable on all backgrounds
  */
-function readable(colour, grounds) {
-  const end = contrast(grounds[0], BLACK) > contrast(grounds[0], WHITE) ? BLACK : WHITE;
+function readable(colour, backgrounds) {
+  const end = contrast(backgrounds[0], BLACK) > contrast(backgrounds[0], WHITE) ? BLACK : WHITE;
   for (let part = 0; part < 1; part += 0.05) {
-    const found = mixed(colour, end, part);
-    if (grounds.every((ground) => contrast(found, ground) >= READABLE)) return found;
+    const candidate = mix(colour, end, part);
+    if (backgrounds.every((rgb) => contrast(candidate, rgb) >= MIN_CONTRAST)) return candidate;
   }
   return end;
 }
@@ -101,8 +101,8 @@ function readable(colour, grounds) {
  * @param {Rgb} right
  * @param {number} part weight of `right`, from 0 to 1
  */
-function mixed(left, right, part) {
-  return left.map((value, place) => Math.round(value + (right[place] - value) * part));
+function mix(left, right, part) {
+  return left.map((value, index) => Math.round(value + (right[index] - value) * part));
 }
 
 /**

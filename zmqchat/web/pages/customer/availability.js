@@ -22,7 +22,7 @@ export class Availability {
   /** @type {[number, number][]} start and end of each opening period, in order */
   #openings = JSON.parse(metaContent("zmqchat-openings"));
   /** @type {boolean | null} null until a node reports it */
-  #isHere = null;
+  #isAvailable = null;
   #isOutdated = false; // whether the opening hours may have changed
   /** @type {Date | null} time of the customer's last unanswered message */
   #wroteAt = null;
@@ -38,39 +38,39 @@ export class Availability {
 
   /** After a reconnect, the node may have restarted with different opening hours. */
   connected() {
-    this.#isOutdated = this.#isHere !== null;
+    this.#isOutdated = this.#isAvailable !== null;
   }
 
-  /** @param {boolean} isHere whether an agent is available */
-  told(isHere) {
-    if (!isHere && this.#isOutdated) this.#readAgain();
-    if (isHere === this.#isHere) return;
-    this.#isHere = isHere;
+  /** @param {boolean} isAvailable whether an agent is available */
+  update(isAvailable) {
+    if (!isAvailable && this.#isOutdated) this.#reloadOpenings();
+    if (isAvailable === this.#isAvailable) return;
+    this.#isAvailable = isAvailable;
     this.#show();
     this.#changed();
   }
 
   /** @param {string} createTime of the customer's message */
-  written(createTime) {
+  onCustomerMessage(createTime) {
     this.#wroteAt = new Date(new Date(createTime).getTime() + 1);
     this.#changed();
   }
 
   /** Record that the desk has replied. */
-  answered() {
+  onDeskMessage() {
     this.#wroteAt = null;
     this.#changed();
   }
 
   /** @returns {Aside[]} a notice of when to expect a reply, if no agent is available */
   get asides() {
-    if (this.#isHere !== false || this.#wroteAt === null) return [];
-    const text = say("here.promise", { back: backWords(this.#openings) });
+    if (this.#isAvailable !== false || this.#wroteAt === null) return [];
+    const text = say("here.promise", { back: nextOpeningText(this.#openings) });
     return [{ key: "promise", kind: "act", title: "", text, moment: this.#wroteAt }];
   }
 
   /** Fetch the page again to get the current opening hours. */
-  async #readAgain() {
+  async #reloadOpenings() {
     this.#isOutdated = false;
     try {
       const page = await (await fetch(location.href)).text();
@@ -83,17 +83,17 @@ export class Availability {
   }
 
   #show() {
-    if (this.#isHere === null) return;
-    this.#line.dataset.here = String(this.#isHere);
-    const words = this.#isHere ? say("here.now") : backWords(this.#openings);
-    if (words === this.#line.textContent) return;
-    setText(this.#line, words);
+    if (this.#isAvailable === null) return;
+    this.#line.dataset.here = String(this.#isAvailable);
+    const text = this.#isAvailable ? say("here.now") : nextOpeningText(this.#openings);
+    if (text === this.#line.textContent) return;
+    setText(this.#line, text);
     this.#changed();
   }
 }
 
 /** @param {[number, number][]} openings */
-function backWords(openings) {
+function nextOpeningText(openings) {
   const now = Date.now();
   const next = openings.find(([, end]) => end > now)?.[0];
   if (next === undefined || next <= now) return say("here.soon");

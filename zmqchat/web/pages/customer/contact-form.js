@@ -8,107 +8,107 @@ import { failureWords } from "../net/failures.js";
 import { ofBrowser } from "../ui/storage.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const ASKED = "zmqchat-asked"; // storage key; holds "" or one of the next three values
+const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the next three values
 const OPEN = "open"; // the form is showing
-const NAME = "name"; // submitted or dismissed
-const EMAIL = "email"; // submitted or dismissed while no agent was available
-const OPENED = "opened"; // CSS class; without it, small screens show a single line
+const ASKED_NAME = "name"; // submitted or dismissed
+const ASKED_EMAIL = "email"; // submitted or dismissed while no agent was available
+const EXPANDED = "opened"; // CSS class; without it, small screens show a single line
 const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the conversation
 
 /** Reset the form's state for the next user of this browser. */
-export function forgetAsked() {
-  ofBrowser.remember(ASKED, "");
+export function resetContactForm() {
+  ofBrowser.remember(STATE_KEY, "");
 }
 
-export class Reach {
+export class ContactForm {
   #form = byId("reach", HTMLFormElement);
   #name = byId("reach-name", HTMLInputElement);
   #email = byId("reach-email", HTMLInputElement);
   #problem = byId("reach-problem", HTMLElement);
   #save;
-  #called;
-  #canName;
+  #currentName;
+  #canRename;
   #hasName; // whether the customer or the site has already given a name
   #isAway = false;
   #isForced = false; // opened from the settings
   #knownEmail = "";
 
   /**
-   * @param {object} parts
-   * @param {string} parts.name the name already chosen, or ""
-   * @param {() => string} parts.called returns the name that agents see
-   * @param {boolean} parts.canName whether that can be changed
-   * @param {(changed: {name?: string, email?: string}) => Promise<void>} parts.save
+   * @param {object} options
+   * @param {string} options.name the name already chosen, or ""
+   * @param {() => string} options.currentName returns the name that agents see
+   * @param {boolean} options.canRename whether that can be changed
+   * @param {(changed: {name?: string, email?: string}) => Promise<void>} options.save
    */
-  constructor({ name, called, canName, save }) {
+  constructor({ name, currentName, canRename, save }) {
     this.#save = save;
-    this.#called = called;
-    this.#canName = canName;
+    this.#currentName = currentName;
+    this.#canRename = canRename;
     this.#name.value = name;
-    this.#name.hidden = !canName;
+    this.#name.hidden = !canRename;
     this.#hasName = name !== "";
     // In a frame, the browser may drop the identity within days, leaving only e-mail as a contact.
     const isEnough = this.#hasName && !ofBrowser.isElsewhere;
-    if (isEnough && !ofBrowser.recall(ASKED)) ofBrowser.remember(ASKED, NAME);
+    if (isEnough && !ofBrowser.recall(STATE_KEY)) ofBrowser.remember(STATE_KEY, ASKED_NAME);
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#submit();
     });
     byId("reach-skip", HTMLButtonElement).addEventListener("click", () => this.#close());
-    byId("reach-more", HTMLButtonElement).addEventListener("click", () => this.#ask());
+    byId("reach-more", HTMLButtonElement).addEventListener("click", () => this.#expand());
     watchLanguage(() => this.#show());
     this.#show();
   }
 
   /** @param {boolean} isAway whether no agent is available */
-  told(isAway) {
+  setAway(isAway) {
     this.#isAway = isAway;
     this.#show();
   }
 
   /** Show the form after a customer message, if it is still unanswered. */
-  written() {
-    if (this.#isAnswered || !(this.#isAway || this.#canName)) return;
-    ofBrowser.remember(ASKED, OPEN);
+  onCustomerMessage() {
+    if (this.#isAnswered || !(this.#isAway || this.#canRename)) return;
+    ofBrowser.remember(STATE_KEY, OPEN);
     this.#show();
   }
 
   /** @param {string} email the address on record */
-  know(email) {
+  setEmail(email) {
     if (!this.#email.value) this.#email.value = email;
     this.#knownEmail = email;
-    if (email && this.#hasName) ofBrowser.remember(ASKED, EMAIL);
+    if (email && this.#hasName) ofBrowser.remember(STATE_KEY, ASKED_EMAIL);
     this.#show();
   }
 
   /** Show the form even if it was already answered. */
   open() {
     this.#isForced = true;
-    this.#name.value ||= this.#called();
+    this.#name.value ||= this.#currentName();
     this.#show();
-    this.#ask();
+    this.#expand();
   }
 
   get #isAnswered() {
-    const asked = ofBrowser.recall(ASKED);
-    if (this.#isAway && !this.#knownEmail) return asked === EMAIL;
-    return asked === NAME || asked === EMAIL || !this.#canName;
+    const asked = ofBrowser.recall(STATE_KEY);
+    if (this.#isAway && !this.#knownEmail) return asked === ASKED_EMAIL;
+    return asked === ASKED_NAME || asked === ASKED_EMAIL || !this.#canRename;
   }
 
   #show() {
-    const isAsked = ofBrowser.recall(ASKED) === OPEN && !this.#isAnswered;
+    const isAsked = ofBrowser.recall(STATE_KEY) === OPEN && !this.#isAnswered;
     this.#form.hidden = !(this.#isForced || isAsked);
     setText(byId("reach-words", HTMLElement), say(this.#isAway ? "reach.away" : "reach.here"));
   }
 
-  #ask() {
-    this.#form.classList.add(OPENED);
-    (this.#canName ? this.#name : this.#email).focus();
+  #expand() {
+    this.#form.classList.add(EXPANDED);
+    (this.#canRename ? this.#name : this.#email).focus();
   }
 
   #close() {
-    this.#form.classList.remove(OPENED);
-    ofBrowser.remember(ASKED, this.#isAway ? EMAIL : NAME);
+    this.#form.classList.remove(EXPANDED);
+    ofBrowser.remember(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
     this.#isForced = false;
     this.#show();
     if (!matchMedia(TOUCH).matches) byId("text", HTMLTextAreaElement).focus();
@@ -120,7 +120,7 @@ export class Reach {
     this.#form.toggleAttribute("aria-busy", true);
     try {
       await this.#save({
-        name: name && name !== this.#called() ? name.normalize("NFC") : undefined,
+        name: name && name !== this.#currentName() ? name.normalize("NFC") : undefined,
         email: email === this.#knownEmail ? undefined : email,
       });
     } catch (error) {

@@ -15,7 +15,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { isInSight } from "../ui/visibility.js";
 import { Unread } from "./unread.js";
 
-export class News {
+export class HostEvents {
   #host;
   #api;
   #desk;
@@ -23,7 +23,7 @@ export class News {
   #user = "";
   #since = 0; // when the connection began
   #newest = 0; // seq of the newest message handled
-  #told = 0;
+  #reportedCount = 0;
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
     [KEY.WELCOME]: ({ user, time }) => {
@@ -33,13 +33,13 @@ export class News {
     },
     [KEY.MESSAGE]: (message) => {
       this.#unread.add(message);
-      this.tellUnread();
-      this.#tellMessage(message);
+      this.reportUnread();
+      this.#reportMessage(message);
     },
     [KEY.READ]: ({ reader, seq }) => {
       if (reader !== this.#user) return;
       this.#unread.read(seq);
-      this.tellUnread();
+      this.reportUnread();
     },
   };
 
@@ -53,7 +53,7 @@ export class News {
     this.#api = api;
     this.#desk = desk;
     this.#unread = new Unread(desk);
-    document.addEventListener("visibilitychange", () => this.tellUnread());
+    document.addEventListener("visibilitychange", () => this.reportUnread());
   }
 
   /** @param {any} event */
@@ -63,36 +63,36 @@ export class News {
 
   /** @param {import("../net/connection.js").State} state */
   onState(state) {
-    this.#host.say("status", { status: state.name });
+    this.#host.post("status", { status: state.name });
   }
 
-  tellUnread() {
+  reportUnread() {
     const count = isInSight() ? 0 : this.#unread.count;
-    if (count === this.#told) return;
-    this.#told = count;
-    this.#host.say("unread", { count });
+    if (count === this.#reportedCount) return;
+    this.#reportedCount = count;
+    this.#host.post("unread", { count });
   }
 
   /** @param {Message} message */
-  #tellMessage({ seq, sender, agent, msg, createTime }) {
+  #reportMessage({ seq, sender, agent, msg, createTime }) {
     if (seq <= this.#newest) return; // duplicate
     this.#newest = seq;
     if (Date.parse(createTime) < this.#since) return;
     const from = sender === this.#desk ? "desk" : "customer";
-    this.#host.say("message", { message: { seq, from, agent, text: msg, time: createTime } });
+    this.#host.post("message", { message: { seq, from, agent, text: msg, time: createTime } });
   }
 
   /** Load the customer's read mark and unread messages. */
   async #catchUp() {
     try {
-      const { lastSeq, customerReadSeq } = await this.#api.standing(this.#user);
+      const { lastSeq, customerReadSeq } = await this.#api.readState(this.#user);
       this.#unread.read(customerReadSeq);
       if (lastSeq > this.#unread.readUpTo) {
-        const beyond = { after: this.#unread.readUpTo };
-        const { messages } = await this.#api.history(this.#user, beyond);
+        const range = { after: this.#unread.readUpTo };
+        const { messages } = await this.#api.history(this.#user, range);
         for (const message of messages) this.#unread.add(message);
       }
-      this.tellUnread();
+      this.reportUnread();
     } catch (error) {
       // The chat makes the same requests and reports errors. The next connection retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;

@@ -8,12 +8,12 @@
  * @typedef {object} Start
  * @property {string} lang "en" or "zh"
  * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept
- * @property {Who | null} who
+ * @property {HostUser | null} who
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the chat has keyboard focus
- * @property {import("./appearance.js").Look} [look]
+ * @property {import("./appearance.js").Appearance} [look]
  *
- * @typedef {object} Who The visitor as identified by the host.
+ * @typedef {object} HostUser The visitor as identified by the host.
  * @property {string} id "" for a visitor without an account on the site
  * @property {string} name "" if not provided
  * @property {string} token signed by the site; "" if unverified
@@ -22,33 +22,33 @@
  */
 
 import { metaContent } from "../ui/dom.js";
-import { around } from "./visit.js";
+import { hostPage } from "./visit.js";
 
 const PROTOCOL = 1;
-const BY_WIDGET = "#widget"; // the widget adds this to the frame's URL
+const WIDGET_HASH = "#widget"; // the widget adds this to the frame's URL
 
 /** Whether the widget embedded this page, so that a handshake will follow. */
 export function isHosted() {
-  return parent !== window && location.hash === BY_WIDGET;
+  return parent !== window && location.hash === WIDGET_HASH;
 }
 
 export class Host {
   #origin;
-  /** @type {Record<string, (said: any) => void>} */
-  #handlers = { moved: () => around.changed() }; // the host has navigated
+  /** @type {Record<string, (data: any) => void>} */
+  #handlers = { moved: () => hostPage.changed() }; // the host has navigated
 
   /** @returns {Promise<Host>} resolves when an allowed host sends "hello" */
-  static meet() {
+  static connect() {
     const allowed = [location.origin, ...metaContent("zmqchat-hosts").split(" ")];
     return new Promise((resolve) => {
       /** @param {MessageEvent} event */
-      const greeted = ({ source, origin, data }) => {
+      const onHello = ({ source, origin, data }) => {
         const isHost = source === parent && allowed.includes(origin);
         if (!isHost || data?.zmqchat !== PROTOCOL || data.type !== "hello") return;
-        removeEventListener("message", greeted);
+        removeEventListener("message", onHello);
         resolve(new Host(origin));
       };
-      addEventListener("message", greeted);
+      addEventListener("message", onHello);
     });
   }
 
@@ -65,16 +65,16 @@ export class Host {
    * Notify the host that this page is loaded, and blank until it sends "filled".
    * @returns {Promise<Start>} the host's reply, which precedes all its other messages
    */
-  begin() {
+  start() {
     return new Promise((resolve) => {
       this.on("start", resolve);
-      this.say("here", { isBlank: true });
+      this.post("here", { isBlank: true });
     });
   }
 
   /**
    * @param {string} type message type
-   * @param {(said: any) => void} handler
+   * @param {(data: any) => void} handler
    */
   on(type, handler) {
     this.#handlers[type] = handler;
@@ -84,7 +84,7 @@ export class Host {
    * @param {string} type
    * @param {object} [fields]
    */
-  say(type, fields = {}) {
+  post(type, fields = {}) {
     parent.postMessage({ zmqchat: PROTOCOL, type, ...fields }, this.#origin);
   }
 }

@@ -9,7 +9,7 @@ import { ofTab } from "../ui/storage.js";
 
 const NAME = "zmqchat-name";
 
-export class OpenDoor {
+export class OpenModeSignIn {
   #api;
   #desk;
 
@@ -23,7 +23,7 @@ export class OpenDoor {
   }
 
   /** The returning customer, or null. */
-  get known() {
+  get current() {
     const user = ofTab.recall(NAME);
     return user ? { user, displayName: user } : null;
   }
@@ -34,7 +34,7 @@ export class OpenDoor {
    * @param {string} name
    * @throws {Refused} if the name is not allowed
    */
-  async admit(name) {
+  async register(name) {
     if (name === this.#desk) throw new Refused("the desk's own name", "name_of_the_desk");
     try {
       await this.#api.socketAddress(name);

@@ -9,16 +9,16 @@ import { KEY } from "../net/protocol.js";
 import { ofBrowser } from "../ui/storage.js";
 import { say, watchLanguage } from "../i18n.js";
 
-const CLOSED = "zmqchat-rating-closed"; // "yes" until the customer writes again
+const DISMISSED_KEY = "zmqchat-rating-closed"; // "yes" until the customer writes again
 
 /** Forget that the form was dismissed, so that it can be shown again. */
-export function forgetClosed() {
-  ofBrowser.remember(CLOSED, "");
+export function resetRatingDismissal() {
+  ofBrowser.remember(DISMISSED_KEY, "");
 }
 
 export class RatingForm {
   #form = byId("rating", HTMLFormElement);
-  #line = byId("rating-line", HTMLInputElement);
+  #input = byId("rating-line", HTMLInputElement);
   #comment = byId("rating-comment", HTMLElement);
   #thumbs = {
     good: byId("rating-good", HTMLButtonElement),
@@ -38,7 +38,7 @@ export class RatingForm {
     this.#send = send;
     for (const [rating, thumb] of Object.entries(this.#thumbs)) {
       thumb.addEventListener("click", () => {
-        this.#isCommenting = this.#line.value === this.#stored; // an edited comment is sent now
+        this.#isCommenting = this.#input.value === this.#stored; // an edited comment is sent now
         this.#rate(rating);
       });
     }
@@ -48,7 +48,7 @@ export class RatingForm {
       if (this.#rating) this.#rate(this.#rating);
     });
     byId("rating-skip", HTMLButtonElement).addEventListener("click", () => {
-      ofBrowser.remember(CLOSED, "yes");
+      ofBrowser.remember(DISMISSED_KEY, "yes");
       this.#form.hidden = true;
       if (!hasTouchKeyboard()) byId("text", HTMLTextAreaElement).focus();
     });
@@ -61,14 +61,14 @@ export class RatingForm {
   }
 
   /** @param {import("../net/protocol.js").Rated} rated */
-  told({ mayRate, rating, msg }) {
+  update({ mayRate, rating, msg }) {
     if (mayRate && this.#unsent && this.#isLost) return this.#rate(this.#unsent);
     this.#unsent = "";
-    if (rating === null || this.#line !== document.activeElement) this.#line.value = msg;
+    if (rating === null || this.#input !== document.activeElement) this.#input.value = msg;
     this.#rating = rating;
     this.#stored = msg;
     this.#hasAsked ||= mayRate && rating === null;
-    this.#form.hidden = !mayRate || !this.#hasAsked || ofBrowser.recall(CLOSED) !== "";
+    this.#form.hidden = !mayRate || !this.#hasAsked || ofBrowser.recall(DISMISSED_KEY) !== "";
     this.#show();
   }
 
@@ -76,14 +76,14 @@ export class RatingForm {
   close() {
     this.#unsent = "";
     this.#hasAsked = false;
-    forgetClosed();
+    resetRatingDismissal();
     this.#form.hidden = true;
   }
 
   /** @param {string} rating */
   #rate(rating) {
     this.#unsent = rating;
-    this.#isLost = !this.#send({ key: KEY.RATE, data: { rating, msg: this.#line.value } });
+    this.#isLost = !this.#send({ key: KEY.RATE, data: { rating, msg: this.#input.value } });
   }
 
   #show() {

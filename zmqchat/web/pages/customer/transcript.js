@@ -8,33 +8,33 @@
 import { make } from "../ui/dom.js";
 import { formatted, say } from "../i18n.js";
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 
-const moment = formatted({ dateStyle: "medium", timeStyle: "short" });
+const formatTime = formatted({ dateStyle: "medium", timeStyle: "short" });
 
 /**
  * Load the complete history and save it as a download.
  * @param {Api} api
  * @param {{user: string, displayName: string}} person whose conversation it is
  */
-export async function download(api, { user, displayName }) {
+export async function downloadTranscript(api, { user, displayName }) {
   /** @type {Message[]} */
   let messages = [];
   for (let hasMore = true; hasMore; ) {
     const before = messages[0]?.seq;
-    const page = await api.history(user, before === undefined ? {} : { before }, PAGE);
+    const page = await api.history(user, before === undefined ? {} : { before }, PAGE_SIZE);
     messages = [...page.messages, ...messages];
     hasMore = page.hasMore;
   }
   const lines = messages.map(({ createTime, sender, agent, msg, file }) => {
-    const who = sender === user ? displayName : (agent ?? say("service.name"));
+    const author = sender === user ? displayName : (agent ?? say("service.name"));
     const text = file && file.name !== msg ? `${msg} [${file.name}]` : msg;
-    return [moment(new Date(createTime)), `${who}: ${text}\n`].join("  ");
+    return [formatTime(new Date(createTime)), `${author}: ${text}\n`].join("  ");
   });
-  const address = URL.createObjectURL(new Blob(lines, { type: "text/plain;charset=utf-8" }));
+  const url = URL.createObjectURL(new Blob(lines, { type: "text/plain;charset=utf-8" }));
   const link = make("a");
-  link.href = address;
+  link.href = url;
   link.download = `${say("service.name")}.txt`;
   link.click();
-  setTimeout(() => URL.revokeObjectURL(address), 60_000); // the browser may read it later
+  setTimeout(() => URL.revokeObjectURL(url), 60_000); // the browser may read it later
 }

@@ -5,30 +5,30 @@
  * and time zone. None of this is sent if nodes.yaml has `visits: false`.
  *
  * @typedef {import("../net/api.js").Api} Api
- * @typedef {import("./host.js").Who} Who
- * @typedef {{title: string, address: string}} Place
+ * @typedef {import("./host.js").HostUser} HostUser
+ * @typedef {{title: string, address: string}} PageLocation
  */
 
 import { wellFormed } from "../net/protocol.js";
 import { metaContent, shortened } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 
-const SHORT = 64; // characters
-const MOST_TITLE = 200;
-const MOST_ADDRESS = 1000;
+const MAX_FIELD_LENGTH = 64; // characters
+const MAX_TITLE_LENGTH = 200;
+const MAX_URL_LENGTH = 1000;
 
 /** State and hooks of the host page. The defaults apply without a host. */
-export const around = {
-  /** @type {Who | null} */
-  who: null,
-  /** @type {() => Promise<Place>} */
-  place: async () => ({ title: "", address: "" }),
+export const hostPage = {
+  /** @type {HostUser | null} */
+  user: null,
+  /** @type {() => Promise<PageLocation>} */
+  location: async () => ({ title: "", address: "" }),
   /** @type {(problem: Refused) => void} */
-  complain: () => {},
+  reportError: () => {},
   /** Called when the host's user or location changes. */
   changed: () => {},
   /** Called when nodes no longer accept the identity issued for the site's token. */
-  outlived: () => {},
+  onExpired: () => {},
 };
 
 /** @type {readonly [RegExp, string][]} first match wins, since user agents name several */
@@ -53,14 +53,14 @@ const SYSTEMS = Object.freeze([
   [/Linux/, "Linux"],
 ]);
 
-export class Visit {
+export class VisitReporter {
   #api;
   #user;
   #onEmail;
-  #isWanted = metaContent("zmqchat-visits") === "yes";
-  #told = "";
-  /** @type {Who | null} the user whose details were last sent */
-  #toldOf = null;
+  #isEnabled = metaContent("zmqchat-visits") === "yes";
+  #lastSent = "";
+  /** @type {HostUser | null} the user whose details were last sent */
+  #lastUser = null;
 
   /**
    * @param {Api} api
@@ -74,46 +74,46 @@ export class Visit {
   }
 
   /** Send the details if they have changed. The response includes the e-mail address. */
-  async tell() {
-    const visit = this.#isWanted ? visitOf(await around.place()) : undefined;
-    const { who } = around;
-    const facts = who === this.#toldOf ? {} : factsOf(who);
-    const text = JSON.stringify({ visit, ...facts });
-    if (text === this.#told) return;
-    [this.#told, this.#toldOf] = [text, who];
+  async report() {
+    const visit = this.#isEnabled ? describeVisit(await hostPage.location()) : undefined;
+    const { user } = hostPage;
+    const details = user === this.#lastUser ? {} : userDetails(user);
+    const text = JSON.stringify({ visit, ...details });
+    if (text === this.#lastSent) return;
+    [this.#lastSent, this.#lastUser] = [text, user];
     try {
-      const told = await this.#api.tellOfCustomer(this.#user, { visit, ...facts });
-      this.#onEmail(told.email);
-      if (told.ignored) around.complain(new Refused(told.ignored.join("; "), "bad_argument"));
+      const { email, ignored } = await this.#api.updateCustomer(this.#user, { visit, ...details });
+      this.#onEmail(email);
+      if (ignored) hostPage.reportError(new Refused(ignored.join("; "), "bad_argument"));
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
-      if (error instanceof Refused) around.complain(error);
-      else [this.#told, this.#toldOf] = ["", null]; // retry with the next report
+      if (error instanceof Refused) hostPage.reportError(error);
+      else [this.#lastSent, this.#lastUser] = ["", null]; // retry with the next report
     }
   }
 }
 
-/** @param {Who | null} who */
-function factsOf(who) {
-  if (who === null) return {};
-  const { email = "", fields = {}, token } = who;
+/** @param {HostUser | null} user */
+function userDetails(user) {
+  if (user === null) return {};
+  const { email = "", fields = {}, token } = user;
   return { said: { email, fields }, token: token || undefined };
 }
 
-/** @param {Place} place */
-function visitOf({ title, address }) {
+/** @param {PageLocation} page */
+function describeVisit({ title, address }) {
   return {
-    title: shortened(wellFormed(title), MOST_TITLE),
-    address: address.startsWith("http") ? shortened(address, MOST_ADDRESS) : "",
-    site: (new URLSearchParams(location.search).get("site") ?? "").slice(0, SHORT),
-    language: navigator.language.slice(0, SHORT),
+    title: shortened(wellFormed(title), MAX_TITLE_LENGTH),
+    address: address.startsWith("http") ? shortened(address, MAX_URL_LENGTH) : "",
+    site: (new URLSearchParams(location.search).get("site") ?? "").slice(0, MAX_FIELD_LENGTH),
+    language: navigator.language.slice(0, MAX_FIELD_LENGTH),
     timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",
-    browser: named(BROWSERS),
-    system: named(SYSTEMS),
+    browser: matchUserAgent(BROWSERS),
+    system: matchUserAgent(SYSTEMS),
   };
 }
 
 /** @param {readonly [RegExp, string][]} names */
-function named(names) {
-  return names.find(([sign]) => sign.test(navigator.userAgent))?.[1] ?? "";
+function matchUserAgent(names) {
+  return names.find(([pattern]) => pattern.test(navigator.userAgent))?.[1] ?? "";
 }

@@ -9,7 +9,7 @@
  * @typedef {import("../net/credentials.js").Credentials} Credentials
  * @typedef {import("../net/protocol.js").Identity} Identity
  *
- * @typedef {Pick<Identity, "token" | "user" | "displayName"> & {renewAt: number}} Kept
+ * @typedef {Pick<Identity, "token" | "user" | "displayName"> & {renewAt: number}} StoredIdentity
  */
 
 import { Refused, Unreachable } from "../net/rest.js";
@@ -18,13 +18,13 @@ import { ofBrowser } from "../ui/storage.js";
 
 const IDENTITY = "zmqchat-identity";
 const DROPPED = "zmqchat-identity-dropped"; // the cookie must not bring it back
-const FRAMED = "/chat"; // only on this page is the `site` parameter validated
-const RENEWED_AFTER_MS = 30 * 24 * 3600 * 1000;
+const FRAMED_PATH = "/chat"; // only on this page is the `site` parameter validated
+const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
 
-export class VisitorDoor {
+export class VisitorSignIn {
   #api;
   #credentials;
-  /** @type {Kept | null} */
+  /** @type {StoredIdentity | null} */
   #identity = kept();
 
   /**
@@ -36,7 +36,7 @@ export class VisitorDoor {
   constructor(api, credentials, onReplaced) {
     this.#api = api;
     this.#credentials = credentials;
-    if (this.#identity) credentials.bear(this.#identity.token);
+    if (this.#identity) credentials.setBearerToken(this.#identity.token);
     addEventListener("storage", ({ key }) => {
       const user = this.#identity?.user;
       if ((key === IDENTITY || key === null) && kept()?.user !== user) onReplaced(user);
@@ -44,19 +44,19 @@ export class VisitorDoor {
   }
 
   /** The returning customer, or null. */
-  get known() {
+  get current() {
     return this.#identity;
   }
 
   /** Restore the identity from the cookie if storage was cleared, or set a missing cookie. */
-  async comeBack() {
+  async restore() {
     if (ofBrowser.isElsewhere) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";
     if (this.#identity) {
       if (!hasCookie) this.#cookie("keep");
     } else if (hasCookie) {
       const identity = await this.#cookie(ofBrowser.recall(DROPPED) ? "drop" : "use");
-      if (identity) this.#hold(identity);
+      if (identity) this.#store(identity);
     }
   }
 
@@ -67,7 +67,7 @@ export class VisitorDoor {
   async renew() {
     if (this.#identity === null || Date.now() < this.#identity.renewAt) return;
     try {
-      this.#keep(await this.#api.renewedIdentity());
+      this.#storeWithCookie(await this.#api.renewIdentity());
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error; // if unreachable, retry on the next load
     }
@@ -78,10 +78,11 @@ export class VisitorDoor {
    * @param {string} displayName
    * @throws {Refused | Unreachable}
    */
-  async admit(displayName) {
+  async register(displayName) {
     const site = new URLSearchParams(location.search).get("site") || undefined;
-    const isOfSite = location.pathname === FRAMED;
-    return this.#keep(await this.#api.newIdentity(displayName, isOfSite ? site : undefined));
+    const isFramed = location.pathname === FRAMED_PATH;
+    const identity = await this.#api.newIdentity(displayName, isFramed ? site : undefined);
+    return this.#storeWithCookie(identity);
   }
 
   /**
@@ -90,13 +91,13 @@ export class VisitorDoor {
    * @throws {Refused | Unreachable}
    */
   async rename(displayName) {
-    return this.#keep(await this.#api.renewedIdentity(displayName));
+    return this.#storeWithCookie(await this.#api.renewIdentity(displayName));
   }
 
   /** @returns {Promise<void>} resolves once the cookie is deleted too */
   async forget() {
     this.#identity = null;
-    this.#credentials.bear("");
+    this.#credentials.setBearerToken("");
     ofBrowser.remember(IDENTITY, "");
     if (ofBrowser.isElsewhere) return;
     ofBrowser.remember(DROPPED, "yes");
@@ -118,19 +119,19 @@ export class VisitorDoor {
 
   /**
    * @param {Identity} identity
-   * @returns {Kept}
+   * @returns {StoredIdentity}
    */
-  #keep(identity) {
-    const kept = this.#hold(identity);
+  #storeWithCookie(identity) {
+    const stored = this.#store(identity);
     if (!ofBrowser.isElsewhere) this.#cookie("keep");
-    return kept;
+    return stored;
   }
 
   /** @param {Identity} identity */
-  #hold(identity) {
+  #store(identity) {
     ofBrowser.remember(DROPPED, "");
     this.#identity = keepIdentity(identity);
-    this.#credentials.bear(identity.token);
+    this.#credentials.setBearerToken(identity.token);
     return this.#identity;
   }
 }
@@ -138,23 +139,23 @@ export class VisitorDoor {
 /**
  * Store an identity with its renewal time.
  * @param {Identity} identity
- * @returns {Kept}
+ * @returns {StoredIdentity}
  */
 export function keepIdentity({ token, user, displayName, expiresAt }) {
   const now = Date.now();
-  const renewAt = now + Math.min(RENEWED_AFTER_MS, (expiresAt - now) / 2);
+  const renewAt = now + Math.min(RENEW_AFTER_MS, (expiresAt - now) / 2);
   const identity = { token, user, displayName, renewAt };
   ofBrowser.remember(IDENTITY, JSON.stringify(identity));
   return identity;
 }
 
-/** @returns {Kept | null} */
+/** @returns {StoredIdentity | null} */
 export function kept() {
   try {
     const { token, user, displayName, renewAt } = JSON.parse(ofBrowser.recall(IDENTITY));
     const texts = [token, user, displayName];
-    const whole = texts.every((text) => typeof text === "string" && text !== "");
-    return whole && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;
+    const isValid = texts.every((text) => typeof text === "string" && text !== "");
+    return isValid && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
     return null; // missing or malformed

@@ -7,7 +7,7 @@
 import { ask } from "./rest.js";
 
 // Password hashing is deliberately slow, and other sign-ins may be queued.
-const SIGN_IN_DEADLINE_MS = 20_000;
+const SIGN_IN_TIMEOUT_MS = 20_000;
 
 const SIGN_IN = "/sign-in";
 
@@ -16,32 +16,32 @@ const SIGN_IN = "/sign-in";
  * @throws {import("./rest.js").Refused} if not signed in
  */
 export async function whoIsSignedIn() {
-  return (await askHere({ path: "/api/me" })).data;
+  return (await requestOwnNode({ path: "/api/me" })).data;
 }
 
 /**
- * @param {{name: string, password: string} | {link: string}} proof
+ * @param {{name: string, password: string} | {link: string}} credentials
  * @returns {Promise<Account>}
  * @throws {import("./rest.js").Refused} if the credentials are invalid
  */
-export async function signIn(proof) {
-  const question = { path: "/api/sign-in", body: proof, deadlineMs: SIGN_IN_DEADLINE_MS };
-  return (await askHere(question)).data;
+export async function signIn(credentials) {
+  const request = { path: "/api/sign-in", body: credentials, deadlineMs: SIGN_IN_TIMEOUT_MS };
+  return (await requestOwnNode(request)).data;
 }
 
 /**
  * @param {Account} account that has no password yet
- * @param {{password: string, displayName: string}} wanted
+ * @param {{password: string, displayName: string}} fields
  * @throws {import("./rest.js").Refused} if the password is not acceptable
  */
-export async function setFirstPassword({ xsrf }, wanted) {
-  const question = { path: "/api/me", body: wanted, deadlineMs: SIGN_IN_DEADLINE_MS };
-  await askHere(question, { "X-XSRF-Token": xsrf });
+export async function setFirstPassword({ xsrf }, fields) {
+  const request = { path: "/api/me", body: fields, deadlineMs: SIGN_IN_TIMEOUT_MS };
+  await requestOwnNode(request, { "X-XSRF-Token": xsrf });
 }
 
 /** @param {string} xsrf */
 export async function signOut(xsrf) {
-  await askHere({ path: "/api/sign-out", body: {} }, { "X-XSRF-Token": xsrf });
+  await requestOwnNode({ path: "/api/sign-out", body: {} }, { "X-XSRF-Token": xsrf });
 }
 
 /**
@@ -55,9 +55,9 @@ export function goToSignIn(isDisabled = false) {
 }
 
 /**
- * @param {import("./rest.js").Question} question
+ * @param {import("./rest.js").Question} request
  * @param {Record<string, string>} headers
  */
-function askHere(question, headers = {}) {
-  return ask(location.origin, question, { credentials: "same-origin", headers });
+function requestOwnNode(request, headers = {}) {
+  return ask(location.origin, request, { credentials: "same-origin", headers });
 }

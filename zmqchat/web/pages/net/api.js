@@ -14,18 +14,18 @@
  * @typedef {import("./nodes.js").NodeList} NodeList
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").Question} Question
- * @typedef {import("./rest.js").Proof} Proof
+ * @typedef {import("./rest.js").Auth} Auth
  *
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean}} HeadPage
  */
 
 import { download, upload } from "./files.js";
-import { Limited, NO_PROOF, Refused, TooSlow, Unreachable, ask } from "./rest.js";
+import { RateLimited, NO_PROOF, Refused, QueryTimeout, Unreachable, ask } from "./rest.js";
 
 const HISTORY_PAGE = 100;
 const LIST_PAGE = 500;
 const HITS_PAGE = 30;
-const SEARCH_DEADLINE_MS = 15_000; // a node runs searches one at a time
+const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
   #nodes;
@@ -46,7 +46,7 @@ export class Api {
    */
   async socketAddress(user) {
     const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
-    return (await this.#ask({ path })).data;
+    return (await this.#request({ path })).data;
   }
 
   /**
@@ -56,8 +56,8 @@ export class Api {
    * @returns {Promise<Identity>}
    */
   async newIdentity(displayName, site) {
-    const question = { path: "/api/identity", body: { displayName, site } };
-    return (await this.#askAny(question, () => NO_PROOF)).data;
+    const request = { path: "/api/identity", body: { displayName, site } };
+    return (await this.#requestAny(request, () => NO_PROOF)).data;
   }
 
   /**
@@ -65,9 +65,9 @@ export class Api {
    * @param {string} token signed by the site
    * @returns {Promise<Identity>}
    */
-  async vouchedIdentity(token) {
-    const question = { path: "/api/identity", body: { token } };
-    return (await this.#askAny(question, () => NO_PROOF)).data;
+  async exchangeSiteToken(token) {
+    const request = { path: "/api/identity", body: { token } };
+    return (await this.#requestAny(request, () => NO_PROOF)).data;
   }
 
   /**
@@ -75,8 +75,8 @@ export class Api {
    * @param {string} [displayName] a new display name
    * @returns {Promise<Identity>}
    */
-  async renewedIdentity(displayName) {
-    return (await this.#ask({ path: "/api/identity", body: { displayName } })).data;
+  async renewIdentity(displayName) {
+    return (await this.#request({ path: "/api/identity", body: { displayName } })).data;
   }
 
   /**
@@ -86,8 +86,8 @@ export class Api {
    */
   async visitorCookie(act) {
     const headers = this.#credentials.for(location.origin)?.headers ?? {};
-    const question = { path: "/api/visitor-cookie", body: { act } };
-    return (await ask(location.origin, question, { credentials: "same-origin", headers })).data;
+    const request = { path: "/api/visitor-cookie", body: { act } };
+    return (await ask(location.origin, request, { credentials: "same-origin", headers })).data;
   }
 
   /**
@@ -97,8 +97,8 @@ export class Api {
    * @returns {Promise<{email: string, ignored?: string[]}>} the e-mail address on record (or "")
    *   and the reason for each ignored field
    */
-  async tellOfCustomer(user, body) {
-    return (await this.#ask({ path: `/api/customers/${encodeURIComponent(user)}`, body })).data;
+  async updateCustomer(user, body) {
+    return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}`, body })).data;
   }
 
   /**
@@ -106,28 +106,28 @@ export class Api {
    * @returns {Promise<import("./protocol.js").Details>}
    */
   async customer(user) {
-    return (await this.#ask({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
+    return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
   }
 
   /**
    * Read the newest page of a conversation, or the next one beyond a seq.
    * @param {string} conversation
-   * @param {{before?: number, after?: number}} [beyond]
+   * @param {{before?: number, after?: number}} [range]
    * @param {number} [limit]
    * @returns {Promise<{messages: Message[], hasMore: boolean}>} oldest first
    */
-  async history(conversation, beyond = {}, limit = HISTORY_PAGE) {
+  async history(conversation, range = {}, limit = HISTORY_PAGE) {
     const path = `/chatMsg/getHistoryChat/${encodeURIComponent(conversation)}`;
-    const answer = await this.#ask({ path, query: { ...beyond, limit } });
-    return { messages: answer.data, hasMore: answer.hasMore };
+    const result = await this.#request({ path, query: { ...range, limit } });
+    return { messages: result.data, hasMore: result.hasMore };
   }
 
   /**
    * @param {string} conversation
-   * @returns {Promise<import("./protocol.js").Standing>}
+   * @returns {Promise<import("./protocol.js").ReadState>}
    */
-  async standing(conversation) {
-    return (await this.#ask({ path: pathOf(conversation) })).data;
+  async readState(conversation) {
+    return (await this.#request({ path: pathOf(conversation) })).data;
   }
 
   /**
@@ -144,14 +144,14 @@ export class Api {
     let listVersion = Infinity;
     for (let after = ""; ; after = names[names.length - 1]) {
       const query = { after: after || undefined, limit: LIST_PAGE };
-      const proof = this.#credentials.for(new URL(node).origin);
-      if (proof === null) throw new Unreachable(`${node}: no way to prove who asks`);
-      const answer = await ask(node, { path: "/api/online", query }, proof);
-      names.push(...answer.data);
-      unknown.push(...answer.unknown);
-      Object.assign(displayNames, answer.displayNames);
-      listVersion = Math.min(listVersion, answer.listVersion);
-      if (!answer.hasMore) return { names, unknown, displayNames, listVersion };
+      const auth = this.#credentials.for(new URL(node).origin);
+      if (auth === null) throw new Unreachable(`${node}: no way to prove who asks`);
+      const result = await ask(node, { path: "/api/online", query }, auth);
+      names.push(...result.data);
+      unknown.push(...result.unknown);
+      Object.assign(displayNames, result.displayNames);
+      listVersion = Math.min(listVersion, result.listVersion);
+      if (!result.hasMore) return { names, unknown, displayNames, listVersion };
     }
   }
 
@@ -164,8 +164,9 @@ export class Api {
    * @returns {Promise<HeadPage>}
    */
   async conversations(before, limit, list) {
-    const answer = await this.#ask({ path: "/api/conversations", query: { before, limit, list } });
-    const { data, displayNames = {}, hasMore } = answer;
+    const query = { before, limit, list };
+    const result = await this.#request({ path: "/api/conversations", query });
+    const { data, displayNames = {}, hasMore } = result;
     return { heads: data, displayNames, hasMore };
   }
 
@@ -177,7 +178,7 @@ export class Api {
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async act(conversation, body) {
-    return (await this.#ask({ path: `${pathOf(conversation)}/case`, body })).data;
+    return (await this.#request({ path: `${pathOf(conversation)}/case`, body })).data;
   }
 
   /**
@@ -186,7 +187,7 @@ export class Api {
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async note(conversation, body) {
-    return (await this.#ask({ path: `${pathOf(conversation)}/entries`, body })).data;
+    return (await this.#request({ path: `${pathOf(conversation)}/entries`, body })).data;
   }
 
   /**
@@ -194,13 +195,13 @@ export class Api {
    * @returns {Promise<{entries: CaseEntry[], case: Case | null}>} the oldest first
    */
   async entries(conversation) {
-    const answer = await this.#ask({ path: `${pathOf(conversation)}/entries` });
-    return { entries: answer.data, case: answer.case };
+    const result = await this.#request({ path: `${pathOf(conversation)}/entries` });
+    return { entries: result.data, case: result.case };
   }
 
   /** @returns {Promise<Reply[]>} by name */
   async replies() {
-    return (await this.#ask({ path: "/api/replies" })).data;
+    return (await this.#request({ path: "/api/replies" })).data;
   }
 
   /**
@@ -208,12 +209,12 @@ export class Api {
    * @param {Reply & {insteadOf?: string}} reply `insteadOf`: its previous name
    */
   async saveReply(reply) {
-    await this.#ask({ path: "/api/replies", body: reply });
+    await this.#request({ path: "/api/replies", body: reply });
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
   async team() {
-    return (await this.#ask({ path: "/api/team" })).data;
+    return (await this.#request({ path: "/api/team" })).data;
   }
 
   /**
@@ -221,24 +222,24 @@ export class Api {
    *   agent and notes with mentions, oldest first
    */
   async mentions() {
-    return (await this.#ask({ path: "/api/team/mentions" })).data;
+    return (await this.#request({ path: "/api/team/mentions" })).data;
   }
 
   /** @param {boolean} away whether this agent is on a break */
   async setAway(away) {
-    await this.#ask({ path: "/api/team", body: { away } });
+    await this.#request({ path: "/api/team", body: { away } });
   }
 
   /**
    * Upload a file, starting over at the next node if one fails.
-   * @param {import("./files.js").Parcel} parcel
-   * @param {{onProgress: (part: number) => void, signal: AbortSignal}} watch
+   * @param {import("./files.js").UploadRequest} payload
+   * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
    */
-  upload(parcel, watch) {
-    return this.#tryAny(
+  upload(payload, options) {
+    return this.#withFailover(
       (node) => this.#credentials.for(node),
-      (node, proof) => upload(node, proof, parcel, watch),
-      watch.signal,
+      (node, auth) => upload(node, auth, payload, options),
+      options.signal,
     );
   }
 
@@ -248,9 +249,9 @@ export class Api {
    * @returns {Promise<Blob>} the bytes of a file
    */
   file(conversation, id) {
-    return this.#tryAny(
+    return this.#withFailover(
       (node) => this.#credentials.for(node),
-      (node, proof) => download(node, proof, conversation, id),
+      (node, auth) => download(node, auth, conversation, id),
     );
   }
 
@@ -263,49 +264,49 @@ export class Api {
    *   messages are not indexed yet; customers are on the first page only
    */
   async search(q, before) {
-    const answer = await this.#ask({
+    const result = await this.#request({
       path: "/api/search",
       query: { q, before, limit: HITS_PAGE },
-      deadlineMs: SEARCH_DEADLINE_MS,
-      slowCode: "too_common",
+      deadlineMs: SEARCH_TIMEOUT_MS,
+      timeoutCode: "too_common",
     });
-    const { data, customers = [], displayNames = {}, next, complete } = answer;
+    const { data, customers = [], displayNames = {}, next, complete } = result;
     return { hits: data, customers, displayNames, next, complete };
   }
 
-  /** @param {Question} question */
-  #ask(question) {
-    return this.#askAny(question, (node) => this.#credentials.for(node));
+  /** @param {Question} request */
+  #request(request) {
+    return this.#requestAny(request, (node) => this.#credentials.for(node));
   }
 
   /**
-   * @param {Question} question
-   * @param {(node: string) => Proof | null} proofFor
+   * @param {Question} request
+   * @param {(node: string) => Auth | null} authFor
    */
-  #askAny(question, proofFor) {
-    return this.#tryAny(proofFor, (node, proof) => ask(node, question, proof));
+  #requestAny(request, authFor) {
+    return this.#withFailover(authFor, (node, auth) => ask(node, request, auth));
   }
 
   /**
    * @template T
-   * @param {(node: string) => Proof | null} proofFor
-   * @param {(node: string, proof: Proof) => Promise<T>} attempt
+   * @param {(node: string) => Auth | null} authFor
+   * @param {(node: string, auth: Auth) => Promise<T>} attempt
    * @param {AbortSignal} [signal] stops further attempts
    * @returns {Promise<T>}
    */
-  async #tryAny(proofFor, attempt, signal) {
+  async #withFailover(authFor, attempt, signal) {
     /** @type {Error} */
     let failure = new Unreachable("no node answers");
     for (const node of this.#nodes.inOrder()) {
-      const proof = proofFor(node);
-      if (proof === null) continue;
+      const auth = authFor(node);
+      if (auth === null) continue;
       try {
-        return await attempt(node, proof);
+        return await attempt(node, auth);
       } catch (error) {
-        const isSame = error instanceof Limited || error instanceof TooSlow;
-        if (isSame || signal?.aborted) throw error;
+        const affectsAllNodes = error instanceof RateLimited || error instanceof QueryTimeout;
+        if (affectsAllNodes || signal?.aborted) throw error;
         if (error instanceof Unreachable) this.#nodes.failed(node);
-        else if (this.#isOutlived(node, error)) failure = /** @type {Error} */ (error);
+        else if (this.#canUseCookie(node, error)) failure = /** @type {Error} */ (error);
         else throw error;
       }
     }
@@ -316,9 +317,9 @@ export class Api {
    * @param {string} node
    * @param {unknown} error
    */
-  #isOutlived(node, error) {
+  #canUseCookie(node, error) {
     const refused = error instanceof Refused && error.code === "unauthenticated";
-    return refused && this.#credentials.outlivedAt(node);
+    return refused && this.#credentials.fallBackToCookie(node);
   }
 }
 

@@ -3,8 +3,8 @@
  * at once.
  */
 
-const FIRST_MS = 500;
-const LONGEST_MS = 30_000;
+const BASE_DELAY_MS = 500;
+const MAX_DELAY_MS = 30_000;
 
 /**
  * @param {number} failures attempts in a row that failed, 0 for a connection that just broke
@@ -12,5 +12,5 @@ const LONGEST_MS = 30_000;
  * @returns {number} milliseconds
  */
 export function retryDelayMs(failures, random = Math.random) {
-  return random() * Math.min(LONGEST_MS, FIRST_MS * 2 ** failures);
+  return random() * Math.min(MAX_DELAY_MS, BASE_DELAY_MS * 2 ** failures);
 }

@@ -60,18 +60,18 @@ export class Cluster {
 
   /** @returns {Promise<ClusterStatus>} */
   status() {
-    return this.#ask({ path: "/api/cluster" });
+    return this.#request({ path: "/api/cluster" });
   }
 
   /** @returns {Promise<OpenSession[]>} */
   sessions() {
-    return this.#ask({ path: "/api/cluster/sessions" });
+    return this.#request({ path: "/api/cluster/sessions" });
   }
 
   /** @returns {Promise<Waiting>} */
   waiting() {
     const today = new Date().toISOString().slice(0, 10);
-    return this.#ask({ path: "/api/numbers", query: { from: today, to: today } });
+    return this.#request({ path: "/api/numbers", query: { from: today, to: today } });
   }
 
   /**
@@ -79,7 +79,7 @@ export class Cluster {
    * @returns {Promise<{sessions: number, silent: string[]}>}
    */
   kick(user) {
-    return this.#ask({ path: "/api/cluster/sessions", body: { user } });
+    return this.#request({ path: "/api/cluster/sessions", body: { user } });
   }
 
   /**
@@ -87,12 +87,12 @@ export class Cluster {
    * @returns {Promise<string>}
    */
   drain(node) {
-    return this.#ask({ path: "/api/cluster/drain", body: { node } });
+    return this.#request({ path: "/api/cluster/drain", body: { node } });
   }
 
-  /** @param {Question} question */
-  async #ask(question) {
-    const proof = this.#credentials.for(location.origin) ?? NO_PROOF;
-    return (await ask(location.origin, question, proof)).data;
+  /** @param {Question} request */
+  async #request(request) {
+    const auth = this.#credentials.for(location.origin) ?? NO_PROOF;
+    return (await ask(location.origin, request, auth)).data;
   }
 }

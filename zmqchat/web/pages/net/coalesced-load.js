@@ -5,20 +5,20 @@
  * stale. A load is retried until a node responds.
  */
 
-import { TooSlow, Unreachable } from "./rest.js";
+import { QueryTimeout, Unreachable } from "./rest.js";
 
 const RETRY_MS = 2000;
 const SLOW_RETRY_MS = 20_000; // back off while the database is overloaded
 
 export class Reading {
-  #read;
+  #load;
   #running = false;
-  #wanted = false;
+  #requested = false;
   #stopped = false;
 
-  /** @param {() => Promise<void>} read */
-  constructor(read) {
-    this.#read = read;
+  /** @param {() => Promise<void>} load */
+  constructor(load) {
+    this.#load = load;
   }
 
   /**
@@ -26,11 +26,11 @@ export class Reading {
    * @throws {import("./rest.js").Refused} to the caller that started the load, if a node refuses
    */
   async want() {
-    this.#wanted = true;
+    this.#requested = true;
     if (this.#running) return;
     this.#running = true;
     try {
-      while (this.#wanted && !this.#stopped) await this.#readOnce();
+      while (this.#requested && !this.#stopped) await this.#loadOnce();
     } finally {
       this.#running = false;
     }
@@ -41,14 +41,14 @@ export class Reading {
     this.#stopped = true;
   }
 
-  async #readOnce() {
-    this.#wanted = false;
+  async #loadOnce() {
+    this.#requested = false;
     try {
-      await this.#read();
+      await this.#load();
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error;
-      this.#wanted = true;
-      const pauseMs = error instanceof TooSlow ? SLOW_RETRY_MS : RETRY_MS;
+      this.#requested = true;
+      const pauseMs = error instanceof QueryTimeout ? SLOW_RETRY_MS : RETRY_MS;
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   }

@@ -25,10 +25,10 @@ import {
   mayReconnect,
 } from "./protocol.js";
 
-const WELCOME_DEADLINE_MS = 5000;
-const ANSWER_DEADLINE_MS = 5000;
-const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
-const MOST_NEW_TICKETS = 2; // consecutive retries after a rejected ticket
+const WELCOME_TIMEOUT_MS = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
+const STABLE_MS = 5000; // a connection that lasts this long resets the backoff
+const MAX_TICKET_RETRIES = 2; // consecutive retries after a rejected ticket
 
 export class Connection {
   #user;
@@ -46,19 +46,19 @@ export class Connection {
   #failures = 0;
   #badTickets = 0;
   #onlineSince = 0;
-  #awaitsAnswer = false;
+  #awaitsPong = false;
   #pingIntervalMs = 0;
   #draining = false; // received DRAIN and waiting to reconnect
   /** @type {string | null} */
   #continue = null; // proves that the next connection continues the same login
 
   /**
-   * @param {object} parts
-   * @param {string} parts.user
-   * @param {Api} parts.api
-   * @param {NodeList} parts.nodes
-   * @param {(event: any) => void} parts.onEvent
-   * @param {(state: State) => void} parts.onState
+   * @param {object} options
+   * @param {string} options.user
+   * @param {Api} options.api
+   * @param {NodeList} options.nodes
+   * @param {(event: any) => void} options.onEvent
+   * @param {(state: State) => void} options.onState
    */
   constructor({ user, api, nodes, onEvent, onState }) {
     this.#user = user;
@@ -81,15 +81,15 @@ export class Connection {
    * @param {string} text the node's explanation, if any
    */
   stop(cause, text = "") {
-    this.#leave();
+    this.#disconnect();
     this.#continue = null;
-    this.#enter({ name: "closed", cause, text });
+    this.#setState({ name: "closed", cause, text });
   }
 
   /** Reconnect immediately, or ping if online. Call when the page or the network wakes up. */
   nudge() {
     if (this.#state.name === "waiting" || this.#draining) this.#connect();
-    else if (this.#state.name === "online" && !this.#awaitsAnswer) this.#ping();
+    else if (this.#state.name === "online" && !this.#awaitsPong) this.#ping();
   }
 
   /**
@@ -103,9 +103,9 @@ export class Connection {
   }
 
   async #connect() {
-    this.#leave();
+    this.#disconnect();
     const attempt = this.#attempt;
-    this.#enter({ name: "connecting" });
+    this.#setState({ name: "connecting" });
     try {
       const address = await this.#api.socketAddress(this.#user);
       if (attempt === this.#attempt) this.#open(address);
@@ -121,55 +121,55 @@ export class Connection {
   #open(address) {
     const proof = this.#continue === null ? [] : [PROOF_PREFIX + this.#continue];
     const socket = new WebSocket(address, [SUBPROTOCOL, ...proof]);
-    socket.onmessage = (message) => this.#received(JSON.parse(message.data));
-    socket.onclose = (close) => this.#closed(close.code, close.reason);
+    socket.onmessage = (message) => this.#onMessage(JSON.parse(message.data));
+    socket.onclose = (close) => this.#onClose(close.code, close.reason);
     this.#socket = socket;
-    this.#later(() => this.#retry(), WELCOME_DEADLINE_MS);
+    this.#schedule(() => this.#retry(), WELCOME_TIMEOUT_MS);
   }
 
   /** @param {any} event */
-  #received(event) {
-    if (event.key === KEY.DRAIN) return this.#drained(event.data);
-    if (event.key === KEY.WELCOME) this.#welcomed(event.data);
-    if (this.#awaitsAnswer) this.#pingLater(); // any event counts as a heartbeat
+  #onMessage(event) {
+    if (event.key === KEY.DRAIN) return this.#onDrain(event.data);
+    if (event.key === KEY.WELCOME) this.#onWelcome(event.data);
+    if (this.#awaitsPong) this.#schedulePing(); // any event counts as a heartbeat
     if (event.key !== KEY.PING) this.#onEvent(event);
   }
 
   /** @param {import("./protocol.js").Welcome} welcome */
-  #welcomed(welcome) {
+  #onWelcome(welcome) {
     this.#badTickets = 0;
     this.#nodes.learn(welcome.nodes);
     this.#continue = welcome.continue;
     this.#onlineSince = Date.now();
     this.#pingIntervalMs = welcome.pingIntervalMs;
-    this.#pingLater();
-    this.#enter({ name: "online", node: welcome.node });
+    this.#schedulePing();
+    this.#setState({ name: "online", node: welcome.node });
   }
 
   /**
    * Move from a draining node to the suggested one after the given delay.
    * @param {{url: string, afterMs: number}} drain
    */
-  #drained({ url, afterMs }) {
+  #onDrain({ url, afterMs }) {
     if (this.#socket) this.#nodes.failed(httpOrigin(this.#socket.url));
     this.#nodes.learn([url]);
-    this.#awaitsAnswer = false;
+    this.#awaitsPong = false;
     this.#draining = true;
-    this.#later(() => this.#connect(), afterMs);
+    this.#schedule(() => this.#connect(), afterMs);
   }
 
-  #pingLater() {
-    this.#awaitsAnswer = false;
-    this.#later(() => this.#ping(), this.#pingIntervalMs);
+  #schedulePing() {
+    this.#awaitsPong = false;
+    this.#schedule(() => this.#ping(), this.#pingIntervalMs);
   }
 
   #ping() {
-    this.#awaitsAnswer = true;
+    this.#awaitsPong = true;
     this.send({ key: KEY.PING, data: {} });
-    this.#later(() => this.#unanswered(), ANSWER_DEADLINE_MS);
+    this.#schedule(() => this.#onPingTimeout(), RESPONSE_TIMEOUT_MS);
   }
 
-  #unanswered() {
+  #onPingTimeout() {
     if (this.#socket) this.#nodes.failed(httpOrigin(this.#socket.url));
     this.#retry();
   }
@@ -178,7 +178,7 @@ export class Connection {
    * @param {number} code
    * @param {string} reason
    */
-  #closed(code, reason) {
+  #onClose(code, reason) {
     if (mayReconnect(code) || this.#mayTryNewTicket(code)) this.#retry();
     else this.stop(String(code), reason);
   }
@@ -190,24 +190,24 @@ export class Connection {
   #mayTryNewTicket(code) {
     if (code !== SIGN_IN_AGAIN || this.#state.name === "online") return false;
     this.#badTickets += 1;
-    return this.#badTickets <= MOST_NEW_TICKETS;
+    return this.#badTickets <= MAX_TICKET_RETRIES;
   }
 
   #retry() {
-    const lasted = this.#state.name === "online" && Date.now() - this.#onlineSince >= STEADY_MS;
-    if (lasted) this.#failures = 0;
-    this.#leave();
+    const wasStable = this.#state.name === "online" && Date.now() - this.#onlineSince >= STABLE_MS;
+    if (wasStable) this.#failures = 0;
+    this.#disconnect();
     const delayMs = retryDelayMs(this.#failures);
     this.#failures += 1;
-    this.#enter({ name: "waiting", delayMs });
-    this.#later(() => this.#connect(), delayMs);
+    this.#setState({ name: "waiting", delayMs });
+    this.#schedule(() => this.#connect(), delayMs);
   }
 
   /** Drop the socket and the timer, and ignore any pending address lookup. */
-  #leave() {
+  #disconnect() {
     this.#attempt += 1;
     this.#draining = false;
-    this.#awaitsAnswer = false;
+    this.#awaitsPong = false;
     clearTimeout(this.#timer);
     if (!this.#socket) return;
     this.#socket.onmessage = null;
@@ -220,13 +220,13 @@ export class Connection {
    * @param {() => void} step
    * @param {number} delayMs
    */
-  #later(step, delayMs) {
+  #schedule(step, delayMs) {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(step, delayMs);
   }
 
   /** @param {State} state */
-  #enter(state) {
+  #setState(state) {
     this.#state = state;
     this.#onState(state);
   }

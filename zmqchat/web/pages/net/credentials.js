@@ -5,7 +5,7 @@
  * The cookie works only at the node that served the page. Other nodes get a bearer token, which an
  * agent's page receives in WELCOME and holds in memory only.
  *
- * @typedef {import("./rest.js").Proof} Proof
+ * @typedef {import("./rest.js").Auth} Auth
  */
 
 import { NO_PROOF } from "./rest.js";
@@ -21,7 +21,7 @@ export class Credentials {
   }
 
   /** @param {string} token an identity token or an agent's renewal token */
-  bear(token) {
+  setBearerToken(token) {
     this.#bearer = token;
   }
 
@@ -35,7 +35,7 @@ export class Credentials {
 
   /**
    * @param {string} origin of a node
-   * @returns {Proof | null} null if there are no credentials for this node
+   * @returns {Auth | null} null if there are no credentials for this node
    */
   for(origin) {
     if (!this.#needed) return NO_PROOF;
@@ -51,7 +51,7 @@ export class Credentials {
    * @param {string} origin
    * @returns {boolean} whether to try other nodes: the cookie may outlive the renewal token
    */
-  outlivedAt(origin) {
+  fallBackToCookie(origin) {
     if (!this.#xsrf || origin === location.origin) return false;
     this.#bearer = "";
     return true;

@@ -4,10 +4,10 @@
  * Throws the error classes of rest.js. Uploads use XMLHttpRequest because fetch reports no
  * progress.
  *
- * @typedef {import("./rest.js").Proof} Proof
+ * @typedef {import("./rest.js").Auth} Auth
  * @typedef {import("./protocol.js").SentFile} SentFile
  *
- * @typedef {object} Parcel
+ * @typedef {object} UploadRequest
  * @property {string} conversation
  * @property {string} uploader the sender's account, needed in open mode
  * @property {File} file
@@ -15,63 +15,63 @@
  */
 
 import { wellFormed } from "./protocol.js";
-import { Unreachable, answerOf } from "./rest.js";
+import { Unreachable, checkResponse } from "./rest.js";
 
-const FIRST_ANSWER_MS = 10_000;
-const WHOLE_ANSWER_MS = 120_000;
+const HEADERS_TIMEOUT_MS = 10_000;
+const BODY_TIMEOUT_MS = 120_000;
 const STALLED_MS = 30_000; // abort an upload that makes no progress for this long
 
 /**
  * @param {string} node origin
- * @param {Proof} proof
- * @param {Parcel} parcel
- * @param {{onProgress: (part: number) => void, signal: AbortSignal}} watch progress is from 0 to 1
+ * @param {Auth} auth
+ * @param {UploadRequest} payload
+ * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
  * @returns {Promise<SentFile>} as stored by the node
  */
-export function upload(node, proof, parcel, { onProgress, signal }) {
+export function upload(node, auth, payload, { onProgress, signal }) {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    const gone = () => reject(new Unreachable(`${node}: the upload did not arrive`));
+    const fail = () => reject(new Unreachable(`${node}: the upload did not arrive`));
     const stall = watchdog(STALLED_MS, () => request.abort());
     request.upload.addEventListener("progress", ({ loaded, total }) => {
-      stall.heard();
+      stall.reset();
       onProgress(total > 0 ? loaded / total : 0);
     });
     request.addEventListener("load", () => {
       try {
-        resolve(answered(node, request).data);
+        resolve(parseResponse(node, request).data);
       } catch (error) {
         reject(error);
       }
     });
-    for (const type of ["error", "abort", "timeout"]) request.addEventListener(type, gone);
+    for (const type of ["error", "abort", "timeout"]) request.addEventListener(type, fail);
     request.addEventListener("loadend", () => stall.stop());
     signal.addEventListener("abort", () => request.abort());
-    request.open("POST", addressOf(node, parcel));
-    const name = encodeURIComponent(wellFormed(parcel.file.name));
-    const headers = { ...proof.headers, "Content-Type": parcel.type, "X-File-Name": name };
+    request.open("POST", uploadUrl(node, payload));
+    const name = encodeURIComponent(wellFormed(payload.file.name));
+    const headers = { ...auth.headers, "Content-Type": payload.type, "X-File-Name": name };
     for (const [header, value] of Object.entries(headers)) request.setRequestHeader(header, value);
-    request.send(parcel.file);
+    request.send(payload.file);
   });
 }
 
 /**
  * @param {string} node origin
- * @param {Proof} proof
+ * @param {Auth} auth
  * @param {string} conversation
  * @param {string} id
  * @returns {Promise<Blob>}
  */
-export async function download(node, proof, conversation, id) {
+export async function download(node, auth, conversation, id) {
   const url = new URL(`${pathOf(conversation)}/${encodeURIComponent(id)}`, node);
-  const { credentials, headers } = proof;
+  const { credentials, headers } = auth;
   const deadline = new AbortController();
-  const wait = watchdog(FIRST_ANSWER_MS, () => deadline.abort());
+  const wait = watchdog(HEADERS_TIMEOUT_MS, () => deadline.abort());
   try {
     const response = await fetch(url, { credentials, headers, signal: deadline.signal });
-    wait.heard(WHOLE_ANSWER_MS);
+    wait.reset(BODY_TIMEOUT_MS);
     if (response.ok) return await response.blob();
-    return answerOf(node, response.status, await response.json(), response.headers).data;
+    return checkResponse(node, response.status, await response.json(), response.headers).data;
   } catch (error) {
     if (error instanceof TypeError || error instanceof DOMException || error instanceof SyntaxError) {
       throw new Unreachable(`${node}: ${error}`);
@@ -84,9 +84,9 @@ export async function download(node, proof, conversation, id) {
 
 /**
  * @param {string} node
- * @param {Parcel} parcel
+ * @param {UploadRequest} payload
  */
-function addressOf(node, { conversation, uploader }) {
+function uploadUrl(node, { conversation, uploader }) {
   const url = new URL(pathOf(conversation), node);
   url.searchParams.set("user", uploader);
   return url;
@@ -101,9 +101,10 @@ function pathOf(conversation) {
  * @param {string} node
  * @param {XMLHttpRequest} request
  */
-function answered(node, request) {
+function parseResponse(node, request) {
   try {
-    return answerOf(node, request.status, JSON.parse(request.responseText), headersOf(request));
+    const body = JSON.parse(request.responseText);
+    return checkResponse(node, request.status, body, headersOf(request));
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new Unreachable(`${node}: the answer is not from a node`);
@@ -128,7 +129,7 @@ function watchdog(delayMs, action) {
   let timer = setTimeout(action, delayMs);
   return {
     stop: () => clearTimeout(timer),
-    heard: (nextMs = delayMs) => {
+    reset: (nextMs = delayMs) => {
       clearTimeout(timer);
       timer = setTimeout(action, nextMs);
     },

@@ -5,21 +5,21 @@
  * replay runs only as fast as the page can receive it.
  */
 
-const ANSWER_DEADLINE_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 export class Asking {
   #send;
-  #onSilence;
+  #onTimeout;
   /** @type {number | undefined} */
   #timer;
 
   /**
    * @param {(event: object) => boolean} send false if there is no connection
-   * @param {() => void} onSilence
+   * @param {() => void} onTimeout
    */
-  constructor(send, onSilence) {
+  constructor(send, onTimeout) {
     this.#send = send;
-    this.#onSilence = onSilence;
+    this.#onTimeout = onTimeout;
   }
 
   /** Whether a reply is outstanding. */
@@ -34,13 +34,13 @@ export class Asking {
   ask(event) {
     this.stop();
     const sent = this.#send(event);
-    if (sent) this.#wait();
+    if (sent) this.#startTimer();
     return sent;
   }
 
   /** Restart the timeout after receiving part of the reply. */
-  heard() {
-    if (this.waits) this.#wait();
+  extendTimeout() {
+    if (this.waits) this.#startTimer();
   }
 
   /** Stop waiting for the reply. */
@@ -49,11 +49,11 @@ export class Asking {
     this.#timer = undefined;
   }
 
-  #wait() {
+  #startTimer() {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.stop();
-      this.#onSilence();
-    }, ANSWER_DEADLINE_MS);
+      this.#onTimeout();
+    }, RESPONSE_TIMEOUT_MS);
   }
 }

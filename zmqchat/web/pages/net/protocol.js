@@ -166,7 +166,7 @@
  * @property {Case} case
  * @property {string} cursor
  *
- * @typedef {object} Standing A conversation's newest seq and read marks.
+ * @typedef {object} ReadState A conversation's newest seq and read marks.
  * @property {string} conversation
  * @property {number} lastSeq
  * @property {number} customerReadSeq
@@ -233,11 +233,11 @@ export const SIGN_IN_AGAIN = 4500;
 /**
  * Classifies permanent disconnects by close code or error code, to decide what the page offers
  * next.
- * @type {Readonly<Record<string, Ending>>}
+ * @type {Readonly<Record<string, CloseKind>>}
  *
- * @typedef {"" | "elsewhere" | "signed-out" | "unknown" | "banned"} Ending
+ * @typedef {"" | "elsewhere" | "signed-out" | "unknown" | "banned"} CloseKind
  */
-export const ENDINGS = Object.freeze({
+export const CLOSE_KINDS = Object.freeze({
   signed_out: "signed-out",
   4500: "signed-out",
   4501: "elsewhere",

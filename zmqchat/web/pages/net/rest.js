@@ -3,10 +3,10 @@
  *
  * `Refused`: the node rejected the request, and so would any other.
  * `Unreachable`: no usable response; try another node, or retry later.
- * `Limited`: too many requests; applies to every node for a while.
- * `TooSlow`: the database query took too long; trying another node would only add load.
+ * `RateLimited`: too many requests; applies to every node for a while.
+ * `QueryTimeout`: the database query took too long; trying another node would only add load.
  *
- * @typedef {object} Proof The credentials of a request.
+ * @typedef {object} Auth The credentials of a request.
  * @property {RequestCredentials} credentials whether the browser sends cookies
  * @property {Record<string, string>} headers
  *
@@ -15,11 +15,11 @@
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] makes it a POST
  * @property {number} [deadlineMs]
- * @property {string} [slowCode] on timeout, throw `Refused` with this code, so that failover does
- *   not add database load
+ * @property {string} [timeoutCode] on timeout, throw `Refused` with this code, so that failover
+ *   does not add database load
  */
 
-const ANSWER_DEADLINE_MS = 4000;
+const RESPONSE_TIMEOUT_MS = 4000;
 const TOO_MANY_REQUESTS = 429;
 
 export class Refused extends Error {
@@ -35,7 +35,7 @@ export class Refused extends Error {
 
 export class Unreachable extends Error {}
 
-export class Limited extends Unreachable {
+export class RateLimited extends Unreachable {
   /**
    * @param {string} message
    * @param {number} retryAfterS 0 without a Retry-After header
@@ -46,52 +46,52 @@ export class Limited extends Unreachable {
   }
 }
 
-export class TooSlow extends Unreachable {}
+export class QueryTimeout extends Unreachable {}
 
-/** @type {Proof} for public endpoints */
+/** @type {Auth} for public endpoints */
 export const NO_PROOF = Object.freeze({ credentials: "omit", headers: {} });
 
 /**
  * @param {string} node origin
- * @param {Question} question
- * @param {Proof} proof
+ * @param {Question} request
+ * @param {Auth} auth
  * @returns {Promise<any>} the response body
  */
-export async function ask(node, question, proof) {
-  const url = new URL(question.path, node);
-  for (const [name, value] of Object.entries(question.query ?? {})) {
+export async function ask(node, request, auth) {
+  const url = new URL(request.path, node);
+  for (const [name, value] of Object.entries(request.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
   }
-  const [response, answer] = await fetched(url, question, proof);
-  return answerOf(url.origin, response.status, answer, response.headers);
+  const [response, result] = await fetchJson(url, request, auth);
+  return checkResponse(url.origin, response.status, result, response.headers);
 }
 
 /**
  * Throw the matching error unless the response is successful.
  * @param {string} node origin
  * @param {number} status
- * @param {any} answer
+ * @param {any} result
  * @param {Headers} headers
  * @returns {any} the response body
  */
-export function answerOf(node, status, answer, headers) {
-  if (answer.error === "query_timeout") throw new TooSlow(answer.msg);
-  if (status >= 500) throw new Unreachable(`${node}: ${answer.msg}`);
+export function checkResponse(node, status, result, headers) {
+  if (result.error === "query_timeout") throw new QueryTimeout(result.msg);
+  if (status >= 500) throw new Unreachable(`${node}: ${result.msg}`);
   if (status === TOO_MANY_REQUESTS) {
-    throw new Limited(answer.msg, Number(headers.get("Retry-After")) || 0);
+    throw new RateLimited(result.msg, Number(headers.get("Retry-After")) || 0);
   }
-  if (answer.code !== 1) throw new Refused(answer.msg, answer.error ?? "");
-  return answer;
+  if (result.code !== 1) throw new Refused(result.msg, result.error ?? "");
+  return result;
 }
 
 /**
  * @param {URL} url
- * @param {Question} question
- * @param {Proof} proof
+ * @param {Question} request
+ * @param {Auth} auth
  * @returns {Promise<[Response, any]>} the response and its parsed body
  */
-async function fetched(url, question, { credentials, headers }) {
-  const { body, deadlineMs = ANSWER_DEADLINE_MS, slowCode } = question;
+async function fetchJson(url, request, { credentials, headers }) {
+  const { body, deadlineMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
   const deadline = new AbortController();
   const timer = setTimeout(() => deadline.abort(), deadlineMs);
   /** @type {RequestInit} */
@@ -105,8 +105,8 @@ async function fetched(url, question, { credentials, headers }) {
     const response = await fetch(url, options);
     return [response, await response.json()];
   } catch (error) {
-    if (slowCode !== undefined && deadline.signal.aborted) {
-      throw new Refused(`${url.origin}: no answer in time`, slowCode);
+    if (timeoutCode !== undefined && deadline.signal.aborted) {
+      throw new Refused(`${url.origin}: no answer in time`, timeoutCode);
     }
     // Connection refused or reset, timeout, or invalid JSON: this node is unusable for now.
     throw new Unreachable(`${url.origin}: ${error}`);

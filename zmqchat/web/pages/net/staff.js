@@ -32,7 +32,7 @@ export class Staff {
 
   /** @returns {Promise<Colleague[]>} sorted by display name */
   read() {
-    return this.#ask({ path: ACCOUNTS });
+    return this.#request({ path: ACCOUNTS });
   }
 
   /**
@@ -40,7 +40,7 @@ export class Staff {
    * @returns {Promise<SignInLink>}
    */
   invite(colleague) {
-    return this.#ask({ path: ACCOUNTS, body: colleague });
+    return this.#request({ path: ACCOUNTS, body: colleague });
   }
 
   /**
@@ -49,7 +49,7 @@ export class Staff {
    * @returns {Promise<Colleague>}
    */
   change(user, changes) {
-    return this.#ask({ path: pathOf(user), body: changes });
+    return this.#request({ path: pathOf(user), body: changes });
   }
 
   /**
@@ -57,13 +57,13 @@ export class Staff {
    * @returns {Promise<SignInLink>}
    */
   newLink(user) {
-    return this.#ask({ path: `${pathOf(user)}/link`, body: {} });
+    return this.#request({ path: `${pathOf(user)}/link`, body: {} });
   }
 
-  /** @param {Question} question */
-  async #ask(question) {
-    const proof = this.#credentials.for(location.origin) ?? NO_PROOF;
-    return (await ask(location.origin, question, proof)).data;
+  /** @param {Question} request */
+  async #request(request) {
+    const auth = this.#credentials.for(location.origin) ?? NO_PROOF;
+    return (await ask(location.origin, request, auth)).data;
   }
 }
 

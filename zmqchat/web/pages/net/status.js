@@ -2,25 +2,25 @@
  * Displays the connection status and errors.
  *
  * @typedef {import("./connection.js").State} State
- * @typedef {import("./protocol.js").Ending} Ending
+ * @typedef {import("./protocol.js").CloseKind} CloseKind
  * @typedef {import("../i18n.js").Key} Key
  */
 
 import { setText } from "../ui/dom.js";
-import { closeWords } from "./failures.js";
-import { ENDINGS } from "./protocol.js";
+import { describeClose } from "./failures.js";
+import { CLOSE_KINDS } from "./protocol.js";
 import { say, watchLanguage } from "../i18n.js";
 
 /** @type {{[Name in State["name"]]: (state: any) => string}} */
-const WORDS = {
+const STATUS_TEXTS = {
   connecting: () => say("status.connecting"),
   online: () => say("status.online"),
   waiting: ({ delayMs }) => say("status.waiting", { count: Math.ceil(delayMs / 1000) }),
-  closed: ({ cause, text }) => say("status.closed", { reason: closeWords(cause, text) }),
+  closed: ({ cause, text }) => say("status.closed", { reason: describeClose(cause, text) }),
 };
 
-/** @type {Readonly<Record<Ending, Key | null>>} labels of the reconnect button */
-const AGAIN_WORDS = Object.freeze({
+/** @type {Readonly<Record<CloseKind, Key | null>>} labels of the reconnect button */
+const RECONNECT_LABELS = Object.freeze({
   "": "status.again",
   elsewhere: "status.use_here",
   "signed-out": "status.again",
@@ -28,8 +28,8 @@ const AGAIN_WORDS = Object.freeze({
   banned: null,
 });
 
-/** @type {Readonly<Partial<Record<Ending, Key>>>} overrides for pages with sign-in */
-const SIGN_IN_WORDS = Object.freeze({
+/** @type {Readonly<Partial<Record<CloseKind, Key>>>} overrides for pages with sign-in */
+const SIGN_IN_LABELS = Object.freeze({
   "signed-out": "status.sign_in",
   unknown: "status.sign_in",
   banned: "status.sign_in",
@@ -37,30 +37,30 @@ const SIGN_IN_WORDS = Object.freeze({
 
 export class StatusLine {
   #line;
-  #again;
+  #reconnect;
   #problem;
-  #againWords;
+  #labels;
   /** @type {State} */
   #state = { name: "connecting" };
 
   /**
-   * @param {object} parts
-   * @param {HTMLElement} parts.line shows the connection status
-   * @param {HTMLButtonElement} parts.again reconnects after a permanent disconnect
-   * @param {HTMLElement} parts.problem shows errors
-   * @param {() => void} parts.onAgain
-   * @param {() => void} [parts.onSignIn] only on pages with sign-in
+   * @param {object} options
+   * @param {HTMLElement} options.line shows the connection status
+   * @param {HTMLButtonElement} options.reconnect reconnects after a permanent disconnect
+   * @param {HTMLElement} options.problem shows errors
+   * @param {() => void} options.onReconnect
+   * @param {() => void} [options.onSignIn] only on pages with sign-in
    */
-  constructor({ line, again, problem, onAgain, onSignIn }) {
+  constructor({ line, reconnect, problem, onReconnect, onSignIn }) {
     this.#line = line;
-    this.#again = again;
+    this.#reconnect = reconnect;
     this.#problem = problem;
-    this.#againWords = { ...AGAIN_WORDS, ...(onSignIn ? SIGN_IN_WORDS : {}) };
-    again.addEventListener("click", () => {
-      if (onSignIn && (this.#ending ?? "") in SIGN_IN_WORDS) onSignIn();
-      else onAgain();
+    this.#labels = { ...RECONNECT_LABELS, ...(onSignIn ? SIGN_IN_LABELS : {}) };
+    reconnect.addEventListener("click", () => {
+      if (onSignIn && (this.#closeKind ?? "") in SIGN_IN_LABELS) onSignIn();
+      else onReconnect();
     });
-    watchLanguage(() => this.#say());
+    watchLanguage(() => this.#render());
   }
 
   /** @param {State} state */
@@ -68,30 +68,30 @@ export class StatusLine {
     this.#state = state;
     this.#line.dataset.state = state.name;
     this.#line.dataset.node = state.name === "online" ? state.node : "";
-    this.#say();
-    if (state.name === "online") this.complain("");
+    this.#render();
+    if (state.name === "online") this.showError("");
   }
 
   /** @param {string} text "" clears the error */
-  complain(text) {
+  showError(text) {
     setText(this.#problem, text);
   }
 
   /** The connection status as text. */
-  get words() {
-    return WORDS[this.#state.name](this.#state);
+  get text() {
+    return STATUS_TEXTS[this.#state.name](this.#state);
   }
 
-  /** @returns {Ending | null} null unless the connection is closed permanently */
-  get #ending() {
-    return this.#state.name === "closed" ? (ENDINGS[this.#state.cause] ?? "") : null;
+  /** @returns {CloseKind | null} null unless the connection is closed permanently */
+  get #closeKind() {
+    return this.#state.name === "closed" ? (CLOSE_KINDS[this.#state.cause] ?? "") : null;
   }
 
-  #say() {
-    const again = this.#ending === null ? null : this.#againWords[this.#ending];
-    this.#again.hidden = again === null;
-    setText(this.#again, again === null ? "" : say(again));
-    setText(this.#line, this.words);
+  #render() {
+    const reconnect = this.#closeKind === null ? null : this.#labels[this.#closeKind];
+    this.#reconnect.hidden = reconnect === null;
+    setText(this.#reconnect, reconnect === null ? "" : say(reconnect));
+    setText(this.#line, this.text);
     this.#line.title = this.#state.name === "online" ? say("status.node", this.#state) : "";
   }
 }

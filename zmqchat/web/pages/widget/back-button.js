@@ -2,16 +2,16 @@
 class BackButton {
   /** @param {() => void} close */
   constructor(close) {
-    this.entered = false;
+    this.pushed = false;
     addEventListener("popstate", () => {
-      if (!this.entered || this.isHere()) return;
-      this.entered = false;
+      if (!this.pushed || this.isOnTop()) return;
+      this.pushed = false;
       close();
     });
   }
 
   /** Whether the current history entry represents the open chat. */
-  isHere() {
+  isOnTop() {
     return (history.state || {}).zmqchat === true;
   }
 
@@ -19,8 +19,8 @@ class BackButton {
   enter() {
     try {
       const state = Object.assign({}, history.state, { zmqchat: true });
-      if (!this.isHere()) history.pushState(state, "");
-      this.entered = true;
+      if (!this.isOnTop()) history.pushState(state, "");
+      this.pushed = true;
     } catch (_) {
       // Browsers rate-limit pushState, and some pages cannot use it at all.
     }
@@ -28,7 +28,7 @@ class BackButton {
 
   /** Remove the history entry if the chat was closed without Back. */
   leave() {
-    if (this.entered && this.isHere()) history.back();
-    this.entered = false;
+    if (this.pushed && this.isOnTop()) history.back();
+    this.pushed = false;
   }
 }

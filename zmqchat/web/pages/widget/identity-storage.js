@@ -1,5 +1,5 @@
 /** The host page's storage, with an in-memory fallback if the browser denies access. */
-class Keeper {
+class HostStorage {
   /**
    * @param {() => Storage} open may throw
    * @param {string} prefix of the keys
@@ -8,34 +8,34 @@ class Keeper {
     this.open = open;
     this.prefix = prefix;
     /** @type {Record<string, string>} */
-    this.here = {};
+    this.memory = {};
   }
 
   all() {
     /** @type {Record<string, string>} */
-    const found = {};
-    this.tried((storage) => {
+    const items = {};
+    this.access((storage) => {
       for (const key of Object.keys(storage)) {
-        if (key.startsWith(this.prefix)) found[key.slice(this.prefix.length)] = storage[key];
+        if (key.startsWith(this.prefix)) items[key.slice(this.prefix.length)] = storage[key];
       }
     });
-    return Object.assign(found, this.here);
+    return Object.assign(items, this.memory);
   }
 
   /** @param {string} key @param {string} text "" deletes the key */
   put(key, text) {
-    delete this.here[key];
-    if (text && this.tried((storage) => storage.setItem(this.prefix + key, text))) return;
-    this.tried((storage) => storage.removeItem(this.prefix + key)); // also if the storage is full
-    if (text) this.here[key] = text;
+    delete this.memory[key];
+    if (text && this.access((storage) => storage.setItem(this.prefix + key, text))) return;
+    this.access((storage) => storage.removeItem(this.prefix + key)); // also if the storage is full
+    if (text) this.memory[key] = text;
   }
 
-  forget() {
+  clear() {
     for (const key of Object.keys(this.all())) this.put(key, "");
   }
 
   /** @param {(storage: Storage) => void} action */
-  tried(action) {
+  access(action) {
     try {
       action(this.open());
       return true;

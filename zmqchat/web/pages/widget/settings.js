@@ -14,19 +14,19 @@ const CHOICES = {
 };
 
 /**
- * @param {Record<string, any>} given
+ * @param {Record<string, any>} raw
  * @returns {Record<string, any>} "" means the site's default
  */
-function settingsOf(given) {
+function parseSettings(raw) {
   /** @type {Record<string, any>} */
   const settings = {};
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(raw)) {
     const key = name === "color" ? "colour" : name;
-    const text = typeof value === "object" ? value || "" : textOf(value);
-    const [choices, typed] = [CHOICES[key], `${text}`.toLowerCase()];
+    const text = typeof value === "object" ? value || "" : toText(value);
+    const [choices, lower] = [CHOICES[key], `${text}`.toLowerCase()];
     settings[key] = text;
-    if (choices) settings[key] = choices.find((one) => typed.startsWith(one)) || "";
-    if (key === "colour") settings[key] = hexOf(typed);
+    if (choices) settings[key] = choices.find((one) => lower.startsWith(one)) || "";
+    if (key === "colour") settings[key] = toHex(lower);
     if (text && !settings[key]) {
       const expected = choices ? choices.join(" or ") : "a CSS colour";
       console.warn(`zmqchat: data-${name}="${text}" is ignored, expected ${expected}`);
@@ -36,22 +36,22 @@ function settingsOf(given) {
 }
 
 /** @param {string} text @returns {string} "#rrggbb" */
-function hexOf(text) {
+function toHex(text) {
   const digits = /^#?([0-9a-f]{3}|[0-9a-f]{6})$/.exec(text);
   if (digits) return `#${digits[1].length === 3 ? digits[1].replace(/./g, "$&$&") : digits[1]}`;
-  const pen = /^[a-z]+$/.test(text) && make("canvas").getContext("2d");
-  if (!pen) return "";
+  const ctx = /^[a-z]+$/.test(text) && make("canvas").getContext("2d");
+  if (!ctx) return "";
   const unknown = "#010203"; // sentinel: no named colour has this value
-  pen.fillStyle = unknown;
-  pen.fillStyle = text;
-  return /^#/.test(pen.fillStyle) && pen.fillStyle !== unknown ? pen.fillStyle : "";
+  ctx.fillStyle = unknown;
+  ctx.fillStyle = text;
+  return /^#/.test(ctx.fillStyle) && ctx.fillStyle !== unknown ? ctx.fillStyle : "";
 }
 
 /** @param {HTMLElement} root @param {Record<string, any>} look */
-function dress(root, { colour, position, theme }) {
-  const used = colour || "#5b3cc4";
-  root.style.setProperty("--colour", used);
-  root.style.setProperty("--on", isLight(used) ? "#000" : "#fff");
+function applyTheme(root, { colour, position, theme }) {
+  const accent = colour || "#5b3cc4";
+  root.style.setProperty("--colour", accent);
+  root.style.setProperty("--on", isLight(accent) ? "#000" : "#fff");
   root.setAttribute("position", position || "right");
   const isDark = theme === "dark" || (theme !== "light" && matchMedia(DARK).matches);
   root.toggleAttribute("dark", isDark);
@@ -76,14 +76,14 @@ function isLight(colour) {
   return 0.2126 * red ** 2.2 + 0.7152 * green ** 2.2 + 0.0722 * blue ** 2.2 > 0.183;
 }
 
-/** @param {Record<string, any>} known the argument of `identify` */
-function personOf({ id, name, token, email, fields }) {
-  const sent = JSON.parse(JSON.stringify(fields || {})); // make it safe for postMessage
-  return { id: textOf(id), name: textOf(name), token: textOf(token), email: textOf(email), fields: sent };
+/** @param {Record<string, any>} user the argument of `identify` */
+function toUser({ id, name, token, email, fields }) {
+  const copy = JSON.parse(JSON.stringify(fields || {})); // make it safe for postMessage
+  return { id: toText(id), name: toText(name), token: toText(token), email: toText(email), fields: copy };
 }
 
 /** @param {any} value @returns {string} "" for null, which sites pass for unknown values */
-function textOf(value) {
+function toText(value) {
   return value === null || value === undefined ? "" : `${value}`.trim();
 }
 
