@@ -20,8 +20,7 @@ import { byId, gathered } from "../ui/dom.js";
 import { describeRefusal } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
-import { KEY } from "../net/protocol.js";
-import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
+import { ReadReporter } from "./read-reporter.js";
 import { Thread } from "./thread.js";
 import { firstUnread, interleave, timeline } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
@@ -33,9 +32,9 @@ const MAX_UNREAD_TO_LOAD = 500; // loading more to reach the first unread would 
 export class Chat {
   #view;
   #conversationOptions;
-  #send;
   #onProblem;
-  #onRead;
+  /** @type {ReadReporter} */
+  #readReporter;
   #asides;
   #outgoing;
   #attachments;
@@ -46,7 +45,6 @@ export class Chat {
   /** @type {OpenConversation | null} */
   #open = null;
   #answered = false; // whether the user has written since opening the conversation
-  #readUpTo = 0; // the last read mark sent for the open conversation
   #render = gathered(() => this.#show());
 
   /**
@@ -85,9 +83,7 @@ export class Chat {
         onProblem(say("chat.older_failed"));
       },
     };
-    this.#send = send;
     this.#onProblem = onProblem;
-    this.#onRead = options.onRead ?? (() => {});
     this.#asides = options.asides ?? (() => []);
     this.#outgoing = new Outgoing({
       user,
@@ -103,7 +99,7 @@ export class Chat {
     this.#thread = new Thread({
       log: byId("log", HTMLElement),
       newest: byId("newest", HTMLButtonElement),
-      onRead: () => this.#markRead(),
+      onRead: () => this.#readReporter.report(),
       onOlder: () => this.#open?.loadOlder(),
       actions: {
         retry: (clientId) => this.#outgoing.retry(clientId),
@@ -128,8 +124,13 @@ export class Chat {
     names.watch(this.#render);
     watchLanguage(this.#render);
     watchDays(this.#render);
-    document.addEventListener("visibilitychange", () => this.#markRead());
-    if (agent !== null) watchActs(() => this.#markRead());
+    this.#readReporter = new ReadReporter({
+      send,
+      isAgent: agent !== null,
+      position: () => this.#readPosition(),
+      isAtEnd: () => this.#thread.atEnd,
+      onSent: options.onRead,
+    });
   }
 
   /** @returns {string | null} the conversation that is open */
@@ -182,7 +183,7 @@ export class Chat {
   close() {
     this.#open?.close();
     this.#open = null;
-    this.#readUpTo = 0;
+    this.#readReporter.reset();
     this.#answered = false;
     this.#thread.clear();
     this.#attachments.open(null);
@@ -206,7 +207,7 @@ export class Chat {
 
   /** Send queued messages and request missed ones. */
   connected() {
-    this.#readUpTo = 0; // the last read mark may have been lost
+    this.#readReporter.reset(); // the last read mark may have been lost
     if (this.name !== null) this.#watermarks.refresh();
     this.#outgoing.connected();
     this.#open?.connected();
@@ -357,7 +358,7 @@ export class Chat {
     const inRange = asides.filter(({ moment }) => !oldest || moment >= oldest.moment);
     const rows = timeline(interleave(stored, unsent), this.#answered ? null : unread, inRange);
     this.#thread.show(rows, this.#open.state, unread?.after ?? Infinity);
-    this.#markRead();
+    this.#readReporter.report();
   }
 
   /**
@@ -375,18 +376,13 @@ export class Chat {
     else this.#thread.initPosition();
   }
 
-  /** Send a read mark, but only for messages that the user can have seen. */
-  #markRead() {
+  /** Return the newest message that can be marked as read, or null while loading. */
+  #readPosition() {
     const { name, loaded, upTo } = this.#open?.state ?? {};
-    if (!name || !loaded || !upTo || upTo <= this.#readUpTo) return;
+    if (!name || !loaded || !upTo) return null;
     // Otherwise opening a conversation would mark all of it as read.
-    if (this.#watermarks.unread === null || !this.#thread.isPositioned) return;
-    if (!isInSight() || !this.#thread.atEnd) return;
-    // A desk may be left open and unattended all day.
-    if (this.#view.agent !== null && !isAttended()) return;
-    if (!this.#send({ key: KEY.READ, data: { conversation: name, seq: upTo } })) return;
-    this.#readUpTo = upTo;
-    this.#onRead(name, upTo);
+    if (this.#watermarks.unread === null || !this.#thread.isPositioned) return null;
+    return { conversation: name, seq: upTo };
   }
 }
 

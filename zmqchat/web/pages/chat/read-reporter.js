@@ -1,0 +1,52 @@
+/**
+ * Sends read marks for the open conversation, but only while the user can see the page.
+ *
+ * @typedef {{conversation: string, seq: number}} Position
+ */
+
+import { KEY } from "../net/protocol.js";
+import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
+
+export class ReadReporter {
+  #send;
+  #isAgent;
+  #position;
+  #isAtEnd;
+  #onSent;
+  #sentUpTo = 0;
+
+  /**
+   * @param {object} options
+   * @param {(event: object) => boolean} options.send
+   * @param {boolean} options.isAgent
+   * @param {() => Position | null} options.position the newest message that can be marked as read
+   * @param {() => boolean} options.isAtEnd whether the thread is scrolled to that message
+   * @param {(conversation: string, seq: number) => void} [options.onSent]
+   */
+  constructor({ send, isAgent, position, isAtEnd, onSent }) {
+    this.#send = send;
+    this.#isAgent = isAgent;
+    this.#position = position;
+    this.#isAtEnd = isAtEnd;
+    this.#onSent = onSent;
+    document.addEventListener("visibilitychange", () => this.report());
+    if (isAgent) watchActs(() => this.report());
+  }
+
+  /** Forget the last mark sent, after switching conversations or reconnecting. */
+  reset() {
+    this.#sentUpTo = 0;
+  }
+
+  /** Send a read mark if the user has seen newer messages. */
+  report() {
+    const position = this.#position();
+    if (position === null || position.seq <= this.#sentUpTo) return;
+    if (!isInSight() || !this.#isAtEnd()) return;
+    // A desk may be left open and unattended all day.
+    if (this.#isAgent && !isAttended()) return;
+    if (!this.#send({ key: KEY.READ, data: position })) return;
+    this.#sentUpTo = position.seq;
+    this.#onSent?.(position.conversation, position.seq);
+  }
+}
