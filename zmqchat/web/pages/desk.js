@@ -1,6 +1,4 @@
-/**
- * The desk's page: who is online, who ever wrote, and the conversation that is selected.
- */
+/** Entry point of the agent desk: wires its components to each other and to server events. */
 
 import { goToSignIn } from "./net/account.js";
 import { leaveForGood, showForAdmins, signedInAgent, staySignedIn, watchSignOut } from "./desk/agent.js";
@@ -44,9 +42,9 @@ const account = accounts ? await signedInAgent() : null;
 if (account) credentials.haveCookie(account.xsrf);
 
 const log = byId("log", HTMLElement);
-const roomy = matchMedia("(pointer: fine) and (min-width: 641px)"); // as desk.css has it
+const roomy = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 const roster = new Roster();
-/** @type {Set<string>} accounts whose display names were asked for */
+/** @type {Set<string>} accounts whose display names were requested */
 const namesAsked = new Set();
 const presence = new Presence((node) => api.online(node), names, render);
 const inbox = new Inbox(api, roster, names, render);
@@ -156,7 +154,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       telling.connected();
       away?.connected();
       mentions?.connected();
-      reported(entries.open(chat.name)); // what was missed of them
+      reported(entries.open(chat.name)); // entries may have been missed
       if (chat.name !== null) reported(details.told(chat.name));
     },
     [KEY.OPEN]: (event) => reported(presence.onChange(event)),
@@ -216,8 +214,8 @@ if (account) {
 if (panes.remembered !== null) openConversation(panes.remembered);
 
 /**
- * Read what only the list has, if any of it is missing: display names, and the newest messages.
- * @param {string[]} conversations that were heard of
+ * Load missing display names and latest messages, which only the conversation list provides.
+ * @param {string[]} conversations those named in an event
  */
 function catchUp(conversations) {
   const nameless = accounts ? conversations.filter((name) => !names.has(name)) : [];
@@ -249,14 +247,14 @@ function onMention(conversation, entry) {
   showMention(entry, names.of(conversation), () => lead(conversation));
 }
 
-/** Somebody was erased, and the node does not know who: nothing that is shown can be trusted. */
+/** Reload everything: a customer was erased, and the node does not know which one. */
 function readAllAnew() {
   const reading = inbox.readAll(true).then(() => presence.readAgain());
   reported(reading.then(() => lists.reset()));
   chat.reopen();
 }
 
-/** @param {string} conversation of somebody who was erased */
+/** @param {string} conversation of an erased customer */
 function forget(conversation) {
   if (chat.name === conversation) {
     panes.remember(null);
@@ -317,7 +315,7 @@ function openConversation(name, from) {
 
 /**
  * @param {string} name
- * @param {number} seq of the message to be shown, 0 for where one would begin to read
+ * @param {number} seq of the message to show, 0 for the default position
  */
 function jump(name, seq) {
   if (name === chat.name && seq > 0) chat.goTo(seq);
@@ -325,7 +323,7 @@ function jump(name, seq) {
   panes.showChat();
 }
 
-/** @param {1 | -1} by how many places in the list that is open */
+/** @param {1 | -1} by offset in the current list */
 function step(by) {
   const { shown } = lists;
   const at = shown.indexOf(chat.name ?? "");
@@ -333,7 +331,7 @@ function step(by) {
   if (name !== undefined) lead(name);
 }
 
-/** Open the customer who waits longest and is viewed by no colleague; after that, the next one. */
+/** Open the next waiting customer that no colleague is viewing, longest wait first. */
 function chooseWaiting() {
   const name = lists.nextWaiting(chat.name);
   if (name !== null) {
@@ -344,7 +342,7 @@ function chooseWaiting() {
   }
 }
 
-/** Let an agent write at once, where no keyboard on the screen would cover half of it. */
+/** Focus the composer, unless an on-screen keyboard would cover the conversation. */
 function focusBox() {
   if (roomy.matches) byId("text", HTMLTextAreaElement).focus();
 }
@@ -392,6 +390,6 @@ async function reported(reading) {
     await reading;
   } catch (error) {
     if (error instanceof Refused) onRefused(error);
-    else if (!(error instanceof Unreachable)) throw error; // else it was tried again
+    else if (!(error instanceof Unreachable)) throw error; // Unreachable was already retried
   }
 }

@@ -1,12 +1,10 @@
 /**
- * What the pages say, in the language of whoever reads it.
+ * Translates the pages into the user's language.
  *
- * The language is the one the person chose here before, else the first that their browser asks for
- * and the pages speak. It can be changed at any time: the HTML is filled anew, and whoever has
- * words on the screen of its own watches.
+ * The language is the user's saved choice, or else the browser's first supported language. It can
+ * change at any time: the HTML is translated again, and modules that render text are notified.
  *
- * Only the words of that language are loaded. The server guesses which they are and names them in
- * the page's head, so that they are there when they are asked for here.
+ * Only the current language is loaded. The server guesses it and preloads its dictionary.
  *
  * @typedef {string | {one?: string, other: string}} Phrase
  * @typedef {keyof typeof import("./i18n/en.js").phrases} Key
@@ -24,7 +22,7 @@ const DICTIONARIES = Object.freeze({
   en: () => import("./i18n/en.js"),
 });
 const DEFAULT = "en";
-const UNFILLED = "unfilled"; // hides the page: nobody is to see it without words
+const UNFILLED = "unfilled"; // hides the page until it is translated
 
 /** @type {(() => void)[]} */
 const watchers = [];
@@ -34,13 +32,13 @@ let plurals = new Intl.PluralRules(DEFAULT);
 let numbers = new Intl.NumberFormat(DEFAULT);
 /** @type {Phrases} */
 let phrases;
-let wanted = DEFAULT; // whose words are waited for
-/** @type {Partial<Record<Key, Record<string, string>>>} what a site says instead, by language */
+let wanted = DEFAULT; // the language being loaded
+/** @type {Partial<Record<Key, Record<string, string>>>} a site's custom texts, by language */
 let own = {};
 
 await speak(chosen());
 
-/** @returns {Record<string, string>} what each language calls itself */
+/** @returns {Record<string, string>} the native name of each language */
 export function languages() {
   const named = Object.keys(DICTIONARIES).map((code) => {
     return [code, new Intl.DisplayNames(code, { type: "language" }).of(code)];
@@ -48,19 +46,20 @@ export function languages() {
   return Object.fromEntries(named);
 }
 
-/** The language in use. */
+/** Return the code of the current language. */
 export function spoken() {
   return language;
 }
 
-/** How dates and names are written and sorted in it, as the browser's own region does. */
+/** Return the locale for dates and sorting: the current language with the browser's region. */
 export function localeInUse() {
   return locale;
 }
 
 /**
+ * Translate a key.
  * @param {Key} key
- * @param {Values} [values] for the places in the phrase; `count` also chooses its form
+ * @param {Values} [values] for the placeholders; `count` also selects the plural form
  */
 export function say(key, values = {}) {
   const phrase = own[key]?.[language] || phrases[key];
@@ -69,7 +68,7 @@ export function say(key, values = {}) {
 }
 
 /**
- * Say some things as a site does.
+ * Override phrases with a site's custom texts.
  * @param {Partial<Record<Key, Record<string, string>>>} texts by language
  */
 export function sayInstead(texts) {
@@ -78,16 +77,16 @@ export function sayInstead(texts) {
 }
 
 /**
- * Say something whose key comes from elsewhere.
+ * Translate a key that is only known at run time.
  * @param {string} key
- * @returns {string | null} null if there are no words for it
+ * @returns {string | null} null if there is no translation
  */
 export function sayIfKnown(key) {
   return key in phrases ? say(/** @type {Key} */ (key)) : null;
 }
 
 /**
- * Make a writer of dates that keeps to the language in use. (Making a format takes a while.)
+ * Create a date formatter for the current language. Formats are slow to create, so it is cached.
  * @param {Intl.DateTimeFormatOptions} options
  * @returns {(moment: Date) => string}
  */
@@ -99,21 +98,21 @@ export function formatted(options) {
   return (moment) => format.format(moment);
 }
 
-/** @param {() => void} changed called after each change of the language */
+/** @param {() => void} changed called after each language change */
 export function watchLanguage(changed) {
   watchers.push(changed);
 }
 
 /**
- * Change the language as soon as its words are here, and remember it.
+ * Load a language, switch to it and save the choice.
  * @param {string} code
- * @returns {Promise<boolean>} whether they came
+ * @returns {Promise<boolean>} whether it could be loaded
  */
 export async function chooseLanguage(code) {
   try {
     await speak(code);
   } catch (error) {
-    if (error instanceof TypeError) return false; // what a browser says of a module it cannot get
+    if (error instanceof TypeError) return false; // the module could not be fetched
     throw error;
   }
   ofBrowser.remember(CHOICE, language);
@@ -136,8 +135,8 @@ async function speak(code) {
 }
 
 /**
- * Choose how to write dates for a person whose browser asks for other languages only: an American
- * order of day and month would mislead most of them.
+ * Choose the locale when the browser lists only other languages: the American order of day and
+ * month would mislead most of those users.
  * @param {string} code
  */
 function foreignLocale(code) {
@@ -156,7 +155,7 @@ function languageOf(tag) {
   return tag.split("-")[0].toLowerCase();
 }
 
-/** Put words into the HTML, wherever it asks for some. */
+/** Translate all marked elements of the document. */
 function fill() {
   for (const element of document.querySelectorAll("[data-words]")) {
     element.textContent = say(keyIn(element, "data-words"));

@@ -1,12 +1,10 @@
-/**
- * Where the owner of a site tries out how the chat will look, and copies the tag for it.
- */
+/** The appearance page: a site owner previews the widget and copies its script tag. */
 
 import { byId, setText } from "./ui/dom.js";
 import "./ui/theme.js";
 import { say, spoken } from "./i18n.js";
 
-const PAUSE_MS = 400; // in typing; then the chat wears it
+const PAUSE_MS = 400; // typing pause before the preview updates
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "right", theme: "" };
 
 const form = byId("look", HTMLFormElement);
@@ -22,14 +20,14 @@ form.addEventListener("input", () => {
 form.querySelector("select[name=site]")?.addEventListener("change", fill);
 form.addEventListener("submit", (event) => event.preventDefault());
 byId("copy", HTMLButtonElement).addEventListener("click", async () => {
-  getSelection()?.selectAllChildren(tag); // for who has to copy it by hand, as without HTTPS
+  getSelection()?.selectAllChildren(tag); // for manual copying, needed without HTTPS
   await navigator.clipboard?.writeText(tag.textContent ?? "");
   setText(byId("copied", HTMLElement), navigator.clipboard ? say("look.copied") : "");
 });
 fill();
 show();
 
-/** Begin with what nodes.yaml says of the site. */
+/** Fill the form with the site's appearance from nodes.yaml. */
 function fill() {
   for (const [name, value] of Object.entries({ ...DEFAULTS, ...lookOfSite() })) {
     const field = form.elements.namedItem(name);
@@ -54,10 +52,10 @@ function show() {
   widget("boot", { ...look, site: "" });
   if (matchMedia("(min-width: 801px)").matches) widget("open"); // else it would hide the form
   /** @type {HTMLElement} */ (document.activeElement).blur();
-  focused.focus({ preventScroll: true }); // who fills in a form goes on with it
+  focused.focus({ preventScroll: true }); // keep the focus in the form
 }
 
-/** @param {Record<string, string>} look what nodes.yaml says already is left out */
+/** @param {Record<string, string>} look values that match nodes.yaml are omitted */
 function tagOf({ site, ...look }) {
   const known = { ...DEFAULTS, ...lookOfSite() };
   const own = Object.entries(look).filter(([name, value]) => value !== Reflect.get(known, name));

@@ -1,6 +1,6 @@
 /**
- * Where the links of an e-mail lead to. Nothing happens before a button is pressed: programs that
- * check mail open every link in it.
+ * The landing page for links in e-mails. Nothing happens until a button is pressed, because mail
+ * scanners open every link.
  */
 
 import { keepIdentity, kept } from "./customer/visitor.js";
@@ -20,7 +20,7 @@ if (act === "open") offer("open", open);
 else if (act === "stop") offer("stop", stop);
 else byId("unusable", HTMLElement).hidden = false;
 
-/** Let this browser have the conversation. */
+/** Continue the conversation in this browser. */
 async function open() {
   const { data } = await askHere({ path: "/api/identity", body: { mail: token } });
   const user = kept()?.user;
@@ -33,7 +33,7 @@ async function open() {
   location.replace(CHAT);
 }
 
-/** Get no more mail. */
+/** Unsubscribe from e-mails. */
 async function stop() {
   await askHere({ path: "/api/mail/stop", query: { token }, body: {} });
   byId("stop", HTMLElement).hidden = true;
@@ -41,7 +41,7 @@ async function stop() {
 }
 
 /**
- * Show a form that does something, or tells why not.
+ * Show a form that runs an action and reports its errors.
  * @param {string} id
  * @param {() => Promise<void>} action
  */

@@ -1,9 +1,7 @@
-/**
- * What stands where a site has no chat: some words, in the reader's language and light.
- */
+/** The error page for a site without a chat. Applies the user's language and theme. */
 
 import "./ui/theme.js";
 import "./i18n.js";
 
-// The widget says it in its own words, whosever page it is on.
+// Lets the widget show its own error message, on any origin.
 if (parent !== window) parent.postMessage({ zmqchat: 1, type: "not_listed" }, "*");

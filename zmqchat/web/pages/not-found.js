@@ -1,6 +1,4 @@
-/**
- * What stands where there is no page: some words, in the reader's language and light.
- */
+/** The 404 page. Applies the user's language and theme. */
 
 import "./ui/theme.js";
 import "./i18n.js";

@@ -1,9 +1,9 @@
 /**
- * The service worker that shows notifications where pages cannot, and leads back to the page that
- * asked for one. It handles no requests.
+ * The service worker that shows notifications where pages cannot. A click returns to the
+ * originating page. It handles no requests.
  */
 
-const scope = /** @type {any} */ (self); // a page's types are all that the compiler has here
+const scope = /** @type {any} */ (self); // the type checker has no worker types here
 
 scope.addEventListener("notificationclick", (/** @type {any} */ event) => {
   event.notification.close();

@@ -1,6 +1,6 @@
 /**
- * How the cluster does, for admins: what is wrong first, the nodes with their links, and who is
- * connected; it ends sessions, and stops nodes.
+ * The cluster status page for admins: problems, nodes with their links, and open sessions. Admins
+ * can close sessions and drain nodes.
  *
  * @typedef {import("./net/cluster.js").ClusterStatus} ClusterStatus
  * @typedef {import("./net/cluster.js").NodeReport} NodeReport
@@ -24,8 +24,8 @@ import { activateSettings } from "./ui/settings.js";
 import { say, watchLanguage } from "./i18n.js";
 
 const READ_MS = 1000;
-const SELDOM = 5; // reads between two of what changes less, or costs more
-const REMEMBERED = 120; // values of a chart
+const SELDOM = 5; // expensive or slow-changing data is loaded on every nth poll
+const REMEMBERED = 120; // values per chart
 const SHOWN = 100; // sessions
 const MIB = 2 ** 20;
 
@@ -105,7 +105,7 @@ async function begin() {
   }
 }
 
-/** @param {() => void} action done now, and again in each language */
+/** @param {() => void} action runs now and after each language change */
 function watch(action) {
   watchLanguage(action);
   action();
@@ -129,7 +129,7 @@ async function read(everything) {
   }
 }
 
-/** This node may be the one that has died: the others have the same page. */
+/** Link to this page on the other nodes, since this node may be down. */
 function showElsewhere() {
   const answering = (status?.nodes ?? []).filter((one) => one.status !== null);
   const others = answering.filter(({ url }) => new URL(url).origin !== location.origin);
@@ -274,8 +274,8 @@ function makeRow(name, cells, act) {
 /**
  * @param {HTMLElement} row
  * @param {string[]} texts
- * @param {string} act what the button does
- * @param {string} label the same with whom
+ * @param {string} act the button's text
+ * @param {string} label its accessible name, including the target
  */
 function fill(row, texts, act, label) {
   const cells = row.querySelectorAll("td");
@@ -350,7 +350,7 @@ async function drain(node) {
 /**
  * @param {string} question
  * @param {string} yes
- * @param {() => Promise<string>} action tells what was done
+ * @param {() => Promise<string>} action returns the success message
  */
 async function act(question, yes, action) {
   if (!(await isConfirmed(question, { yes, no: say("message.cancel") }))) return;

@@ -1,6 +1,6 @@
 /**
- * Where agents sign in: with name and password, or with a link that works once. Whoever comes by a
- * link and has no password is asked for one, since there is no second time with that link.
+ * The sign-in page for agents: by name and password, or by a one-time link. An agent who uses a
+ * link and has no password is asked to set one, since the link will not work again.
  */
 
 import { setFirstPassword, signIn } from "./net/account.js";
@@ -36,7 +36,7 @@ const link = linkInAddress();
 if (!link || !(await isLetIn({ link }))) nameField.focus();
 
 /**
- * Take the link out of the address, where it would stay in the history, or be copied.
+ * Remove the link token from the URL, so that it is not copied or left in the history.
  * @returns {string | undefined}
  */
 function linkInAddress() {
@@ -46,7 +46,7 @@ function linkInAddress() {
 }
 
 /**
- * Sign in, and leave this page; or tell why not.
+ * Sign in and continue, or show the error.
  * @param {{name: string, password: string} | {link: string}} proof
  */
 async function isLetIn(proof) {
@@ -71,7 +71,7 @@ function askForPassword(account) {
   const displayName = byId("display-name", HTMLInputElement);
   const password = byId("new-password", HTMLInputElement);
   const save = /** @type {HTMLButtonElement} */ (first.querySelector("button"));
-  byId("account", HTMLInputElement).value = account.user; // for what keeps passwords
+  byId("account", HTMLInputElement).value = account.user; // for password managers
   byId("own-account", HTMLElement).textContent = account.user;
   displayName.value = account.displayName;
   first.hidden = false;
@@ -109,7 +109,7 @@ function words(error, byLink) {
 }
 
 /**
- * Where to go now: only ever to a page of this server.
+ * Return the redirect target, which is always on this origin.
  * @param {string | null} wanted
  */
 function destination(wanted) {

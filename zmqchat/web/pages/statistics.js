@@ -1,6 +1,6 @@
 /**
- * The numbers of the team, for admins: who waits now, and how customers were answered and rated in a
- * span of days, which is kept in the page's address.
+ * The statistics page for admins: waiting customers, response times and ratings for a date range,
+ * which is stored in the URL.
  *
  * @typedef {import("./net/protocol.js").Figures} Figures
  * @typedef {import("./net/protocol.js").Numbers} Numbers
@@ -14,9 +14,9 @@ import { activateSettings } from "./ui/settings.js";
 import { formatted, say, watchLanguage } from "./i18n.js";
 
 const PATH = "/api/numbers";
-const SPANS = Object.freeze([1, 7, 30, 90]); // days until today
+const SPANS = Object.freeze([1, 7, 30, 90]); // days up to today
 const READ_EVERY_MS = 60_000;
-const DEADLINE_MS = 30_000; // years take a while
+const DEADLINE_MS = 30_000; // a range of years is slow
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const MOST_DATES = 7; // below the chart
@@ -35,7 +35,7 @@ const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Numbers | null} */
 let numbers = null;
-let asked = 0; // answers to older questions are not shown
+let asked = 0; // responses to older requests are ignored
 
 activateSettings();
 const account = await signedInAgent();
@@ -58,8 +58,8 @@ async function begin() {
 }
 
 /**
- * @param {string} text as people write a date into an address
- * @returns {string} as a field has it, "" if it is none
+ * @param {string} text a date as typed into the URL
+ * @returns {string} YYYY-MM-DD, "" if invalid
  */
 function dateOf(text) {
   const [day, month, year] = DAY_FIRST.exec(text)?.slice(1) ?? [];
@@ -70,7 +70,7 @@ function dateOf(text) {
   return field.value;
 }
 
-/** @param {() => void} action done now, and again in each language */
+/** @param {() => void} action runs now and after each language change */
 function watch(action) {
   watchLanguage(action);
   action();
@@ -120,7 +120,7 @@ async function read() {
   }
 }
 
-/** What separates the columns of a file for spreadsheets: where 1.5 is 1,5 it is no comma. */
+/** Return the CSV separator: spreadsheets expect a semicolon in locales with a decimal comma. */
 function listSeparator() {
   const parts = new Intl.NumberFormat(navigator.language).formatToParts(1.5);
   return parts.some(({ type, value }) => type === "decimal" && value === ",") ? ";" : ",";
@@ -207,7 +207,7 @@ function showDays(days) {
 
 /**
  * @param {number} most
- * @returns {number} how far the lines of a chart are apart: 1, 2 or 5 with zeros
+ * @returns {number} the grid line interval: 1, 2 or 5 times a power of ten
  */
 function stepFor(most) {
   const power = 10 ** Math.floor(Math.log10(Math.max(1, most / MOST_LINES)));
@@ -236,7 +236,7 @@ function table(title, rows, nameWords) {
     return make("tr", "", headCell(nameWords(name), "row"), answered, ...counts);
   });
   const frame = make("div", "table", make("table", "", make("thead", "", head), make("tbody", "", ...body)));
-  frame.tabIndex = 0; // so that keys can scroll it
+  frame.tabIndex = 0; // allows keyboard scrolling
   frame.setAttribute("role", "region");
   frame.setAttribute("aria-label", title);
   return frame;

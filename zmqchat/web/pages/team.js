@@ -1,5 +1,5 @@
 /**
- * Where admins see who works at the desk, invite colleagues, and disable accounts.
+ * The team page, where admins list, invite, edit and disable agents.
  *
  * @typedef {import("./net/staff.js").Colleague} Colleague
  * @typedef {import("./net/staff.js").SignInLink} SignInLink
@@ -35,7 +35,7 @@ const disabled = new KeyedChildren(byId("disabled-list", HTMLElement), rows);
 /** @type {Colleague[]} */
 let colleagues = [];
 let made = 0;
-/** @type {Colleague | null} whom the form is about; null: somebody new */
+/** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
 
 activateSettings();
@@ -55,7 +55,7 @@ async function begin() {
   watchLanguage(show);
   await attempt(read);
   byId("team", HTMLElement).hidden = false;
-  setInterval(readAgain, READ_MS); // who is here changes by itself
+  setInterval(readAgain, READ_MS); // refreshes presence
 }
 
 function refuse() {
@@ -76,7 +76,7 @@ async function readAgain() {
   try {
     await read();
   } catch (error) {
-    if (!(error instanceof Unreachable)) whenFailed(error); // else the next time may do
+    if (!(error instanceof Unreachable)) whenFailed(error); // otherwise the next poll retries
   }
 }
 
@@ -137,14 +137,14 @@ function colleagueOf(user) {
   return /** @type {Colleague} */ (colleagues.find((one) => one.user === user));
 }
 
-/** @param {Colleague | null} colleague null for somebody new */
+/** @param {Colleague | null} colleague null for an invitation */
 function edit(colleague) {
   edited = colleague;
   fields.user.value = colleague?.user ?? "";
   fields.displayName.value = colleague?.displayName ?? "";
   fields.role.value = colleague?.role ?? "agent";
   fields.user.readOnly = colleague !== null;
-  // Nobody takes the last way in from themselves, nor from the account that customers write to.
+  // To prevent a lockout, admins cannot change their own role or that of the desk account.
   const isFixed = [own.user, metaContent("zmqchat-desk")].includes(fields.user.value);
   fields.role.disabled = isFixed || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? say("team.invite"));
@@ -224,16 +224,16 @@ function showLink({ user, link, expiresAt }) {
 
 async function copyLink() {
   const address = byId("link-address", HTMLInputElement);
-  address.select(); // for who has to copy it by hand, as without HTTPS
+  address.select(); // for manual copying, needed without HTTPS
   await navigator.clipboard?.writeText(address.value);
   setText(byId("copied", HTMLElement), navigator.clipboard ? say("look.copied") : "");
 }
 
 /**
- * Do something, or tell why not.
+ * Run an action and show its error, if any.
  * @template T
  * @param {() => Promise<T>} act
- * @param {HTMLElement} place where to tell it
+ * @param {HTMLElement} place shows the error
  * @returns {Promise<T | undefined>}
  */
 async function attempt(act, place = problem) {

@@ -1,5 +1,5 @@
 /**
- * Who works at the desk where accounts are kept, and how they leave it.
+ * The signed-in agent in accounts mode: sign-in check, cookie renewal and sign-out.
  *
  * @typedef {import("../net/protocol.js").Account} Account
  * @typedef {import("../chat/chat.js").Chat} Chat
@@ -15,27 +15,27 @@ import { say } from "../i18n.js";
 
 const RETRY_MS = 2000;
 const KEEP_MS = 3600_000;
-// Where the tabs of a browser tell each other:
+// Broadcast channels between the tabs of a browser:
 const SIGNED_IN = "zmqchat-signed-in";
 const SIGNED_OUT = "zmqchat-signed-out";
 
 /**
  * @param {string} name
- * @returns {BroadcastChannel | null} null where the browser has none, as Safari before 15.4
+ * @returns {BroadcastChannel | null} null if unsupported, as in Safari before 15.4
  */
 function channel(name) {
   return "BroadcastChannel" in window ? new BroadcastChannel(name) : null;
 }
 
 /**
- * Find out who is signed in; whoever is not is led to where they can, and is not answered.
+ * Return the signed-in account, or redirect to the sign-in page and never resolve.
  * @returns {Promise<Account>}
  */
 export async function signedInAgent() {
   for (;;) {
     try {
       const account = await whoIsSignedIn();
-      const tabs = channel(SIGNED_IN); // to the others the cookie may be new
+      const tabs = channel(SIGNED_IN); // other tabs may not know the new cookie
       tabs?.postMessage({ user: account.user, xsrf: account.xsrf });
       tabs?.close();
       return account;
@@ -51,8 +51,8 @@ export async function signedInAgent() {
 }
 
 /**
- * Keep the cookie alive for as long as the page is open: a shift is longer than a cookie lasts. Who
- * signs in again in another tab has a new one, and what goes with it is told to all tabs.
+ * Renew the cookie while the page is open: a shift is longer than its lifetime. Signing in again in
+ * another tab replaces the cookie, so that tab broadcasts the new XSRF token.
  * @param {Account} account
  * @param {import("../net/credentials.js").Credentials} credentials
  */
@@ -63,21 +63,21 @@ export function staySignedIn({ user }, credentials) {
   setInterval(async () => {
     try {
       const now = await whoIsSignedIn();
-      if (now.user !== user) location.reload(); // another tab signed in as somebody else
+      if (now.user !== user) location.reload(); // another tab signed in as a different user
       credentials.haveCookie(now.xsrf);
     } catch (error) {
-      // Whoever is signed out learns it from the next question that needs an answer.
+      // A signed-out user finds out on the next request.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }, KEEP_MS);
 }
 
 /**
- * Show who is signed in, and the way out.
+ * Show the agent's name and set up the sign-out button.
  * @param {Account} account
  * @param {Chat} chat
  * @param {Connection} connection
- * @param {() => number} waiting how many of their customers do
+ * @param {() => number} waiting counts the agent's waiting customers
  */
 export function watchSignOut({ user, displayName }, chat, connection, waiting) {
   const who = byId("agent", HTMLElement);
@@ -99,7 +99,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
     if (!(await mayLeave(chat.hasUnsent, waiting()))) return;
     button.disabled = true;
     try {
-      const now = await whoIsSignedIn(); // another tab may have got another cookie
+      const now = await whoIsSignedIn(); // another tab may have replaced the cookie
       if (now.user === user) await signOut(now.xsrf);
     } catch (error) {
       if (error instanceof Unreachable) {
@@ -107,7 +107,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
         problem.textContent = say("desk.still_signed_in");
         return;
       }
-      if (!(error instanceof Refused)) throw error; // else the cookie is not good any more
+      if (!(error instanceof Refused)) throw error; // Refused: the cookie is already invalid
     }
     tabs?.postMessage(user);
     leave();
@@ -115,7 +115,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
 }
 
 /**
- * The account was disabled: leave nothing on the screen, nor in this browser.
+ * Clear local data and leave the page, because the account was disabled.
  * @param {string} user
  */
 export function leaveForGood(user) {

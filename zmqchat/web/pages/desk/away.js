@@ -1,6 +1,6 @@
 /**
- * Whether this agent is away: by their own word, or since nobody has touched the page for a while.
- * An act brings them back from the latter, on whichever of their pages.
+ * The agent's away status, set manually or after an idle timeout. Input on any of the agent's pages
+ * ends an idle absence.
  *
  * @typedef {import("../net/api.js").Api} Api
  */
@@ -20,12 +20,12 @@ export class Away {
   #button = byId("away", HTMLButtonElement);
   #isAway = false;
   #byHand = false;
-  #wasHere = false; // by what a node told last
+  #wasHere = false; // according to the last team event
   #timer = 0;
 
   /**
    * @param {Api} api
-   * @param {string} own account of the agent whose page this is
+   * @param {string} own the signed-in agent's account
    */
   constructor(api, own) {
     this.#api = api;
@@ -44,15 +44,15 @@ export class Away {
     this.#set(this.#isAway, this.#byHand);
   }
 
-  /** Whoever works on another page is not away because of this one. */
+  /** Stop the idle timer: the agent may be working on another page. */
   disconnected() {
     this.#wasHere = false;
     clearTimeout(this.#timer);
   }
 
   /**
-   * Follow what another of the own pages said; the next act here takes it back.
-   * @param {string[]} here the accounts of who is at the desk
+   * Adopt a status set on another of the agent's pages; the next input here ends the absence.
+   * @param {string[]} here accounts of the available agents
    */
   told(here) {
     const isHere = here.includes(this.#own);
@@ -66,7 +66,7 @@ export class Away {
 
   /** @param {EventTarget | null} target */
   #onAct(target) {
-    if (target instanceof Node && this.#button.contains(target)) return; // which says it itself
+    if (target instanceof Node && this.#button.contains(target)) return; // handled on click
     this.#arm();
     if (this.#isAway && !this.#byHand) this.#set(false, false);
   }
@@ -86,7 +86,7 @@ export class Away {
   /**
    * @param {boolean} isAway
    * @param {boolean} byHand
-   * @returns {Promise<boolean>} whether a node has taken it
+   * @returns {Promise<boolean>} whether a node accepted the change
    */
   async #set(isAway, byHand) {
     this.#isAway = isAway;

@@ -1,5 +1,5 @@
 /**
- * Whose the open conversation is, and what an agent can do about it.
+ * The bar above the open conversation: its assignee and the case actions.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Case} Case
@@ -26,12 +26,12 @@ export class CaseBar {
   #name = "";
   /** @type {Case | null} */
   #case = null;
-  #seq = 0; // of the newest message that is known
-  #colleagues = ""; // those who can be chosen
+  #seq = 0; // of the newest known message
+  #colleagues = ""; // the rendered options, to detect changes
 
   /**
    * @param {Api} api
-   * @param {Team | null} team null where all agents are one account
+   * @param {Team | null} team null if all agents share one account
    * @param {(change: CaseChange) => void} changed
    */
   constructor(api, team, changed) {
@@ -42,15 +42,15 @@ export class CaseBar {
       this.#act(this.#case?.urgent ? "not_urgent" : "urgent"),
     );
     this.#wait.addEventListener("click", () => this.#act("wait"));
-    // A double click would take back what the first one did.
+    // The second click of a double click would undo the first.
     this.#take.addEventListener("click", ({ detail }) => detail > 1 || this.takeOrLeave());
     this.#done.addEventListener("click", ({ detail }) => detail > 1 || this.endOrReopen());
-    // In the closed list each arrow chooses somebody, and only Enter or Tab gives.
+    // Arrow keys change the value of a closed select, so only Enter or Tab assigns.
     let byKey = false;
     this.#give.addEventListener("keydown", (event) => {
-      byKey = !(event.altKey || ["Enter", " "].includes(event.key)); // which open the list
+      byKey = !(event.altKey || ["Enter", " "].includes(event.key)); // these open the list
       if (this.#give.value === "" || !["Enter", "Tab"].includes(event.key)) return;
-      if (event.key === "Enter") event.preventDefault(); // which would open the list again
+      if (event.key === "Enter") event.preventDefault(); // it would reopen the list
       this.#giveAway();
     });
     this.#give.addEventListener("pointerdown", () => (byKey = false));
@@ -59,9 +59,9 @@ export class CaseBar {
   }
 
   /**
-   * @param {string | null} name of the conversation that is open
+   * @param {string | null} name of the open conversation
    * @param {Case | null} known
-   * @param {number} seq of the newest message that is known
+   * @param {number} seq of the newest known message
    */
   show(name, known, seq) {
     if (name !== this.#name) this.#give.value = ""; // chosen for another conversation

@@ -1,8 +1,8 @@
 /**
- * What became of all conversations while the desk had no connection.
+ * Catches up on conversation changes that the desk missed while disconnected.
  *
- * On the first connection the whole list is read; on each later one a node is asked what changed
- * since the last time. Where it cannot tell, the list is read again.
+ * The first connection loads the full list. Later ones request only the changes, and fall back to
+ * the full list if the node cannot provide them.
  *
  * @typedef {import("../net/protocol.js").Changed} Changed
  * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead
@@ -21,7 +21,7 @@ export class Changes {
    * @param {object} parts
    * @param {(event: object) => boolean} parts.send false if there is no connection
    * @param {(heads: ChangedHead[]) => void} parts.onHeads
-   * @param {() => void} parts.onReadAll the whole list is to be read
+   * @param {() => void} parts.onReadAll reloads the full list
    */
   constructor({ send, onHeads, onReadAll }) {
     this.#asking = new Asking(send, onReadAll);
@@ -30,8 +30,8 @@ export class Changes {
   }
 
   /**
-   * There is a connection.
-   * @param {number} time of the database
+   * Handle a new connection.
+   * @param {number} time database time
    */
   connected(time) {
     const known = this.#since;

@@ -1,13 +1,13 @@
 /**
- * What was told of the open conversation's customer beside the messages, and whether they are
- * blocked. What the site has signed stands apart from what anybody could have said.
+ * Shows the profile of the open conversation's customer, and whether they are blocked. Data signed
+ * by the site is listed separately from unverified data.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details
  * @typedef {import("../net/protocol.js").Facts} Facts
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
- * @typedef {[string, string | Node]} Row a label, and what it stands for
+ * @typedef {[string, string | Node]} Row label and value
  */
 
 import { inFull } from "./relative-time.js";
@@ -35,7 +35,7 @@ export class CustomerDetails {
 
   /**
    * @param {Api} api
-   * @param {() => void} changed more is known
+   * @param {() => void} changed called when data has loaded
    * @param {(change: CaseChange) => void} onCase
    */
   constructor(api, changed, onCase) {
@@ -45,13 +45,13 @@ export class CustomerDetails {
     this.#block.addEventListener("click", () => this.#blockOrNot());
   }
 
-  /** @param {string} name of the conversation that is open */
+  /** @param {string} name of the open conversation */
   open(name) {
     [this.#name, this.#details] = [name, null];
     return this.#reading.want();
   }
 
-  /** @param {string} name of a customer of whom more is known now */
+  /** @param {string} name of a customer whose profile changed */
   async told(name) {
     if (name === this.#name) await this.#reading.want();
   }
@@ -59,7 +59,7 @@ export class CustomerDetails {
   /**
    * @param {string} shownName
    * @param {boolean} isOnline
-   * @param {CaseEntry[]} earlier that ended earlier conversations
+   * @param {CaseEntry[]} earlier the entries that closed earlier conversations
    */
   show(shownName, isOnline, earlier) {
     this.#shownName = shownName;
@@ -70,15 +70,15 @@ export class CustomerDetails {
     setText(byId("customer-blocked", HTMLElement), isBlocked ? say("details.blocked") : "");
     setText(this.#block, say(isBlocked ? "details.unblock" : "details.block"));
     const parts = details === null ? [] : partsOf(details, isOnline, earlier);
-    // Anew only if it differs: an agent may be about to copy something.
+    // Replace only on a change: the agent may be selecting text to copy.
     const shown = [...this.#place.children];
     const isSame = parts.every((part, at) => part.isEqualNode(shown[at]));
     if (!isSame || parts.length !== shown.length) this.#place.replaceChildren(...parts);
   }
 
   /**
-   * Where no mail server is configured, agents have to write to who has left.
-   * @param {string} email "" if there is no need to
+   * Without a mail server, prompt the agent to e-mail an offline customer manually.
+   * @param {string} email "" hides the prompt
    */
   #showNoMail(email) {
     const place = byId("no-mail", HTMLElement);
@@ -173,7 +173,7 @@ function mailTo(email) {
 
 /**
  * @param {string} words
- * @param {string} address which a node has checked to be that of a page
+ * @param {string} address a web URL, validated by the node
  */
 function page(words, address) {
   if (!address) return words;
@@ -182,14 +182,14 @@ function page(words, address) {
   return link;
 }
 
-/** @param {string} code as "de-CH", if the browser told the truth */
+/** @param {string} code such as "de-CH"; untrusted */
 function languageName(code) {
   /** @type {Intl.DisplayNamesOptions} */
   const options = { type: "language", languageDisplay: "standard" };
   return code && attempt(() => new Intl.DisplayNames(localeInUse(), options).of(code) ?? code);
 }
 
-/** @param {string} timeZone as "Europe/Zurich", the same */
+/** @param {string} timeZone such as "Europe/Zurich"; untrusted */
 function timeIn(timeZone) {
   /** @type {Intl.DateTimeFormatOptions} */
   const options = { weekday: "short", hour: "numeric", minute: "numeric", timeZone };
@@ -198,7 +198,7 @@ function timeIn(timeZone) {
 
 /**
  * @param {() => string} words
- * @returns {string} "" for what is no code at all
+ * @returns {string} "" for an invalid language code or time zone
  */
 function attempt(words) {
   try {

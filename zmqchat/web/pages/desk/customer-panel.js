@@ -1,5 +1,5 @@
 /**
- * What the desk knows of the customer whose conversation is open: nothing that it was not told.
+ * The summary of the open conversation's customer: name, presence and message statistics.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
@@ -26,7 +26,7 @@ export class CustomerPanel {
   #changed;
   #face = makeFace();
   #name = "";
-  /** @type {Message | null} the oldest message that is kept */
+  /** @type {Message | null} the oldest stored message */
   #oldest = null;
   #asked = false;
 
@@ -37,7 +37,7 @@ export class CustomerPanel {
    * @param {import("./presence.js").Presence} sources.presence
    * @param {import("../ui/display-names.js").DisplayNames} sources.names
    * @param {import("../chat/typing.js").Hints} sources.hints
-   * @param {() => void} changed more is known
+   * @param {() => void} changed called when data has loaded
    */
   constructor(api, sources, changed) {
     this.#api = api;
@@ -46,7 +46,7 @@ export class CustomerPanel {
     byId("customer-face", HTMLElement).append(this.#face);
   }
 
-  /** @param {string | null} name of the account, null for nobody */
+  /** @param {string | null} name of the account, null if none is selected */
   show(name) {
     byId("customer-known", HTMLElement).hidden = name === null;
     if (name === null) return;
@@ -78,7 +78,7 @@ export class CustomerPanel {
       byId("customer-first-label", HTMLElement),
       isPurged ? say("customer.oldest") : say("customer.first"),
     );
-    const count = Math.max(0, lastSeq - firstSeq + 1); // seqs have no holes
+    const count = Math.max(0, lastSeq - firstSeq + 1); // seqs have no gaps
     setText(byId("customer-messages", HTMLElement), String(count));
     for (const time of [first, last]) {
       const row = time.closest("div");
@@ -104,7 +104,7 @@ export class CustomerPanel {
       this.#oldest = messages[0] ?? null;
       this.#changed();
     } catch (error) {
-      // The conversation itself asks too, and tells what is wrong; choosing it again asks again.
+      // The thread makes a similar request and reports the error. Reopening it retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }

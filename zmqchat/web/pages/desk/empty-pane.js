@@ -1,15 +1,13 @@
-/**
- * What stands in place of a conversation while none is open: what to do next.
- */
+/** The placeholder shown while no conversation is open. It suggests what to do next. */
 
 import { byId, setText } from "../ui/dom.js";
 import { say } from "../i18n.js";
 
 /**
  * @param {object} state
- * @param {boolean} state.isOpen whether there is a conversation
- * @param {boolean} state.isNew whether nobody has written yet
- * @param {number} state.waiting how many customers wait
+ * @param {boolean} state.isOpen whether a conversation is open
+ * @param {boolean} state.isNew whether no customer has written yet
+ * @param {number} state.waiting number of waiting customers
  */
 export function showEmptyPane({ isOpen, isNew, waiting }) {
   byId("nobody", HTMLElement).hidden = isOpen;

@@ -1,6 +1,6 @@
 /**
- * What colleagues did with the open conversation, and noted for each other: its entries, read when
- * it is opened, then told one by one. If one was not told, they are read again.
+ * The case entries (actions and notes) of the open conversation. They are loaded when it opens,
+ * updated by events, and reloaded if an event was missed.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
@@ -31,7 +31,7 @@ const WORDS = Object.freeze({
 
 /**
  * @param {CaseEntry} entry
- * @param {(user: string) => string} nameOf a colleague
+ * @param {(user: string) => string} nameOf returns a colleague's display name
  */
 export function entryWords({ kind, agent, to }, nameOf) {
   return WORDS[kind]({ agent, name: nameOf(to ?? "") });
@@ -42,8 +42,8 @@ export class Entries {
   #nameOf;
   #changed;
   #name = "";
-  #count = 0; // of all there were, by the case: old ones may have been purged
-  /** @type {import("../net/protocol.js").Case | null} as it was read with them */
+  #count = 0; // total according to the case, including purged entries
+  /** @type {import("../net/protocol.js").Case | null} loaded with the entries */
   case = null;
   /** @type {CaseEntry[]} */
   #entries = [];
@@ -51,7 +51,7 @@ export class Entries {
 
   /**
    * @param {Api} api
-   * @param {(user: string) => string} nameOf a colleague
+   * @param {(user: string) => string} nameOf returns a colleague's display name
    * @param {() => void} changed
    */
   constructor(api, nameOf, changed) {
@@ -60,7 +60,7 @@ export class Entries {
     this.#changed = changed;
   }
 
-  /** @param {string | null} name of the conversation that is open */
+  /** @param {string | null} name of the open conversation */
   open(name) {
     this.#name = name ?? "";
     this.case = null;
@@ -74,7 +74,7 @@ export class Entries {
     if (changed.version > (this.case?.version ?? -1)) this.case = changed;
     const known = this.#entries;
     const before = entry && known.find(({ id }) => id === entry.id);
-    // A customer may change a rating, which counts as one more.
+    // A changed rating counts as another entry.
     if (entry && (before?.kind !== entry.kind || before.msg !== entry.msg)) {
       this.#count += 1;
       const others = known.filter((one) => one !== before);
@@ -84,13 +84,13 @@ export class Entries {
     if (changed.entries > this.#count) await this.#reading.want();
   }
 
-  /** @returns {CaseEntry[]} that ended earlier conversations, the newest first */
+  /** @returns {CaseEntry[]} the entries that closed earlier conversations, newest first */
   get earlier() {
     /** @type {CaseEntry[]} */
     const ended = [];
     for (const entry of this.#entries) {
       if (entry.kind === "done") ended.unshift(entry);
-      else if (entry.kind === "reopen") ended.shift(); // it went on
+      else if (entry.kind === "reopen") ended.shift(); // the same conversation continued
     }
     return this.case?.status === "done" ? ended.slice(1) : ended;
   }

@@ -1,7 +1,4 @@
-/**
- * Part of a name, to find somebody in a list. Half of a character that an input method still
- * composes is no part of a name.
- */
+/** The name filter above the lists. It ignores text that an IME is still composing. */
 
 import { watchComposition } from "../ui/ime.js";
 import { matcher, wordsOf } from "../ui/search-text.js";
@@ -16,8 +13,8 @@ export class Filter {
    * @param {HTMLInputElement} field
    * @param {object} parts
    * @param {() => void} parts.changed
-   * @param {() => void} parts.onDown the list below is wanted
-   * @param {() => void} parts.onEnter the first of the list is wanted
+   * @param {() => void} parts.onDown moves the focus to the list
+   * @param {() => void} parts.onEnter selects the first row
    */
   constructor(field, { changed, onDown, onEnter }) {
     this.#field = field;

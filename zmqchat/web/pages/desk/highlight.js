@@ -1,4 +1,4 @@
-/** Marks in a text the words that a search has found it by. */
+/** Highlights the words of a search query in a text. */
 
 import { make } from "../ui/dom.js";
 import { placesOf } from "../ui/search-text.js";
@@ -8,7 +8,7 @@ const BEFORE_CHARS = 30; // of an excerpt, before the first hit
 /**
  * @param {string} text
  * @param {string} asked
- * @returns {[number, number][]} where each hit begins and ends, in order, none over another
+ * @returns {[number, number][]} start and end of each hit, sorted and without overlaps
  */
 export function hitsIn(text, asked) {
   const found = placesOf(text, asked).sort(([left], [right]) => left - right);
@@ -19,7 +19,7 @@ export function hitsIn(text, asked) {
  * @param {string} text
  * @param {string} asked
  * @param {number} mostChars
- * @returns {(string | HTMLElement)[]} what is around the first hit, with the hits marked
+ * @returns {(string | HTMLElement)[]} the text around the first hit, with the hits marked
  */
 export function excerpt(text, asked, mostChars) {
   const hits = hitsIn(text, asked);
@@ -37,6 +37,6 @@ export function excerpt(text, asked, mostChars) {
 
 /** @param {string} text */
 function flat(text) {
-  const whole = text.replace(/^[\udc00-\udfff]|[\ud800-\udbff]$/g, ""); // no half of an emoji
+  const whole = text.replace(/^[\udc00-\udfff]|[\ud800-\udbff]$/g, ""); // drop split surrogates
   return whole.replace(/\s+/g, " ");
 }

@@ -1,8 +1,8 @@
 /**
- * Reads the list of conversations into the roster: so much of it as was asked for, the newest first.
+ * Loads the conversation list into the roster, newest first, up to the requested depth.
  *
- * What changes while it is read is told by events, which the roster merges. A reading from the
- * beginning replaces what was there; a further part, or the newest rows alone, only add to it.
+ * Changes during a load arrive as events, which the roster merges. A full load replaces the
+ * roster's contents; loading older rows or only the newest ones adds to them.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./roster.js").Roster} Roster
@@ -13,23 +13,23 @@ import { Reading } from "../net/coalesced-load.js";
 
 const PART = 2000; // conversations
 const PAGE = 500;
-const NEWEST = 50; // rows that are likely to have what is missing
-const MOST_CATCHING_UP = 1000; // rows; as many as RESUME would tell of
+const NEWEST = 50; // rows likely to contain the missing data
+const MOST_CATCHING_UP = 1000; // rows; the same limit as RESUME
 
 export class Inbox {
   #api;
   #roster;
   #names;
   #changed;
-  #depth = PART; // how many conversations are wanted
+  #depth = PART; // number of conversations to load
   #count = 0;
   /** @type {string | undefined} where the next page begins */
   #cursor;
-  #atEnd = false; // whether there are none that are older
+  #atEnd = false; // no older conversations exist
   #fromStart = true;
-  /** @type {("waiting" | "mine")[]} lists that are to be read whole before the rest */
+  /** @type {("waiting" | "mine")[]} lists to load completely before the rest */
   #first = [];
-  #isWhole = false; // whether what is read began at the beginning, and has not ended
+  #isWhole = false; // a full load is in progress
   #anew = false;
   #reading = new Reading(() => this.#read());
   #catchingUp = new Reading(() => this.#catchUp());
@@ -48,8 +48,8 @@ export class Inbox {
   }
 
   /**
-   * Read from the beginning.
-   * @param {boolean} [anew] if what was read before is not to be trusted
+   * Start a full load.
+   * @param {boolean} [anew] whether to discard the data loaded earlier
    */
   readAll(anew = false) {
     this.#fromStart = true;
@@ -57,23 +57,23 @@ export class Inbox {
     return this.#reading.want();
   }
 
-  /** Whether there are older conversations than those that were read. */
+  /** Whether older conversations remain to be loaded. */
   get hasMore() {
     return !this.#atEnd && !this.#isWhole;
   }
 
-  /** Whether the list was read to where it was wanted, once at least. */
+  /** Whether the list has been loaded at least once. */
   get isRead() {
     return this.#count > 0 || this.#atEnd;
   }
 
-  /** Read older conversations as well. */
+  /** Load older conversations. */
   readMore() {
     this.#depth = this.#count + PART;
     return this.#reading.want();
   }
 
-  /** Somebody was heard of who is not known well enough: read the newest rows. */
+  /** Load the newest rows, to complete conversations known only from events. */
   catchUp() {
     return this.#catchingUp.want();
   }
@@ -82,12 +82,12 @@ export class Inbox {
     if (this.#fromStart) this.#begin();
     while (this.#first.length > 0) {
       await this.#readWhole(this.#first[0]);
-      if (this.#fromStart) return; // it is read once more
+      if (this.#fromStart) return; // a new full load follows
       this.#first.shift();
     }
     while (!this.#atEnd && this.#count < this.#depth) {
       const page = await this.#api.conversations(this.#cursor, PAGE);
-      if (this.#fromStart) return; // it is read once more
+      if (this.#fromStart) return; // a new full load follows
       this.#merge(page);
       this.#count += page.heads.length;
       this.#cursor = page.heads[page.heads.length - 1]?.cursor;
@@ -98,7 +98,7 @@ export class Inbox {
   }
 
   /**
-   * Nobody who waits may be missing, however old the conversation is.
+   * Load every page of a list: no waiting customer may be missing, however old the conversation.
    * @param {"waiting" | "mine"} list
    */
   async #readWhole(list) {

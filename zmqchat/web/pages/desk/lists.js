@@ -1,10 +1,9 @@
 /**
- * The lists of the desk: who waits for an answer, whose conversations are one's own, who is online,
- * and everybody who ever wrote.
+ * The desk's four lists: waiting, mine, online and all.
  *
- * Of those who wait what is urgent stands first, then the longest wait, and those of colleagues who are here are left to
- * them. In the others whoever wrote or was written to last stands first; those who never wrote come
- * after them, by name. What is done is out of the way, but for the list of all.
+ * The waiting list has urgent cases first, then the longest wait, and omits cases assigned to
+ * available colleagues. The others are sorted by latest message, followed by customers without
+ * messages, by name. Closed cases are hidden or moved to the end, except in "all".
  *
  * @typedef {import("./roster.js").Roster} Roster
  * @typedef {import("./presence.js").Presence} Presence
@@ -23,7 +22,7 @@ import { hintWords } from "../chat/typing-text.js";
 import { matcher } from "../ui/search-text.js";
 import { localeInUse, say } from "../i18n.js";
 
-const MOST_LINE_CHARS = 120; // what a row has room for
+const MOST_LINE_CHARS = 120; // as much as fits in a row
 const MOST_NAMED = 5;
 
 /** @type {readonly ListName[]} */
@@ -37,11 +36,11 @@ export class Lists {
   #onSelect;
   /** @type {string | null} */
   #selected = null;
-  /** @type {Map<string, number>} how many have each name */
+  /** @type {Map<string, number>} number of customers per display name */
   #namesakes = new Map();
   /** @type {Record<ListName, PeopleList>} */
   #lists;
-  /** @type {Record<ListName, string[]>} what each list shows */
+  /** @type {Record<ListName, string[]>} the rows of each list */
   #shown = { waiting: [], mine: [], online: [], all: [] };
 
   /**
@@ -50,14 +49,14 @@ export class Lists {
    * @param {Presence} sources.presence
    * @param {DisplayNames} sources.names
    * @param {Hints} sources.hints
-   * @param {Team | null} sources.team null where all agents are one account
-   * @param {Mentions | null} sources.mentions null where all agents are one account
+   * @param {Team | null} sources.team null if all agents share one account
+   * @param {Mentions | null} sources.mentions null if all agents share one account
    * @param {object} parts
    * @param {string} parts.desk the desk's account
-   * @param {(name: string) => boolean} parts.hasDraft whether an answer was begun
+   * @param {(name: string) => boolean} parts.hasDraft whether a reply is drafted
    * @param {(name: string, byPointer?: boolean) => void} parts.onSelect
-   * @param {() => void} parts.onMore older conversations are wanted
-   * @param {() => void} parts.changed the lists are to be shown anew
+   * @param {() => void} parts.onMore loads older conversations
+   * @param {() => void} parts.changed requests a render
    */
   constructor(sources, { desk, hasDraft, onSelect, onMore, changed }) {
     this.#sources = sources;
@@ -87,14 +86,14 @@ export class Lists {
     byId("tabs", HTMLElement).addEventListener("change", () => this.#filter.clear());
   }
 
-  /** @returns {string[]} who is shown in the list that is open, in order */
+  /** @returns {string[]} the accounts in the current list, in order */
   get shown() {
     return this.#shown[this.#openName];
   }
 
   /**
    * @param {string | null} selected
-   * @param {boolean} hasMore whether there are older conversations that were not read
+   * @param {boolean} hasMore whether older conversations remain to be loaded
    */
   show(selected, hasMore) {
     const { roster, presence, names } = this.#sources;
@@ -125,7 +124,7 @@ export class Lists {
     this.#showMineWaiting(this.mineWaiting);
   }
 
-  /** Whoever is shown need not stay: others are wanted, or somebody was erased. */
+  /** Release the frozen row order, after a filter change or an erasure. */
   reset() {
     for (const name of LISTS) this.#lists[name].reset();
   }
@@ -139,7 +138,10 @@ export class Lists {
     setText(words, say("desk.mine_waiting", { count }));
   }
 
-  /** @param {string} name of somebody who is called as others are, too */
+  /**
+   * Whether another customer has the same display name.
+   * @param {string} name of the account
+   */
   isShared(name) {
     return (this.#namesakes.get(this.#sources.names.of(name)) ?? 0) > 1;
   }
@@ -153,25 +155,25 @@ export class Lists {
       .slice(0, MOST_NAMED);
   }
 
-  /** @param {string} name of whom to bring into sight, in the list that is open if they are in it */
+  /** @param {string} name account to scroll into view, if it is in the current list */
   reveal(name) {
     if (!this.shown.includes(name)) this.#filter.clear();
     this.#lists[this.#openName].reveal(name);
   }
 
-  /** Put the keyboard on the list that is open, where whoever is chosen stands. */
+  /** Focus the selected row of the current list. */
   focus() {
     this.#lists[this.#openName].focus();
   }
 
-  /** @returns {string[]} who waits for an answer of this agent or of anybody, the longest first */
+  /** @returns {string[]} customers waiting for this agent or any agent, longest wait first */
   get waiting() {
     return this.#waiting().waiting;
   }
 
   /**
-   * @param {string | null} current the conversation that is open
-   * @returns {string | null} who waits next after it, and is one's own or viewed by no colleague
+   * @param {string | null} current the open conversation
+   * @returns {string | null} the next waiting one that is this agent's or that no colleague views
    */
   nextWaiting(current) {
     const { waiting } = this;
@@ -187,7 +189,7 @@ export class Lists {
     return this.#sources.hints.of(name).filter(({ user }) => user !== name);
   }
 
-  /** @returns {number} how many of one's own customers wait */
+  /** @returns {number} the number of this agent's waiting customers */
   get mineWaiting() {
     return this.waiting.filter((name) => this.#isMine(name)).length;
   }
@@ -198,7 +200,7 @@ export class Lists {
     return team?.isMine(roster.marks(name).case) ?? false;
   }
 
-  /** Who waits, and how many others wait for colleagues who are here. */
+  /** Return the waiting customers, and how many more wait for available colleagues. */
   #waiting() {
     const { roster, team } = this.#sources;
     const since = (/** @type {string} */ name) => roster.marks(name).case?.waitingSince ?? "";
@@ -259,14 +261,14 @@ export class Lists {
 
   /**
    * @param {string} name
-   * @param {ListName} list where they are shown
+   * @param {ListName} list the list that shows the row
    * @returns {import("./people.js").Person}
    */
   #person(name, list) {
     const { roster, presence, names, hints, team, mentions } = this.#sources;
     const shownName = names.of(name);
     const { newest, lastTime, case: known } = roster.marks(name);
-    const mine = list === "waiting" ? say("case.is_mine") : ""; // among those of nobody
+    const mine = list === "waiting" ? say("case.is_mine") : ""; // as opposed to unassigned
     const whose = this.#isMine(name) ? mine : (team?.holderOf(known) ?? "");
     const looking = this.#colleaguesAt(name).filter((hint) => !hint.typing);
     const typing = hints.of(name).filter((hint) => hint.typing);
@@ -292,7 +294,7 @@ export class Lists {
 
   /** @param {import("../net/protocol.js").Message} message */
   #line({ sender, agent, msg }) {
-    const whole = msg.slice(0, MOST_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // no half an emoji
+    const whole = msg.slice(0, MOST_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // split surrogate
     const text = whole.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;

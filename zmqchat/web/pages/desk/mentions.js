@@ -1,9 +1,9 @@
 /**
- * Conversations that colleagues assigned to this agent or mentioned them in, until the agent opens
- * them, whoever else has read them.
+ * Conversations that colleagues assigned to this agent or mentioned them in. Each stays marked
+ * until this agent opens it, even if others have read it.
  *
- * A node lists those of the last week. This browser remembers the ids of the entries that were
- * opened, and nothing about customers.
+ * The node lists the last week's entries. The browser stores only the ids of opened entries, and no
+ * customer data.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Account} Account
@@ -31,7 +31,7 @@ export class Mentions {
   #key;
   /** @type {Map<string, CaseEntry[]>} by conversation, oldest first */
   #unopened = new Map();
-  #last = ""; // the conversation that is open, if it was one of them
+  #last = ""; // the open conversation, if it had a mention
   #isCurrent = false;
   #mark = byId("mentions", HTMLElement);
   #reading = new Reading(() => this.#read());
@@ -57,7 +57,7 @@ export class Mentions {
     watchActs(() => this.#see());
   }
 
-  /** There is a new connection: events may have been missed. */
+  /** Handle a new connection: events may have been missed. */
   connected() {
     this.#isCurrent = false;
   }
@@ -67,7 +67,7 @@ export class Mentions {
     if (!this.#isCurrent) await this.#reading.want();
   }
 
-  /** An entry was made that no event told of. */
+  /** Reload after a missed entry. */
   readAgain() {
     return this.#reading.want();
   }
@@ -88,13 +88,13 @@ export class Mentions {
     return true;
   }
 
-  /** What is on the screen is opened, if somebody is there to look at it. */
+  /** Mark the visible conversation as opened if the agent is active. */
   #see() {
     const shown = this.#shown();
     if (shown !== null && isInSight() && isAttended()) this.open(shown);
   }
 
-  /** @param {string} conversation that the agent looks at */
+  /** @param {string} conversation the one that the agent is viewing */
   open(conversation) {
     const entries = this.#unopened.get(conversation);
     if (conversation !== this.#last) this.#last = entries ? conversation : "";
@@ -106,7 +106,7 @@ export class Mentions {
 
   /**
    * @param {string} conversation
-   * @returns {string} display name of the colleague who waits for this agent to open it, or ""
+   * @returns {string} display name of the author of the latest unopened mention, or ""
    */
   from(conversation) {
     return this.#unopened.get(conversation)?.slice(-1)[0].agent ?? "";
@@ -114,21 +114,21 @@ export class Mentions {
 
   /**
    * @param {string} conversation
-   * @returns {boolean} whether it belongs in the agent's own list, whoever it is assigned to: until
-   *   the agent opens another one, or it is done
+   * @returns {boolean} whether it belongs in "mine" regardless of its assignee, which lasts until
+   *   the agent opens another conversation or it is closed
    */
   lists(conversation) {
     return this.#unopened.has(conversation) || conversation === this.#last;
   }
 
-  /** Mark the tab of the agent's own list while there are any. */
+  /** Show a badge on the "mine" tab while there are unopened mentions. */
   showCount() {
     const count = this.#unopened.size;
     this.#mark.hidden = count === 0;
     setText(/** @type {HTMLElement} */ (this.#mark.firstElementChild), say("desk.mentions", { count }));
   }
 
-  /** @param {string} conversation of somebody who was erased */
+  /** @param {string} conversation of an erased customer */
   forget(conversation) {
     this.#unopened.delete(conversation);
   }

@@ -1,12 +1,12 @@
 /**
- * Where an agent writes a note for colleagues. It has a field of its own, so that a note is never
- * sent to a customer by mistake.
+ * The form for internal notes. It has a separate field, so that a note is never sent to a customer
+ * by mistake.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  *
- * @typedef {{name: string, fitting: string[]}} Unclear a name that fits no colleague, or several
+ * @typedef {{name: string, fitting: string[]}} Unclear matches zero or several colleagues
  */
 
 import { Drafts, NOTES } from "../compose/drafts.js";
@@ -29,11 +29,11 @@ export class NoteForm {
   #field = byId("note-text", HTMLTextAreaElement);
   #name = "";
   #drafts;
-  /** @type {Set<string>} client ids of notes that no node has answered yet */
+  /** @type {Set<string>} client ids of unacknowledged notes */
   #unanswered = new Set();
 
   /**
-   * @param {string} user whose page this is
+   * @param {string} user the signed-in agent's account
    * @param {Api} api
    * @param {() => Colleague[]} colleagues
    * @param {(change: CaseChange) => void} changed
@@ -62,7 +62,7 @@ export class NoteForm {
     });
   }
 
-  /** @param {string} name of the conversation that is open */
+  /** @param {string} name of the open conversation */
   open(name) {
     this.#name = name;
     this.#field.value = this.#begun(name);
@@ -74,7 +74,7 @@ export class NoteForm {
     return name !== this.#name && this.#begun(name).trim() !== "";
   }
 
-  /** @param {string} conversation of somebody who was erased */
+  /** @param {string} conversation of an erased customer */
   forget(conversation) {
     this.#drafts.forget(conversation);
     if (conversation === this.#name) this.#field.value = "";
@@ -109,7 +109,7 @@ export class NoteForm {
   }
 
   /**
-   * Keep a note that could not be sent, before what was begun there since.
+   * Restore a note that could not be sent, in front of any newer draft.
    * @param {string} conversation
    * @param {string} msg
    */
@@ -137,7 +137,7 @@ export class NoteForm {
     this.#hint(say("note.added"), ...results.map(([words]) => words));
   }
 
-  /** Point out names that fit no colleague, or several, while the note can still be changed. */
+  /** Warn about unknown or ambiguous mentions while the note can still be edited. */
   #check() {
     const text = this.#field.value;
     const finished = text.replace(/[^\s@＠]+$/, ""); // the last word is being typed
@@ -154,8 +154,7 @@ export class NoteForm {
 }
 
 /**
- * Find out whom a note mentions: after an @ stands an account, a display name, or a first name that
- * no other colleague has.
+ * Find the mentions in a note: an @ followed by an account, a display name or a unique first name.
  * @template {{user: string, displayName: string}} Person
  * @param {string} msg
  * @param {Person[]} people the author's colleagues

@@ -1,6 +1,5 @@
 /**
- * Where the screen has no room for all of them, the desk shows its lists, the conversation, or what
- * is known of the customer.
+ * Switches between the lists, the conversation and the customer on screens too small for all three.
  *
  * @typedef {"list" | "chat" | "customer"} Pane
  */
@@ -13,13 +12,13 @@ export class Panes {
 
   /**
    * @param {HTMLElement} desk
-   * @param {object} buttons those that are needed on such a screen
+   * @param {object} buttons navigation on small screens
    * @param {HTMLButtonElement} buttons.back from the conversation to the lists
    * @param {HTMLButtonElement} buttons.details from the conversation to the customer
    * @param {HTMLButtonElement} buttons.close from there back to the conversation
    * @param {object} parts
-   * @param {() => void} parts.focusList put the keyboard on the list
-   * @param {() => void} parts.changed another one is shown
+   * @param {() => void} parts.focusList
+   * @param {() => void} parts.changed called when another pane is shown
    */
   constructor(desk, buttons, { focusList, changed }) {
     this.#desk = desk;
@@ -37,12 +36,12 @@ export class Panes {
     return history.state?.conversation ?? null;
   }
 
-  /** @param {string | null} conversation that is open from now on */
+  /** @param {string | null} conversation the open one, to restore after a reload */
   remember(conversation) {
     history.replaceState({ ...history.state, conversation, pane: this.#desk.dataset.pane }, "");
   }
 
-  /** Somebody was chosen. */
+  /** Show the selected conversation. */
   showChat() {
     this.#go("chat", this.#buttons.back);
   }
@@ -59,8 +58,8 @@ export class Panes {
 
   /**
    * @param {Pane} pane
-   * @param {HTMLButtonElement} button where the keyboard goes on, if it is there: what was pressed
-   *   is out of sight
+   * @param {HTMLButtonElement} button gets the focus if visible, since the pressed button is now
+   *   hidden
    */
   #go(pane, button) {
     this.#show(pane);

@@ -1,25 +1,24 @@
 /**
- * A list of people to choose from: who they are and whether they are online, what was said last and
- * when, and how much of it is unread.
+ * A selectable list of customers with name, presence, latest message and unread count.
  *
  * @typedef {object} Person
  * @property {string} name of the account
  * @property {string} shownName
- * @property {boolean} isShared whether somebody else has the same name
+ * @property {boolean} isShared whether another customer has the same display name
  * @property {"online" | "unknown" | "offline"} presence
  * @property {number} unread
  * @property {boolean} selected
- * @property {string} line what was said last
- * @property {boolean} isFile whether a file came with it
- * @property {string} time of it, ISO 8601, "" for none
- * @property {string} waitingSince ISO 8601, "" if they wait for no answer
+ * @property {string} line preview of the latest message
+ * @property {boolean} isFile whether it has an attachment
+ * @property {string} time of that message, ISO 8601, "" for none
+ * @property {string} waitingSince ISO 8601, "" if not waiting
  * @property {boolean} isDone
  * @property {boolean} isUrgent
- * @property {string} whose this conversation is, or who looks at it, in words, "" for nobody
+ * @property {string} whose label for the assignee or the viewing colleagues, "" for none
  * @property {string} from name of the colleague who assigned it to this agent or mentioned them
  *   there, "" once the agent has opened it
- * @property {boolean} hasDraft whether an answer was begun
- * @property {string} doing who types there just now, in words
+ * @property {boolean} hasDraft whether a reply is drafted
+ * @property {string} doing text of the typing indicator
  */
 
 import { showMoment, waited } from "./relative-time.js";
@@ -31,7 +30,7 @@ import { SteadyOrder } from "./stable-order.js";
 import { say } from "../i18n.js";
 
 const MOST_COUNTED = 99;
-const LONG_WAIT_MS = 10 * 60_000; // what nobody should have to wait
+const LONG_WAIT_MS = 10 * 60_000; // longer waits are highlighted
 
 export class PeopleList {
   #rolling;
@@ -44,8 +43,8 @@ export class PeopleList {
    * @param {object} parts
    * @param {(name: string) => Person} parts.personOf
    * @param {(name: string, byPointer: boolean) => void} parts.onSelect
-   * @param {() => void} parts.onMore more of them are wanted
-   * @param {() => void} parts.onFree the list may be put in order
+   * @param {() => void} parts.onMore loads more rows
+   * @param {() => void} parts.onFree called when rows may be reordered again
    */
   constructor(panel, { personOf, onSelect, onMore, onFree }) {
     const list = make("ul", "people");
@@ -67,24 +66,24 @@ export class PeopleList {
    * @param {string[]} names in order
    * @param {object} how
    * @param {string | null} how.selected
-   * @param {string} how.foot said below them
+   * @param {string} how.foot text below the rows
    * @param {boolean} how.hasMore whether there are more than these
    */
   show(names, { selected, foot, hasMore }) {
     const shown = this.#order.of(names);
     this.#rolling.show(shown, selected);
-    const isEmptySoon = names.length === 0 && shown.length > 0; // what is said then is not true yet
+    const isEmptySoon = names.length === 0 && shown.length > 0; // frozen rows are still visible
     setText(this.#foot, isEmptySoon ? "" : foot);
     setText(this.#more, say("people.more"));
     this.#more.hidden = !hasMore;
   }
 
-  /** @param {string} name of whom to bring into sight */
+  /** @param {string} name account to scroll into view */
   reveal(name) {
     this.#rolling.reveal(name);
   }
 
-  /** Whoever is shown need not stay, whatever points at them. */
+  /** Release the frozen row order, even under the pointer. */
   reset() {
     this.#order.reset();
   }

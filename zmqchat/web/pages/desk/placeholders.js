@@ -6,7 +6,7 @@
  */
 
 const PLACEHOLDER = /[{｛]+\s*(name|agent)\s*[}｝]+/giu;
-const GENERATED = /^\p{L}+ ?\d{4,6}$/u; // "Visitor 469315", as customer.js names people in any language
+const GENERATED = /^\p{L}+ ?\d{4,6}$/u; // a generated name such as "Visitor 469315"
 
 /** At the start of a line, with the adjective before it, and the punctuation that follows. */
 const FIRST =

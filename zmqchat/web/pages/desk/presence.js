@@ -1,13 +1,13 @@
 /**
- * Who is online, from one node's numbered changes.
+ * Tracks who is online, from one node's versioned changes.
  *
- * Another node, or a change that does not follow the last one, means: read that node's whole list
- * again. Changes that come meanwhile are kept and applied on top, so the result is the node's own.
+ * The full list is reloaded after a switch of nodes or a version gap. Changes that arrive during
+ * the load are buffered and applied on top, so the result matches the node's list.
  *
  * @typedef {import("../net/protocol.js").PresenceChange} PresenceChange
  *
  * @typedef {object} OnlineList
- * @property {string[]} names of all who are not offline
+ * @property {string[]} names all accounts that are not offline
  * @property {string[]} unknown those of them whose node may be dead
  * @property {import("../net/protocol.js").Names} displayNames
  * @property {number} listVersion
@@ -16,7 +16,7 @@
 import { Reading } from "../net/coalesced-load.js";
 
 export class Presence {
-  /** Names by what is known of them: "online", or "unknown" where their node may be dead. */
+  /** Status by account: "online", or "unknown" if its node may be down. */
   people = /** @type {Map<string, "online" | "unknown">} */ (new Map());
   known = false; // whether a list was ever read
   #node = "";
@@ -31,7 +31,7 @@ export class Presence {
 
   /**
    * @param {(node: string) => Promise<OnlineList>} readList
-   * @param {import("../ui/display-names.js").DisplayNames} names learns what it is told
+   * @param {import("../ui/display-names.js").DisplayNames} names receives display names
    * @param {() => void} changed
    */
   constructor(readList, names, changed) {
@@ -41,7 +41,7 @@ export class Presence {
   }
 
   /**
-   * There is a connection to a node: its list counts from now on.
+   * Follow the list of the newly connected node.
    * @param {string} node
    */
   follow(node) {
@@ -49,7 +49,7 @@ export class Presence {
     return this.#readAgain([]);
   }
 
-  /** Somebody may have gone of whom no change tells: read the list again. */
+  /** Reload the list, when a user may have been removed without an event. */
   readAgain() {
     return this.#readAgain([]);
   }
@@ -67,7 +67,7 @@ export class Presence {
     }
   }
 
-  /** @param {string} name of somebody who was erased */
+  /** @param {string} name of an erased customer */
   forget(name) {
     this.people.delete(name);
   }
@@ -82,7 +82,7 @@ export class Presence {
   async #read() {
     const node = this.#node;
     const { names, unknown, displayNames, listVersion } = await this.#readList(node);
-    if (node !== this.#node) return; // the page moved on; another reading follows
+    if (node !== this.#node) return; // switched nodes; another load follows
     this.#names.learn(displayNames);
     this.people = new Map(names.map((name) => [name, "online"]));
     for (const name of unknown) this.people.set(name, "unknown");

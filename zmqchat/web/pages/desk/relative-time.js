@@ -1,6 +1,4 @@
-/**
- * How long ago something was, in the shortest words.
- */
+/** Formats times as short relative labels. */
 
 import { formatted, say } from "../i18n.js";
 
@@ -18,7 +16,7 @@ const dayAndTime = formatted({ dateStyle: "medium", timeStyle: "short" });
  * @param {number} [now] milliseconds since 1970
  */
 export function ago(moment, now = Date.now()) {
-  const passedMs = now - moment.getTime(); // less than nothing where clocks differ
+  const passedMs = now - moment.getTime(); // negative with clock skew
   if (passedMs < MINUTE_MS) return say("ago.now");
   if (passedMs < HOUR_MS) return say("ago.minutes", { count: Math.floor(passedMs / MINUTE_MS) });
   if (passedMs < DAY_MS) return say("ago.hours", { count: Math.floor(passedMs / HOUR_MS) });
@@ -51,7 +49,7 @@ export function inFull(moment) {
   return dayAndTime(moment);
 }
 
-/** @param {() => void} update called whenever such words may have become wrong */
+/** @param {() => void} update called periodically to refresh relative times */
 export function watchTime(update) {
   setInterval(update, UPDATED_MS);
 }

@@ -1,6 +1,6 @@
 /**
- * Saved replies: a slash in the empty box lists them, what follows it filters them, and the chosen
- * one takes its place, in the language in which the customer wrote last.
+ * The saved replies picker. A slash in the empty composer opens it, and further text filters it.
+ * The chosen reply is inserted in the language of the customer's latest message.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Reply} Reply
@@ -15,7 +15,7 @@ import { filledIn } from "./placeholders.js";
 import { editReplies } from "./reply-editor.js";
 
 const CHINESE = /\p{Script=Han}/u;
-const SLASH = /^[/／、]/; // the key writes each of them, by keyboard and input method
+const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
 
 export class Replies {
   #api;
@@ -37,9 +37,9 @@ export class Replies {
    * @param {Api} api
    * @param {HTMLTextAreaElement} field
    * @param {object} parts
-   * @param {(text: string) => void} parts.put a text into the box
-   * @param {() => {name: string, agent: string}} parts.names to be filled in
-   * @param {() => string} parts.heard what the customer wrote last
+   * @param {(text: string) => void} parts.put sets the composer's text
+   * @param {() => {name: string, agent: string}} parts.names placeholder values
+   * @param {() => string} parts.heard returns the customer's latest message
    */
   constructor(api, field, { put, names, heard }) {
     this.#api = api;
@@ -61,7 +61,7 @@ export class Replies {
   async edit() {
     await editReplies(this.#api);
     this.#field.focus();
-    this.#field.setSelectionRange(0, 0); // the dialog took it along, and nothing could be typed
+    this.#field.setSelectionRange(0, 0); // the dialog took the caret, which blocks typing
   }
 
   async #onInput() {
@@ -124,7 +124,7 @@ export class Replies {
     if (this.#isComposing(event)) return;
     if (this.#isReading && event.key === "Enter" && this.#all.length === 0) {
       event.preventDefault();
-      return event.stopImmediatePropagation(); // what was typed is no answer
+      return event.stopImmediatePropagation(); // do not send the filter text
     }
     if (this.#list.hidden) return;
     const count = this.#found.length + 1;

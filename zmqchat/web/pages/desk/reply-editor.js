@@ -1,5 +1,5 @@
 /**
- * A dialog in which saved replies are made, changed and deleted.
+ * The dialog for creating, editing and deleting saved replies.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Reply} Reply
@@ -51,7 +51,7 @@ export async function editReplies(api) {
   let replies = [];
   let shown = NEW;
 
-  /** Whether the fields have what is saved, or the user gives up what they wrote. */
+  /** Whether there are no unsaved changes, or the user agrees to discard them. */
   const mayLeave = async () => {
     const written = [name.value, en.value, zh.value];
     const isSaved = [shown.name, shown.en, shown.zh].every((text, at) => text === written[at]);
@@ -91,7 +91,7 @@ export async function editReplies(api) {
   close.addEventListener("click", leave);
   dialog.addEventListener("keydown", (event) => {
     if (event.key !== "Escape" || event.isComposing) return;
-    event.preventDefault(); // a browser lets a page stop only the first of several Escapes
+    event.preventDefault(); // "cancel" can be prevented only for the first Escape
     leave();
   });
   dialog.addEventListener("cancel", (event) => {
@@ -117,7 +117,7 @@ export async function editReplies(api) {
     });
   });
   document.body.append(dialog);
-  await attempt(async () => {}); // what is there, before anybody types
+  await attempt(async () => {}); // load the replies before the user types
   dialog.showModal();
   name.focus();
   await new Promise((resolve) => dialog.addEventListener("close", resolve));

@@ -1,10 +1,9 @@
 /**
- * Everybody who ever wrote, what was written last, and how far the desk has read: watermarks only.
+ * A summary of every conversation: its latest message, its case and the desk's read watermark.
  *
- * Knows nothing of who is online. Numbers are merged by max, so a list that was read before an
- * event and arrives after it does no harm, and two desks come to the same numbers. Who is not in a
- * whole list, and was not heard of while it was read, is gone; and of a list that is read anew
- * nothing older stays.
+ * Presence is tracked elsewhere. Counters are merged by maximum, so a stale list that arrives after
+ * an event does no harm, and all desks converge. A conversation is removed if neither a full load
+ * nor an event during that load includes it.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  * @typedef {import("../net/protocol.js").Head} Head
@@ -13,11 +12,11 @@
  *
  * @typedef {object} Marks
  * @property {number} lastSeq
- * @property {number | null} deskReadSeq null until a list or a mark tells
+ * @property {number | null} deskReadSeq null until a list or a read marker provides it
  * @property {string} lastTime ISO 8601
- * @property {Message | null} newest the newest message that is known
- * @property {number} newestOf the `lastSeq` of which it was the newest
- * @property {Case | null} case null until it is told
+ * @property {Message | null} newest the newest known message
+ * @property {number} newestOf the `lastSeq` at which it was the newest
+ * @property {Case | null} case null until known
  */
 
 /** @type {Readonly<Marks>} */
@@ -33,15 +32,15 @@ const NOTHING = Object.freeze({
 export class Roster {
   /** @type {Map<string, Marks>} */
   #marks = new Map();
-  /** @type {Map<string, Marks> | null} what was heard of since a reading began */
+  /** @type {Map<string, Marks> | null} everything received since the full load began */
   #heard = null;
   #anew = false;
   /** @type {string[] | null} */
   #sorted = null;
 
   /**
-   * The whole list is going to be read, from its beginning.
-   * @param {boolean} [anew] what is known so far may be wrong, and not only old
+   * Start a full load.
+   * @param {boolean} [anew] discard the current data, which may be wrong rather than stale
    */
   beginReading(anew = false) {
     this.#heard = new Map();
@@ -49,8 +48,8 @@ export class Roster {
   }
 
   /**
-   * The whole list was read.
-   * @returns {string[]} those who are gone
+   * Finish a full load.
+   * @returns {string[]} the removed conversations
    */
   endReading() {
     const [known, heard] = [this.#marks, this.#heard ?? this.#marks];
@@ -62,7 +61,7 @@ export class Roster {
     return gone;
   }
 
-  /** @param {string} name of somebody who was erased */
+  /** @param {string} name of an erased customer */
   forget(name) {
     this.#marks.delete(name);
     this.#heard?.delete(name);
@@ -82,7 +81,7 @@ export class Roster {
   /** @param {ChangedHead} head */
   changed(head) {
     const { conversation, seq, deskRead, updatedAt } = head;
-    // Acts of agents change it as well, and are no message.
+    // Case actions also change `updatedAt`, but are not messages.
     const lastTime = seq > this.marks(conversation).lastSeq ? updatedAt : "";
     const marks = { lastSeq: seq, deskReadSeq: deskRead, lastTime, case: head.case };
     this.#raise(conversation, marks);
@@ -135,13 +134,13 @@ export class Roster {
     return Math.max(0, lastSeq - deskReadSeq);
   }
 
-  /** Whether there is somebody of whom only a list could tell what is missing here. */
+  /** Whether any conversation lacks data that only the list provides. */
   get hasGaps() {
     const marks = [...this.#marks.values()];
     return marks.some((one) => one.deskReadSeq === null || one.newestOf < one.lastSeq);
   }
 
-  /** @returns {string[]} whoever wrote or was written to last first */
+  /** @returns {string[]} sorted by latest message, newest first */
   get names() {
     this.#sorted ??= [...this.#marks]
       .sort(([, left], [, right]) => compare(right.lastTime, left.lastTime))
@@ -161,7 +160,7 @@ export class Roster {
 }
 
 /**
- * Whoever answers has read what was there, and the answer itself is news to nobody at the desk.
+ * Whether an agent sent the message. A reply marks itself and all earlier messages as read.
  * @param {Message} message
  */
 function isByDesk({ receiver, conversation }) {

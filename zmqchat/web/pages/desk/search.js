@@ -1,5 +1,5 @@
 /**
- * Searches all messages and customers, and shows what is found in place of the lists.
+ * Searches all messages and customers, and shows the results in place of the lists.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").FoundCustomer} FoundCustomer
@@ -35,12 +35,12 @@ export class Search {
   #list = byId("found-list", HTMLElement);
   #more = byId("found-more", HTMLButtonElement);
   #asked = "";
-  #attempt = 0; // which answer is waited for
+  #attempt = 0; // identifies the latest request
   #count = 0;
   #isComplete = true;
   /** @type {string | null} */
   #next = null;
-  /** @type {unknown} what went wrong, null if nothing did */
+  /** @type {unknown} the last error, or null */
   #failure = null;
 
   /**
@@ -48,7 +48,7 @@ export class Search {
    * @param {Api} parts.api
    * @param {DisplayNames} parts.names
    * @param {(conversation: string, seq: number) => void} parts.onJump
-   * @param {(text: string) => string[]} parts.named whose name has a text in it
+   * @param {(text: string) => string[]} parts.named finds accounts by display name
    */
   constructor({ api, names, onJump, named }) {
     this.#api = api;
@@ -77,7 +77,7 @@ export class Search {
     this.#field.select();
   }
 
-  /** @param {string} conversation of somebody who was erased */
+  /** @param {string} conversation of an erased customer */
   forget(conversation) {
     for (const item of this.#list.querySelectorAll("li")) {
       const button = item.querySelector("button");
@@ -131,14 +131,14 @@ export class Search {
       this.#isComplete = page.complete;
     } catch (error) {
       if (attempt !== this.#attempt) return;
-      failureWords(error); // throws on what is no failure of a question
+      failureWords(error); // rethrows anything but a request error
       this.#failure = error;
     }
     this.#result.setAttribute("aria-busy", "false");
     this.#say();
   }
 
-  /** Say what was found, or what is wrong. */
+  /** Show the result count or the error. */
   #say() {
     if (this.#result.hidden || this.#result.ariaBusy === "true") return;
     const count = this.#count;
@@ -154,7 +154,7 @@ export class Search {
   }
 
   /**
-   * Add the customers that the server knows beside those that were found here.
+   * Add the customers that the server found to the local matches.
    * @param {FoundCustomer[]} customers
    */
   #showCustomers(customers) {
@@ -165,7 +165,7 @@ export class Search {
 
   /**
    * @param {string} name of a customer
-   * @param {string} detail by which agents tell namesakes apart
+   * @param {string} detail distinguishes customers with the same name
    */
   #person(name, detail) {
     const shown = make("span", "first", make("bdi", "name", this.#names.of(name)));

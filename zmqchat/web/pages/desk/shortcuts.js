@@ -1,9 +1,9 @@
 /**
- * Keys that lead somewhere, from wherever the keyboard is. They can be switched off: who speaks to
- * their computer, or whose hand is not sure, hits keys that they do not mean.
+ * Global keyboard shortcuts.
  *
- * Letters are told by their place on the keyboard, since Alt and another alphabet change what they
- * write; the question mark is what it writes, and counts outside of fields only.
+ * They can be disabled, because users with speech input or motor impairments may trigger them by
+ * accident. Letters are matched by physical key, since Alt and other layouts change the character.
+ * The question mark is matched by character, and only outside input fields.
  *
  * @typedef {"next" | "previous" | "waiting" | "take" | "done" | "note" | "search" | "help"} Action
  */
@@ -27,7 +27,7 @@ const ACTIONS = Object.freeze({
 
 const FIELDS = ["input", "textarea", "select", "[contenteditable]"].join();
 
-/** @type {() => [string[], string][]} what the overlay lists: keys, and what they do */
+/** @type {() => [string[], string][]} rows of the help dialog: keys and description */
 const HELP = () => [
   [["Alt", "J"], say("shortcuts.next")],
   [["Alt", "K"], say("shortcuts.previous")],

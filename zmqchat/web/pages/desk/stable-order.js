@@ -1,9 +1,9 @@
 /**
- * Keeps rows from being moved away under the hand that is about to press one: while a pointer is on
- * them they stay where they are, and whoever comes stands below them.
+ * Freezes the row order while the pointer is over a list, so that a row does not move just before a
+ * click. New rows are appended.
  */
 
-const HELD_MS = 60_000; // after the last move or key: nobody is there any more
+const HELD_MS = 60_000; // idle time after which the order is released
 
 export class SteadyOrder {
   #heldUntil = -Infinity;
@@ -15,8 +15,8 @@ export class SteadyOrder {
   #order = [];
 
   /**
-   * @param {HTMLElement} panel where the pointer may be
-   * @param {() => void} onFree the rows may move again
+   * @param {HTMLElement} panel the element to watch
+   * @param {() => void} onFree called when rows may move again
    */
   constructor(panel, onFree) {
     this.#onFree = onFree;
@@ -25,12 +25,12 @@ export class SteadyOrder {
       if (this.#isMouseOver) this.#hold(HELD_MS);
     });
     document.addEventListener("keydown", () => {
-      if (this.#isMouseOver) this.#hold(HELD_MS); // it rests there while an answer is written
+      if (this.#isMouseOver) this.#hold(HELD_MS); // the mouse rests there during typing
     });
     panel.addEventListener("pointerdown", () => this.#hold(Infinity));
     for (const name of /** @type {const} */ (["pointerup", "pointercancel"])) {
       panel.addEventListener(name, ({ pointerType }) => {
-        // What a finger pressed is told of after this, and then they may move.
+        // The click of a tap fires after this event; only then may rows move.
         this.#hold(pointerType === "mouse" ? HELD_MS : 0);
       });
     }
@@ -41,8 +41,8 @@ export class SteadyOrder {
   }
 
   /**
-   * @param {string[]} keys in the order that is right
-   * @returns {string[]} in the order to be shown
+   * @param {string[]} keys in sorted order
+   * @returns {string[]} in display order
    */
   of(keys) {
     if (this.#order.length === 0 || performance.now() >= this.#heldUntil) {
@@ -54,7 +54,7 @@ export class SteadyOrder {
     return this.#order;
   }
 
-  /** What is shown must not stay: another list was asked for, or somebody was erased. */
+  /** Release the frozen order, after a filter change or an erasure. */
   reset() {
     clearTimeout(this.#timer);
     this.#heldUntil = -Infinity;

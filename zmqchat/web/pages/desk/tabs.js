@@ -1,6 +1,4 @@
-/**
- * Tabs as a keyboard and a screen reader expect them: one is in the tab order, arrows move.
- */
+/** Accessible tabs: one is in the tab order, and arrow keys move between them. */
 
 /** @type {Readonly<Record<string, (at: number, count: number) => number>>} */
 const MOVES = Object.freeze({
@@ -11,12 +9,12 @@ const MOVES = Object.freeze({
 });
 
 /**
- * Bring a tab list to life; each tab names its panel by `aria-controls`.
+ * Set up a tab list; each tab names its panel in `aria-controls`.
  * @param {HTMLElement} tabList
  */
 export function activateTabs(tabList) {
   const tabs = /** @type {HTMLElement[]} */ ([...tabList.querySelectorAll("[role=tab]")]);
-  const before = tabs.find((tab) => tab.id === history.state?.tab); // the page was loaded again
+  const before = tabs.find((tab) => tab.id === history.state?.tab); // restored after a reload
   if (before && !before.hidden) select(tabs, before);
   tabList.addEventListener("click", (event) => {
     const clicked = /** @type {HTMLElement} */ (event.target).closest("[role=tab]");
@@ -35,7 +33,7 @@ export function activateTabs(tabList) {
 }
 
 /**
- * Select a tab; its list gets a `change` event if it was another one before.
+ * Select a tab, and fire `change` on the tab list if the selection changed.
  * @param {HTMLElement[]} tabs
  * @param {HTMLElement} chosen
  */

@@ -1,8 +1,8 @@
 /**
- * The colleagues: who works at the desk, who of them is here, and whose a conversation is.
+ * The agent's colleagues, their availability and their assignments.
  *
- * A conversation is its agent's while they are here. Whoever has been gone for two minutes leaves
- * theirs to everybody; a node tells when that is.
+ * A conversation is reserved for its assignee while they are available. After two minutes of
+ * absence, as reported by the node, any agent may take it.
  *
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  * @typedef {import("../net/protocol.js").Case} Case
@@ -15,7 +15,7 @@ export class Team {
   #colleagues = new Map();
   /** @type {Set<string>} */
   #here = new Set();
-  /** @type {Set<string>} who is here, or has gone a moment ago */
+  /** @type {Set<string>} agents who are available or left only recently */
   #keeping = new Set();
   #own;
   #names;
@@ -23,8 +23,8 @@ export class Team {
   #changed;
 
   /**
-   * @param {string} own account of the agent whose page this is
-   * @param {import("../ui/display-names.js").DisplayNames} names learn which are those of bots
+   * @param {string} own the signed-in agent's account
+   * @param {import("../ui/display-names.js").DisplayNames} names receives the names of bots
    * @param {() => Promise<Colleague[]>} read
    * @param {() => void} changed
    */
@@ -35,7 +35,7 @@ export class Team {
     this.#changed = changed;
   }
 
-  /** @returns {Colleague[]} all but oneself and bots, those who are here first */
+  /** @returns {Colleague[]} all except this agent and bots, available ones first */
   get others() {
     return [...this.#colleagues.values()]
       .filter(({ user, role }) => user !== this.#own && role !== "bot")
@@ -44,8 +44,8 @@ export class Team {
   }
 
   /**
-   * @param {string[]} here accounts
-   * @param {string[]} gone those who went a moment ago, and keep what is theirs
+   * @param {string[]} here accounts of the available agents
+   * @param {string[]} gone agents who left recently and still hold their conversations
    */
   async tell(here, gone) {
     this.#here = new Set(here);
@@ -75,7 +75,7 @@ export class Team {
 
   /**
    * @param {Case | null} known
-   * @returns {string | null} the colleague whose it is, null if everybody may take it
+   * @returns {string | null} the colleague it is reserved for, null if this agent may take it
    */
   colleagueOf(known) {
     const assignee = known?.assignee ?? null;
@@ -84,7 +84,7 @@ export class Team {
 
   /**
    * @param {Case | null} known
-   * @returns {string} the name of the colleague who has it, here or away, "" if nobody else does
+   * @returns {string} the name of the assigned colleague, available or away; "" if there is none
    */
   holderOf(known) {
     const assignee = known?.assignee ?? "";

@@ -1,15 +1,14 @@
 /**
- * A long list of which only the rows in sight are in the document, each at its place.
+ * A virtual list: only the visible rows are in the document, positioned absolutely.
  *
- * One row is in the tab order, and arrows move from it; that row is always there, wherever the list
- * is scrolled to, so that the keyboard never loses its place. What is in sight holds still while
- * rows above it come and go.
+ * One row is in the tab order, and arrow keys move from it. That row is always rendered, so that
+ * scrolling never loses the focus. Visible rows stay put when rows above are added or removed.
  */
 
 import { KeyedChildren } from "../ui/keyed-list.js";
 
-const ROW_REM = 4.25; // the height of a row, as people.css has it
-const SPARE_ROWS = 6; // beyond each edge, for who scrolls on
+const ROW_REM = 4.25; // row height, as in people.css
+const SPARE_ROWS = 6; // rendered beyond each edge for smooth scrolling
 
 /** @type {Readonly<Record<string, (at: number, page: number) => number>>} */
 const MOVES = Object.freeze({
@@ -30,7 +29,7 @@ export class RollingList {
   /** @type {Map<string, number>} */
   #places = new Map();
   #current = ""; // key of the row that is in the tab order
-  #range = ""; // which places are drawn
+  #range = ""; // the rendered index range
   /** @type {string[]} */
   #drawn = [];
 
@@ -61,7 +60,7 @@ export class RollingList {
 
   /**
    * @param {string[]} keys of all rows, in order
-   * @param {string | null} chosen the row that the keyboard comes to first
+   * @param {string | null} chosen the row that gets the focus first
    */
   show(keys, chosen) {
     const wasHere = this.#list.contains(document.activeElement);
@@ -77,7 +76,7 @@ export class RollingList {
     if (wasHere && !this.#list.contains(document.activeElement)) this.#focus();
   }
 
-  /** @param {string} key of the row to bring into sight */
+  /** @param {string} key of the row to scroll into view */
   reveal(key) {
     const place = this.#places.get(key);
     if (place === undefined || this.#panel.clientHeight === 0) return;
@@ -90,7 +89,7 @@ export class RollingList {
     this.#draw();
   }
 
-  /** Put the keyboard on the row that is in the tab order. */
+  /** Focus the row that is in the tab order. */
   focus() {
     this.reveal(this.#current);
     this.#focus();
@@ -142,19 +141,19 @@ export class RollingList {
     this.#rows.show(keys);
   }
 
-  /** Nothing is in sight: whoever has a row keeps it, if they are still in the list. */
+  /** While the list is hidden, only remove the rows that are no longer in it. */
   #keepOnly() {
     this.#drawn = this.#drawn.filter((key) => this.#places.has(key));
     this.#rows.show(this.#drawn);
   }
 
   /**
-   * Let rows that are out of sight stand for those that come into it: to make one takes a while.
+   * Reuse rows that left the viewport for those that enter it: creating a row is slow.
    * @param {string[]} keys
    */
   #useAgain(keys) {
     const [drawn, wanted] = [new Set(this.#drawn), new Set(keys)];
-    const focused = document.activeElement; // a row that took the keyboard along would mislead it
+    const focused = document.activeElement; // reusing its row would move the focus to another key
     const free = this.#drawn.filter(
       (key) => !wanted.has(key) && !this.#rows.child(key)?.contains(focused),
     );
@@ -165,7 +164,7 @@ export class RollingList {
     this.#drawn = keys;
   }
 
-  /** @returns {[number, number]} the first place to be drawn, and the one after the last */
+  /** @returns {[number, number]} the index range to render, end exclusive */
   #placesInSight() {
     const { scrollTop, clientHeight } = this.#panel;
     if (clientHeight === 0) return [0, 0];
@@ -190,7 +189,8 @@ export class RollingList {
   }
 
   /**
-   * How far most of what is in sight moves; one row that goes to the top takes nobody along.
+   * Return the offset by which most visible rows move, so that one row jumping to the top does not
+   * scroll the list.
    * @param {string[]} keys the new order
    */
   #shiftTo(keys) {

@@ -1,8 +1,8 @@
 /**
- * Everything the pages say, in English.
+ * English texts of the pages.
  *
- * `{name}` is filled in; a phrase that depends on a number has a form for each plural of the
- * language, chosen by `{count}`. The other languages have exactly the same keys.
+ * `{name}` is a placeholder. A phrase that depends on a number has one form per plural category,
+ * selected by `{count}`. All languages have exactly the same keys.
  */
 
 export const phrases = Object.freeze({
@@ -478,7 +478,7 @@ export const phrases = Object.freeze({
   "no_site.title": "No chat here",
   "no_site.text": "There is no chat for a site of this name.",
 
-  // What a node refuses, by the code of the error.
+  // Server errors, by error code.
   "refused.bad_json": "the server did not understand it",
   "refused.bad_event": "the server did not understand it",
   "refused.unknown_key": "the server did not understand it",

@@ -1,5 +1,5 @@
 /**
- * Everything the pages say, in Chinese.
+ * Chinese texts of the pages.
  *
  * @type {Readonly<Record<keyof typeof import("./en.js").phrases, import("../i18n.js").Phrase>>}
  */

@@ -1,11 +1,9 @@
-/**
- * What is announced to everybody: it stays over the page until somebody closes it.
- */
+/** Shows announcements on top of the page until the user closes them. */
 
 import { byId, make } from "./dom.js";
 import { say } from "../i18n.js";
 
-/** @type {Set<number>} a page that has moved to another node may be told again */
+/** @type {Set<number>} one may arrive again after a failover to another node */
 const told = new Set();
 
 /** @param {import("../net/protocol.js").Announcement} announcement */
@@ -14,7 +12,7 @@ export function showAnnouncement({ id, msg }) {
   told.add(id);
   const close = make("button", "quiet", "×");
   close.type = "button";
-  close.dataset.wordsLabel = "announcement.close"; // in whatever language is chosen later
+  close.dataset.wordsLabel = "announcement.close"; // follows later language changes
   close.setAttribute("aria-label", say("announcement.close"));
   const notice = make("div", "announcement", make("p", "", msg), close);
   close.addEventListener("click", () => notice.remove());

@@ -1,7 +1,4 @@
-/**
- * What stands for somebody beside their name: a letter on a colour of their account, or the logo
- * for the desk.
- */
+/** Avatars: an initial on a colour derived from the account, or the logo for the desk. */
 
 import { make, setText } from "./dom.js";
 
@@ -9,7 +6,7 @@ const HUES = 6;
 
 export function makeFace() {
   const face = make("span", "avatar");
-  face.setAttribute("aria-hidden", "true"); // the name stands beside it
+  face.setAttribute("aria-hidden", "true"); // the name is shown next to it
   return face;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Small drawings: a line that moves, and who is connected with whom. They say nothing that does not
- * stand beside them in words.
- */
+/** Small SVG charts: a line chart and a network graph. Their data is also shown as text. */
 
 const SVG = "http://www.w3.org/2000/svg";
 const WIDTH = 300;
@@ -32,9 +29,9 @@ function shape(tag, attributes, ...children) {
 }
 
 /**
- * Draw the newest values, which come in at the right.
+ * Draw a time series, with the newest value on the right.
  * @param {number[]} values
- * @param {number} most how many fit
+ * @param {number} most number of values that fit
  */
 export function lineChart(values, most) {
   const highest = Math.max(...values, 0) || 1;

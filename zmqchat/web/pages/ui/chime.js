@@ -1,6 +1,4 @@
-/**
- * A short sound, made here. Browsers let a page sound only after somebody touched it.
- */
+/** A short synthesized sound. Browsers allow audio only after a user gesture. */
 
 const NOTES_HZ = [880, 1174.7];
 const NOTE_S = 0.12;
@@ -33,8 +31,8 @@ export function chime() {
 }
 
 function wake() {
-  const { userActivation } = /** @type {any} */ (navigator); // which not every browser has
+  const { userActivation } = /** @type {any} */ (navigator); // missing in some browsers
   if (userActivation?.isActive === false) return; // Escape and the like do not count
   context ??= new AudioContext();
-  if (!canChime()) context.resume(); // an iPhone says "interrupted" after another app was in front
+  if (!canChime()) context.resume(); // iOS reports "interrupted" after an app switch
 }

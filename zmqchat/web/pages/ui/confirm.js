@@ -1,13 +1,10 @@
-/**
- * A question that is to be answered before anything else, in a dialog of the page: a browser shows
- * none of its own to frames of other sites.
- */
+/** A modal confirmation dialog. Browsers block the native `confirm()` in cross-origin frames. */
 
 import { make } from "./dom.js";
 
 /**
  * @param {string} text
- * @param {{yes: string, no: string}} answers what the buttons say
+ * @param {{yes: string, no: string}} answers button labels
  * @returns {Promise<boolean>} false also for Escape
  */
 export function isConfirmed(text, { yes, no }) {

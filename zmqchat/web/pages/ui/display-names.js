@@ -1,6 +1,5 @@
 /**
- * What accounts want to be called. Two may have chosen the same name: what tells them apart is
- * the account.
+ * Display names by account. Unlike account names, they are not unique.
  *
  * @typedef {import("../net/protocol.js").Names} Names
  */
@@ -10,7 +9,7 @@ import { say } from "../i18n.js";
 export class DisplayNames {
   /** @type {Map<string, string>} */
   #names = new Map();
-  /** @type {string[]} what bots are called */
+  /** @type {string[]} display names of bots */
   #bots = [];
   /** @type {(() => void)[]} */
   #watchers = [];
@@ -27,7 +26,7 @@ export class DisplayNames {
     if (fresh.length > 0) for (const changed of this.#watchers) changed();
   }
 
-  /** @param {string[]} names what bots are called, all of them */
+  /** @param {string[]} names display names of all bots */
   learnBots(names) {
     if (names.join("\n") === this.#bots.join("\n")) return;
     this.#bots = names;
@@ -35,8 +34,8 @@ export class DisplayNames {
   }
 
   /**
-   * @param {string} shownName of somebody at the desk
-   * @returns {string} the same, and whether it is a bot, where that is known
+   * @param {string} shownName of an agent
+   * @returns {string} the name, with a label if it belongs to a known bot
    */
   ofAgent(shownName) {
     return this.#bots.includes(shownName) ? say("desk.bot", { name: shownName }) : shownName;
@@ -44,7 +43,7 @@ export class DisplayNames {
 
   /**
    * @param {string} account
-   * @returns {string} the account's own name where no other is known
+   * @returns {string} the display name, or the account name if none is known
    */
   of(account) {
     return this.#names.get(account) ?? account;
@@ -55,7 +54,7 @@ export class DisplayNames {
     return this.#names.has(account);
   }
 
-  /** @param {string} account of somebody who was erased */
+  /** @param {string} account of an erased customer */
   forget(account) {
     this.#names.delete(account);
   }

@@ -1,9 +1,7 @@
-/**
- * The few ways in which the pages touch the document. Text enters it as text only.
- */
+/** DOM helpers. Strings are always inserted as text, never as markup. */
 
 /**
- * Find an element that the page's HTML promises.
+ * Return an element that must exist in the page's HTML.
  * @template {HTMLElement} T
  * @param {string} id
  * @param {new () => T} type
@@ -16,7 +14,7 @@ export function byId(id, type) {
 }
 
 /**
- * Make an element.
+ * Create an element.
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
  * @param {string} [className]
@@ -31,8 +29,8 @@ export function make(tag, className = "", ...children) {
 }
 
 /**
- * Make a sign, which says nothing to who hears the page.
- * @param {string} name as base.css calls it
+ * Create a decorative icon, which screen readers ignore.
+ * @param {string} name as defined in base.css
  */
 export function icon(name) {
   const sign = make("span");
@@ -41,7 +39,7 @@ export function icon(name) {
 }
 
 /**
- * Set an element's text if it differs: a change that is none would be read out again.
+ * Set an element's text only if it differs: screen readers would announce it again.
  * @param {HTMLElement} element
  * @param {string} text
  */
@@ -49,15 +47,15 @@ export function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** @type {(text: string) => Iterable<string | {segment: string}>} whole characters, as people see them */
+/** @type {(text: string) => Iterable<string | {segment: string}>} splits into graphemes */
 const charactersOf = Intl.Segmenter
   ? (text) => new Intl.Segmenter().segment(text)
-  : (text) => text; // which an old browser splits by code points
+  : (text) => text; // old browsers fall back to code points
 
 /**
- * Take the beginning of a text, without a part of an emoji at its end.
+ * Truncate a text without splitting an emoji.
  * @param {string} text
- * @param {number} most code points, as the server counts them
+ * @param {number} most in code points, as the server counts them
  */
 export function shortened(text, most) {
   if (text.length <= most) return text;
@@ -72,7 +70,7 @@ export function shortened(text, most) {
 }
 
 /**
- * Read what the server wrote into the page's head.
+ * Read a value from a meta tag that the server rendered.
  * @param {string} name
  */
 export function metaContent(name) {
@@ -82,8 +80,8 @@ export function metaContent(name) {
 }
 
 /**
- * Gather many calls into one, a frame later. (Not an animation frame: those stop in a hidden
- * page, whose title still tells what is unread.)
+ * Coalesce calls into one, a frame later. Uses a timer because animation frames stop in a hidden
+ * page, whose title must still show the unread count.
  * @param {() => void} action
  * @returns {() => void}
  */

@@ -1,8 +1,8 @@
 /**
- * What Enter does where messages and notes are written: it sends, or it makes a new line.
+ * The Enter key preference for messages and notes: send, or insert a new line.
  *
- * A keyboard on a screen has no Shift+Enter worth the name, so there Enter makes a new line and the
- * button sends, until the person chooses otherwise. Ctrl+Enter and Cmd+Enter always send.
+ * On-screen keyboards have no usable Shift+Enter, so there the default is a new line. Ctrl+Enter
+ * and Cmd+Enter always send.
  *
  * @typedef {"send" | "line"} Meaning
  */
@@ -18,7 +18,7 @@ const watchers = [];
 
 touch.addEventListener("change", tellAll);
 
-/** Whether the keyboard is most likely one on the screen. */
+/** Whether the device probably has an on-screen keyboard. */
 export function hasTouchKeyboard() {
   return touch.matches;
 }
@@ -42,7 +42,7 @@ export function watchEnter(changed) {
 }
 
 /**
- * Tell whether a key sends what is written; whether it belongs to an input method is not asked.
+ * Whether a key press means "send". The caller must check for IME composition.
  * @param {KeyboardEvent} event
  */
 export function isToSend(event) {

@@ -1,9 +1,9 @@
 /**
- * Tells a key that belongs to an input method from a key that is meant for the page.
+ * Detects key events that belong to an input method editor (IME).
  *
- * Chrome and Firefox say `isComposing` with the Enter that picks a candidate. Safari ends the
- * composition before that Enter and leaves key code 229 as the only trace; but some builds keep
- * saying 229 with a later, real Enter, so 229 counts only right after a composition.
+ * Chrome and Firefox set `isComposing` on the Enter that picks a candidate. Safari ends the
+ * composition before that Enter and leaves key code 229 as the only trace. Some builds also report
+ * 229 for a later, real Enter, so 229 counts only right after a composition.
  */
 
 const SAFARI_ENTER_MS = 50;
@@ -28,7 +28,7 @@ export function watchComposition(field) {
     (event.keyCode === 229 && event.timeStamp - lastEnd < SAFARI_ENTER_MS);
 }
 
-// No Enter that picks a candidate submits a form, on any page.
+// An Enter that picks a candidate must never submit a form.
 const isComposing = watchComposition(document);
 document.addEventListener("keydown", (event) => {
   const isField = event.target instanceof HTMLInputElement;

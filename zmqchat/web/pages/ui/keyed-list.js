@@ -1,8 +1,8 @@
 /**
- * Keeps the children of an element in step with an array.
+ * Keeps the children of an element in sync with an array.
  *
- * A child is made once for each key, changed in place, and moved only when its neighbours
- * changed, so that focus, selection and scroll position survive.
+ * A child is created once per key, updated in place, and moved only when its neighbours change, so
+ * that focus, selection and scroll position survive.
  *
  * @template T
  */
@@ -51,7 +51,7 @@ export class KeyedChildren {
   }
 
   /**
-   * Let a child stand for another key from now on, unless that one has a child already.
+   * Reassign a child to another key, unless that key already has one.
    * @param {string} key
    * @param {string} newKey
    */

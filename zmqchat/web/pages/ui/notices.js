@@ -1,9 +1,9 @@
 /**
- * Calls somebody who looks elsewhere: by a sound, and by a notification of the browser.
+ * Alerts the user to new messages with a sound and a browser notification.
  *
- * Only for what is news: not for one's own messages, nor for those that were written before the
- * connection began, which a node sends again or the history has; nor where somebody looks at the
- * conversation, in whichever tab. One tab speaks, and it sounds once a burst.
+ * There is no alert for the user's own messages, for messages older than the connection (resent or
+ * from the history), or while any tab has the conversation in focus. Only one tab alerts, and the
+ * sound plays once per burst.
  *
  * @typedef {import("../net/protocol.js").Message} Message
  */
@@ -17,8 +17,8 @@ import { Switch } from "./switches.js";
 import { say, watchLanguage } from "../i18n.js";
 
 const BURST_MS = 3000;
-const SETTLED_MS = 10_000; // by then every tab has got a message, and has had its say
-const LOOKER_FIRST_MS = 200; // a tab that is looked at takes a message before the others do
+const SETTLED_MS = 10_000; // long enough for every tab to receive and handle a message
+const LOOKER_FIRST_MS = 200; // lets the focused tab claim a message before the others
 const MOST_CHARS = 120;
 
 const sound = new Switch("sound", true);
@@ -39,7 +39,7 @@ export class Notices {
    * @param {(message: Message) => boolean} parts.isOther whether the other side wrote it
    * @param {(conversation: string) => boolean} parts.isOpen whether this page shows it
    * @param {(message: Message) => string} parts.authorOf
-   * @param {(conversation: string) => void} parts.onOpen a notification was clicked
+   * @param {(conversation: string) => void} parts.onOpen called when a notification is clicked
    */
   constructor({ isOther, isOpen, authorOf, onOpen }) {
     this.#isOther = isOther;
@@ -50,7 +50,7 @@ export class Notices {
     activateNotifications();
   }
 
-  /** @param {number} time of the database, when the connection began */
+  /** @param {number} time database time at which the connection opened */
   connected(time) {
     this.#since = time;
   }
@@ -58,7 +58,7 @@ export class Notices {
   /** @param {Message} message */
   written(message) {
     const { conversation, seq, createTime } = message;
-    if (seq <= (this.#newest.get(conversation) ?? 0)) return; // it came twice
+    if (seq <= (this.#newest.get(conversation) ?? 0)) return; // duplicate
     this.#newest.set(conversation, seq);
     if (!this.#isOther(message) || Date.parse(createTime) < this.#since) return;
     if (this.#isLookedAt(conversation)) this.#keepQuiet(message);
@@ -66,7 +66,7 @@ export class Notices {
   }
 
   /**
-   * A colleague noted something that names whose page this is.
+   * Alert the agent to a mention or an assignment by a colleague.
    * @param {string} conversation
    * @param {import("../net/protocol.js").CaseEntry} entry
    */
@@ -81,7 +81,7 @@ export class Notices {
     return this.#isOpen(conversation) && isInSight() && document.hasFocus();
   }
 
-  /** @param {Message} message that is seen, and no other tab has to tell of */
+  /** @param {Message} message already seen, so no other tab should alert */
   #keepQuiet({ id }) {
     claimed(`${id}/sound`, SETTLED_MS);
     claimed(`${id}/notification`, SETTLED_MS);
@@ -89,7 +89,7 @@ export class Notices {
 
   /** @param {Message} message */
   #speak(message) {
-    if (this.#isLookedAt(message.conversation)) return; // somebody came to it meanwhile
+    if (this.#isLookedAt(message.conversation)) return; // opened in the meantime
     if (sound.isOn && canChime()) this.#chime(message);
     if (shown.isOn && mayNotify()) this.#notify(message);
   }
@@ -116,7 +116,7 @@ function mayNotify() {
   return "Notification" in window && Notification.permission === "granted";
 }
 
-/** Let the switch ask the browser, which asks the person; nothing else ever does. */
+/** Set up the checkbox. Only ticking it triggers the browser's permission prompt. */
 function activateNotifications() {
   const problem = byId("notifications-problem", HTMLElement);
   let isBlocked = false;
@@ -127,7 +127,7 @@ function activateNotifications() {
     sayWhy();
   });
   const label = box.closest("label");
-  // A frame of another site cannot ask.
+  // A cross-origin frame cannot request permission.
   if (label) label.hidden = !("Notification" in window) || !isSecureContext || window !== top;
   if (box.checked && !mayNotify()) box.checked = shown.isOn = false;
   watchLanguage(sayWhy);

@@ -1,11 +1,8 @@
-/**
- * Notifications of the browser. On Android pages cannot make them, only a service worker can:
- * `new Notification()` throws there.
- */
+/** Browser notifications. Android needs a service worker: `new Notification()` throws there. */
 
 const WORKER = "/pages/notification-worker.js";
 
-/** @type {Map<string, () => void>} by tag: what a click leads to */
+/** @type {Map<string, () => void>} click handlers by tag */
 const clicks = new Map();
 
 /**
@@ -40,19 +37,19 @@ async function notifyByWorker(title, options, onClick) {
     serviceWorker.startMessages();
   }
   clicks.set(options.tag, onClick);
-  const data = { page: location.href }; // to open, if it is closed by then
+  const data = { page: location.href }; // reopened on click if it was closed
   try {
     const registration = await activated(await serviceWorker.register(WORKER));
     await registration.showNotification(title, { ...options, data });
   } catch (error) {
-    // The browser denies it, or an older node behind the same address does not have the script.
+    // Denied by the browser, or an older node behind the same address lacks the script.
     if (!(error instanceof TypeError || error instanceof DOMException)) throw error;
   }
 }
 
 /**
  * @param {ServiceWorkerRegistration} registration
- * @returns {Promise<ServiceWorkerRegistration>} once it can show something
+ * @returns {Promise<ServiceWorkerRegistration>} resolves once the worker is active
  */
 async function activated(registration) {
   const worker = registration.installing ?? registration.waiting;

@@ -1,14 +1,14 @@
 /**
- * Lets one tab of this browser speak, and not all of them.
+ * Cross-tab locks, so that only one tab performs an action.
  *
- * A browser has locks for pages of secure origins only; elsewhere every tab speaks.
+ * Web Locks need a secure origin; elsewhere every claim succeeds.
  */
 
 /**
- * Claim something that only one tab is to do.
+ * Try to claim an action for this tab.
  * @param {string} name
- * @param {number} holdMs how long it is kept from the others
- * @returns {Promise<boolean>} whether this tab has it
+ * @param {number} holdMs how long to hold the lock
+ * @returns {Promise<boolean>} whether this tab got the lock
  */
 export function claimed(name, holdMs) {
   if (!navigator.locks) return Promise.resolve(true);
@@ -17,6 +17,6 @@ export function claimed(name, holdMs) {
       resolve(lock !== null);
       return lock && new Promise((done) => setTimeout(done, holdMs));
     });
-    request.catch(() => resolve(true)); // frames of other sites may be denied it, as storage is
+    request.catch(() => resolve(true)); // cross-origin frames may be denied locks
   });
 }

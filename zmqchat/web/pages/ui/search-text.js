@@ -1,6 +1,6 @@
 /**
- * How a text is compared with what a user searches for: `zmqchat/protocol/search_text.py` for the
- * pages. A test compares both.
+ * Text normalization for search: the counterpart of `zmqchat/protocol/search_text.py`. A test
+ * checks that both agree.
  */
 
 const IGNORED =
@@ -26,7 +26,7 @@ const PHONE_DIGITS = 7;
 
 /**
  * @param {string} text
- * @returns {string} the form in which a text is searched for the words of a query
+ * @returns {string} the normalized form in which a text is searched
  */
 export function fold(text) {
   return foldLetters(text).replace(NUMBER, joined);
@@ -47,7 +47,7 @@ function joined(number) {
 
 /**
  * @param {string} query
- * @returns {string[]} what a folded text must have, each of them, wherever it stands
+ * @returns {string[]} the words that a folded text must all contain, at any position
  */
 export function wordsOf(query) {
   return [...new Set(foldLetters(query).match(/[\p{L}\p{M}\p{N}\p{So}]+/gu) ?? [])];

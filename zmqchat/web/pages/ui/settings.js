@@ -1,5 +1,5 @@
 /**
- * The settings of this browser: a button in the head of a page, and what it opens.
+ * The preferences menu in the page header (preferences-menu.html). Choices are saved per browser.
  */
 
 import { byId, make } from "./dom.js";
@@ -11,7 +11,7 @@ import { chooseLanguage, languages, say, spoken, watchLanguage } from "../i18n.j
 const button = byId("settings-button", HTMLButtonElement);
 const panel = byId("settings", HTMLElement);
 
-/** Bring the page's settings to life. */
+/** Fill in the menu and attach its event handlers. */
 export function activateSettings() {
   addLanguages();
   addTranslated();
@@ -30,13 +30,13 @@ export function activateSettings() {
 
 function addLanguages() {
   addChoices("languages", languages(), spoken(), async (code) => {
-    if (!(await chooseLanguage(code))) addLanguages(); // and show which one it still is
+    if (!(await chooseLanguage(code))) addLanguages(); // reselect the current language
   });
 }
 
 function addTranslated() {
   addThemes();
-  if (document.getElementById("enter-key")) addEnter(); // not where nothing is sent
+  if (document.getElementById("enter-key")) addEnter(); // only on chat pages
 }
 
 function addEnter() {
@@ -53,7 +53,7 @@ function addThemes() {
   addChoices("themes", themes, chosenTheme(), chooseTheme);
 }
 
-/** What was chosen there is elsewhere on the page. */
+/** Close the menu, for items that lead elsewhere on the page. */
 export function closeSettings() {
   show(false);
 }
@@ -66,7 +66,7 @@ function show(shown) {
 
 /**
  * @param {string} id of the fieldset
- * @param {Readonly<Record<string, string>>} choices what each value is called
+ * @param {Readonly<Record<string, string>>} choices labels by value
  * @param {string} chosen
  * @param {(value: string) => void} onChoose
  */

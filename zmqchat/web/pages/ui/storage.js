@@ -1,15 +1,15 @@
 /**
- * What is remembered over a reload: by this tab, or by all tabs of this browser.
+ * Key-value storage that survives a reload, per tab or per browser.
  *
- * A browser may deny storage, as it does to frames of other sites, or have no room. Then the page
- * itself remembers, and a reload forgets. What a frame remembers may be kept by the page around it.
+ * If storage is full or denied (as in cross-origin frames), values are held in memory and lost on
+ * reload. A frame can delegate storage to its host page.
  */
 
 class Memory {
   #open;
-  /** @type {Map<string, string>} what the browser would not keep */
+  /** @type {Map<string, string>} values that are not in the browser's storage */
   #here = new Map();
-  /** @type {((key: string, text: string) => void) | null} who keeps it instead of the browser */
+  /** @type {((key: string, text: string) => void) | null} replaces the browser's storage */
   #keeper = null;
 
   /** @param {() => Storage} open may throw */
@@ -18,24 +18,24 @@ class Memory {
   }
 
   /**
-   * Leave the browser's storage alone from now on, and tell somebody else what to keep.
-   * @param {Record<string, string>} kept what is kept there
-   * @param {(key: string, text: string) => void} keeper told each change, "" to forget
+   * Stop using the browser's storage and pass all writes to a delegate.
+   * @param {Record<string, string>} kept the delegate's current values
+   * @param {(key: string, text: string) => void} keeper called on each change; "" deletes
    */
   handTo(kept, keeper) {
     this.#here = new Map(Object.entries(kept));
     this.#keeper = keeper;
   }
 
-  /** Whether somebody else keeps it, whom a page that goes away can tell nothing any more. */
+  /** Whether storage is delegated. An unloading page can no longer reach the delegate. */
   get isElsewhere() {
     return this.#keeper !== null;
   }
 
   /**
-   * Whoever keeps it was told something by another page.
+   * Update the in-memory copy after another page wrote to the delegate.
    * @param {string} key
-   * @param {string} text "" if it is not kept any more
+   * @param {string} text "" if it was deleted
    */
   learn(key, text) {
     this.#here.delete(key);
@@ -44,7 +44,7 @@ class Memory {
 
   /**
    * @param {string} key
-   * @returns {string} "" if nothing is remembered
+   * @returns {string} "" if nothing is stored
    */
   recall(key) {
     return this.#here.get(key) ?? this.#tried((storage) => storage.getItem(key)) ?? "";
@@ -52,7 +52,7 @@ class Memory {
 
   /**
    * @param {string} key
-   * @param {string} text "" forgets it
+   * @param {string} text "" deletes the key
    */
   remember(key, text) {
     if (this.#keeper !== null) {
@@ -61,22 +61,22 @@ class Memory {
       return;
     }
     this.#here.delete(key);
-    // Not removed before: other tabs would take it for forgotten.
+    // Overwrite without removing first: other tabs would see a deletion.
     if (text && this.#tried((storage) => (storage.setItem(key, text), true))) return;
-    this.#tried((storage) => storage.removeItem(key)); // or there was no room for the new one
+    this.#tried((storage) => storage.removeItem(key)); // also if the new value did not fit
     if (text) this.#here.set(key, text);
   }
 
   /**
    * @param {string} prefix
-   * @returns {string[]} the keys that begin so
+   * @returns {string[]} the keys with that prefix
    */
   keys(prefix) {
     const kept = this.#tried((storage) => Object.keys(storage)) ?? [];
     return [...new Set([...kept, ...this.#here.keys()])].filter((key) => key.startsWith(prefix));
   }
 
-  /** @param {string} prefix of the keys to forget */
+  /** @param {string} prefix of the keys to delete */
   forgetAll(prefix) {
     for (const key of this.keys(prefix)) this.remember(key, "");
   }
@@ -84,7 +84,7 @@ class Memory {
   /**
    * @template T
    * @param {(storage: Storage) => T} action
-   * @returns {T | null} null where the browser denies it
+   * @returns {T | null} null if storage is unavailable
    */
   #tried(action) {
     if (this.#keeper !== null) return null;

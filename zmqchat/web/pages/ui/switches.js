@@ -1,6 +1,4 @@
-/**
- * What a person can switch on and off in this browser.
- */
+/** An on/off preference, saved in this browser. */
 
 import { byId } from "./dom.js";
 import { ofBrowser } from "./storage.js";
@@ -11,7 +9,7 @@ export class Switch {
 
   /**
    * @param {string} name
-   * @param {boolean} isOn until somebody says otherwise
+   * @param {boolean} isOn the default
    */
   constructor(name, isOn) {
     this.#key = `zmqchat-${name}`;
@@ -28,7 +26,7 @@ export class Switch {
   }
 
   /**
-   * Let a box in the page's settings show and change it.
+   * Bind the preference to a checkbox.
    * @param {string} id
    * @param {(isOn: boolean) => void} [onChange]
    */

@@ -1,19 +1,17 @@
-/**
- * Light or dark: as the system is, or as the person chose here before.
- */
+/** The light or dark theme: the user's saved choice, or else the default. */
 
 import { ofBrowser } from "./storage.js";
 
 const CHOICE = "zmqchat-theme";
 
-/** @type {Readonly<Record<string, string>>} when the dark sheet counts */
+/** @type {Readonly<Record<string, string>>} media query of the dark stylesheet */
 const MEDIA = Object.freeze({
   system: "(prefers-color-scheme: dark)",
   light: "not all",
   dark: "all",
 });
 
-let preferred = "system"; // by whose page this is
+let preferred = "system"; // the site may change the default
 
 apply(chosenTheme());
 
@@ -28,7 +26,7 @@ export function chooseTheme(theme) {
   apply(theme);
 }
 
-/** @param {string} theme for whoever has chosen none */
+/** @param {string} theme the default for users without a saved choice */
 export function preferTheme(theme) {
   preferred = theme;
   apply(chosenTheme());

@@ -1,18 +1,18 @@
 /**
- * Words that come up over the page and go by themselves. What they say stands elsewhere too, for
- * who looks later and for who hears the page: they are only for the eye.
+ * Toasts: short messages that disappear automatically. They are purely visual, so the same
+ * information must be available elsewhere, for later and for screen readers.
  */
 
 import { byId, make } from "./dom.js";
 
 const SHOWN_MS = 3000;
-const OFFER_MS = 8000; // with something to click
+const OFFER_MS = 8000; // for clickable toasts
 const MOST_SHOWN = 3;
 
 /**
  * @param {string} text
  * @param {"good" | "bad"} kind
- * @param {() => void} [onClick] leads to what it is about
+ * @param {() => void} [onClick] opens the subject of the toast
  */
 export function showToast(text, kind, onClick) {
   const place = byId("toasts", HTMLElement);
@@ -30,12 +30,12 @@ export function showToast(text, kind, onClick) {
 }
 
 /**
- * Tell of something that did not work and stands nowhere else, to the ear as well.
+ * Report an error that is shown nowhere else, to screen readers as well.
  * @param {string} text
  */
 export function tellFailure(text) {
   showToast(text, "bad");
   const spoken = byId("failure", HTMLElement);
   spoken.textContent = "";
-  setTimeout(() => (spoken.textContent = text)); // the same words again are news, too
+  setTimeout(() => (spoken.textContent = text)); // announces a repeated text too
 }

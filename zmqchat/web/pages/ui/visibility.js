@@ -1,9 +1,9 @@
 /**
- * Whether a person can see this page: its tab is in front, and so is its frame, if it is in one. And
- * whether somebody is there to see it.
+ * Tracks whether the page is visible (its tab and, if embedded, its frame) and whether the user is
+ * active.
  */
 
-const ATTENDED_MS = 60_000; // after an act
+const ATTENDED_MS = 60_000; // since the last input
 const ACTS = ["click", "keydown", "touchmove", "wheel"];
 
 let shown = true;
@@ -15,26 +15,26 @@ export function isInSight() {
 }
 
 /**
- * The page around this one shows or hides it.
+ * Record that the host page showed or hid this frame.
  * @param {boolean} visible
  */
 export function setShown(visible) {
   if (shown === visible) return;
   shown = visible;
-  document.dispatchEvent(new Event("visibilitychange")); // whoever asks, asks again
+  document.dispatchEvent(new Event("visibilitychange")); // makes listeners check again
 }
 
-/** Whether somebody has done something here a moment ago, and the page has the focus. */
+/** Whether the page has the focus and recent user input. */
 export function isAttended() {
   return isBack && document.hasFocus() && performance.now() - actedAt < ATTENDED_MS;
 }
 
-/** @param {boolean} isAway by their own word, whatever they do here */
+/** @param {boolean} isAway an agent who is away is inactive, regardless of input */
 export function setAway(isAway) {
   isBack = !isAway;
 }
 
-/** Somebody does something here. */
+/** Record user activity. */
 export function attend() {
   actedAt = performance.now();
 }

@@ -1,20 +1,20 @@
 /**
- * Fits the page into the visible area, and marks the page where that has little room for its text.
+ * Fits the page into the visual viewport, and sets CSS classes when space is tight.
  *
- * Most browsers shrink the page when a keyboard opens on the screen, as its HTML asks. Safari lays the
- * keyboard over the page and reports only the height that is left; it also scrolls the page up, which
- * is undone here. So styles use these classes, not media queries, which miss such a keyboard.
+ * Most browsers shrink the page when an on-screen keyboard opens, as the viewport tag requests.
+ * Safari overlays the keyboard and reports only the remaining height; it also scrolls the page up,
+ * which is undone here. Styles use these classes because media queries miss such a keyboard.
  */
 
 import { hasTouchKeyboard } from "./enter-key.js";
 
 const COVERED = "covered";
 const HEIGHT = "--visible-height";
-const KEYBOARD_PX = 120; // what is covered by less is a bar of the browser
+const KEYBOARD_PX = 120; // anything smaller is a browser toolbar
 
 const visible = window.visualViewport;
 
-/** Follow the visible area from now on. */
+/** Start tracking the visual viewport. */
 export function fitVisibleArea() {
   visible?.addEventListener("resize", fit);
   visible?.addEventListener("scroll", fit);
@@ -25,7 +25,7 @@ export function fitVisibleArea() {
 function fit() {
   const { scale, height, offsetTop } = visible ?? { scale: 1, height: innerHeight, offsetTop: 0 };
   const { classList, style } = document.documentElement;
-  // Somebody who has zoomed in sees a part of the page, and wants to.
+  // Zooming in also shrinks the viewport, but on purpose.
   const isCovered = scale < 1.1 && innerHeight - height > KEYBOARD_PX;
   classList.toggle(COVERED, isCovered);
   style.setProperty(HEIGHT, `${height}px`);
@@ -46,6 +46,6 @@ function markRoom(width, height) {
   classList.toggle("cramped", isNarrow || isLow);
   classList.toggle("small", isNarrow || isLow || (hasTouchKeyboard() && rows < 42));
   classList.toggle("lowest", isLowest);
-  // Then the field for a message has a row of its own.
+  // Puts the message field on a separate row.
   classList.toggle("stacked", columns < 16 || (isNarrow && !isLowest));
 }
