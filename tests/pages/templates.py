@@ -1,4 +1,4 @@
-"""The HTML pages, filled in with anything."""
+"""The HTML pages, rendered with placeholder values."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tornado.template import Loader
 import zmqchat.web
 
 PAGES = Path(zmqchat.web.__file__).parent / "pages"
-PARTS = {"base.html", "settings.html"}
+PARTIALS = {"base.html", "page-config.html", "preferences-menu.html"}
 
 _texts = {path.name: path.read_text(encoding="utf-8") for path in sorted(PAGES.glob("*.html"))}
 _names = re.findall(r"\{\{ (\w+) \}\}", "".join(_texts.values()))
@@ -18,5 +18,7 @@ _values = {**dict.fromkeys(_names, "any"), "language": "en", "sites": []}
 _loader = Loader(str(PAGES))
 
 HTML = {
-    name: _loader.load(name).generate(**_values).decode() for name in _texts if name not in PARTS
+    name: _loader.load(name).generate(**_values).decode()
+    for name in _texts
+    if name not in PARTIALS
 }
