@@ -16,7 +16,7 @@ import { Cluster } from "./net/cluster.js";
 import { Credentials } from "./net/credentials.js";
 import { failureWords } from "./net/failures.js";
 import { byId, make, setText } from "./ui/dom.js";
-import { lineChart, network } from "./ui/charts.js";
+import { milliseconds, recordSamples, showCharts } from "./ops/cluster-charts.js";
 import { KeyedChildren } from "./ui/keyed-list.js";
 import { isConfirmed } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
@@ -25,7 +25,6 @@ import { say, watchLanguage } from "./i18n.js";
 
 const READ_MS = 1000;
 const SELDOM = 5; // expensive or slow-changing data is loaded on every nth poll
-const REMEMBERED = 120; // values per chart
 const SHOWN = 100; // sessions
 const MIB = 2 ** 20;
 
@@ -74,12 +73,6 @@ const sessions = new KeyedChildren(byId("sessions", HTMLElement), {
   make: ({ user }) => makeRow(user, 4, () => kick(user)),
   update: updateSession,
 });
-/** @type {{name: Key, values: number[], words: (value: number) => string}[]} */
-const charts = [
-  { name: "ops.messages", values: [], words: (value) => value.toFixed(1) },
-  { name: "ops.message_takes", values: [], words: milliseconds },
-  { name: "ops.lag", values: [], words: milliseconds },
-];
 /** @type {ClusterStatus | null} */
 let status = null;
 /** @type {OpenSession[]} */
@@ -115,7 +108,7 @@ function watch(action) {
 async function read(everything) {
   try {
     status = await cluster.status();
-    remember(status);
+    recordSamples(status);
     show();
     if (everything) {
       [connected, waiting] = await Promise.all([cluster.sessions(), cluster.waiting()]);
@@ -143,20 +136,6 @@ function showElsewhere() {
   place.hidden = links.length === 0;
 }
 
-/** @param {ClusterStatus} found */
-function remember({ nodes: reports }) {
-  const told = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
-  const newest = [
-    told.reduce((sum, one) => sum + one.messagesPerSecond, 0),
-    Math.max(0, ...told.map((one) => one.deliveryP95 ?? 0)),
-    Math.max(0, ...told.map((one) => one.loopLag)),
-  ];
-  for (const [index, { values }] of charts.entries()) {
-    values.push(newest[index]);
-    if (values.length > REMEMBERED) values.shift();
-  }
-}
-
 function show() {
   if (status === null) return;
   byId("ops", HTMLElement).hidden = false;
@@ -173,8 +152,7 @@ function show() {
     card("ops.agents", sum("agents")),
     card("numbers.waiting", String(waiting.waiting), longestWait()),
   );
-  byId("charts", HTMLElement).replaceChildren(...charts.map(chart));
-  showMap(reports);
+  showCharts(reports);
   showHeads();
   nodes.show(reports);
   showSessions();
@@ -196,35 +174,6 @@ function longestWait() {
   const inHours = say("ago.hours", { count: Math.round(minutes / 60) });
   const time = minutes < 120 ? say("ago.minutes", { count: minutes }) : inHours;
   return say("numbers.longest", { time });
-}
-
-/** @param {typeof charts[number]} chart */
-function chart({ name, values, words }) {
-  const newest = words(values[values.length - 1] ?? 0);
-  const drawing = make("div", "line", lineChart(values, REMEMBERED));
-  drawing.setAttribute("aria-hidden", "true");
-  return make("div", "chart", make("p", "", say(name), make("strong", "", newest)), drawing);
-}
-
-/** @param {NodeReport[]} reports */
-function showMap(reports) {
-  const forwarders = new Map();
-  const lines = [];
-  for (const { name, status: one } of reports) {
-    for (const [forwarder, isUp] of Object.entries(one?.forwarders ?? {})) {
-      forwarders.set(forwarder, forwarders.get(forwarder) || isUp);
-      lines.push({ from: name, to: forwarder, isGood: isUp });
-    }
-  }
-  for (const { name, status: one } of reports) {
-    for (const [other, how] of Object.entries(one?.hears ?? {})) {
-      const isGood = how === "alive";
-      if (forwarders.size === 0 || !isGood) lines.push({ from: name, to: other, isGood });
-    }
-  }
-  const outer = reports.map(({ name, status: one }) => ({ name, isGood: one !== null }));
-  const inner = [...forwarders].map(([name, isGood]) => ({ name, isGood }));
-  byId("map", HTMLElement).replaceChildren(network(outer, inner, lines));
 }
 
 function showHeads() {
@@ -360,9 +309,4 @@ async function act(question, yes, action) {
   } catch (error) {
     setText(done, failureWords(error));
   }
-}
-
-/** @param {number} seconds */
-function milliseconds(seconds) {
-  return seconds === 0 ? "–" : `${Math.ceil(1000 * seconds)} ms`;
 }
