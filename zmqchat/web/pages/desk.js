@@ -1,16 +1,16 @@
 /** Entry point of the agent desk: wires its components to each other and to server events. */
 
 import { goToSignIn } from "./net/account.js";
-import { leaveForGood, showForAdmins, signedInAgent, staySignedIn, watchSignOut } from "./desk/agent.js";
+import { onDisabled, showForAdmins, signedInAgent, staySignedIn, watchSignOut } from "./desk/agent.js";
 import { watchTime } from "./desk/relative-time.js";
-import { Away } from "./desk/away.js";
+import { AwayStatus } from "./desk/away.js";
 import { Changes } from "./desk/changes.js";
 import { CustomerDetails } from "./desk/customer-details.js";
 import { CustomerPanel } from "./desk/customer-panel.js";
 import { byId, gathered, setText } from "./ui/dom.js";
 import { CaseBar } from "./desk/case-bar.js";
 import { showEmptyPane } from "./desk/empty-pane.js";
-import { Entries, entryWords } from "./desk/entries.js";
+import { CaseEntries, entryText } from "./desk/entries.js";
 import { Inbox } from "./desk/inbox.js";
 import { Lists } from "./desk/lists.js";
 import { Mentions, showMention } from "./desk/mentions.js";
@@ -19,13 +19,13 @@ import { Panes } from "./desk/panes.js";
 import { Presence } from "./desk/presence.js";
 import { KEY } from "./net/protocol.js";
 import { Refused, Unreachable } from "./net/rest.js";
-import { Replies } from "./desk/replies.js";
+import { ReplyPicker } from "./desk/replies.js";
 import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
 import { accounts, api, credentials, desk, names, startSession } from "./chat/session.js";
 import { activateSettings } from "./ui/settings.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
-import { attend } from "./ui/visibility.js";
+import { recordActivity } from "./ui/visibility.js";
 import { showToast } from "./ui/toasts.js";
 import { activateTabs } from "./desk/tabs.js";
 import { NoteForm } from "./desk/note-form.js";
@@ -42,16 +42,16 @@ const account = accounts ? await signedInAgent() : null;
 if (account) credentials.haveCookie(account.xsrf);
 
 const log = byId("log", HTMLElement);
-const roomy = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
+const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 const roster = new Roster();
 /** @type {Set<string>} accounts whose display names were requested */
-const namesAsked = new Set();
+const requestedNames = new Set();
 const presence = new Presence((node) => api.online(node), names, render);
 const inbox = new Inbox(api, roster, names, render);
 const hints = new Hints(account?.user ?? desk, render);
 const customer = new CustomerPanel(api, { roster, presence, names, hints }, render);
 const details = new CustomerDetails(api, render, onCase);
-const away = account ? new Away(api, account.user) : null;
+const away = account ? new AwayStatus(api, account.user) : null;
 const team = account ? new Team(account.user, names, () => api.team(), render) : null;
 const mentions =
   account && team
@@ -62,7 +62,7 @@ const mentions =
       })
     : null;
 const caseBar = new CaseBar(api, team, onCase);
-const entries = new Entries(
+const entries = new CaseEntries(
   api,
   (user) => team?.nameOf(user) ?? user,
   () => {
@@ -70,14 +70,14 @@ const entries = new Entries(
     render();
   },
 );
-new Replies(api, byId("text", HTMLTextAreaElement), {
+new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   put: (text) => chat.composer.put(text),
   names: () => {
     const customer = chat.name ?? "";
     const name = accounts && !names.has(customer) ? "" : names.of(customer);
     return { name, agent: account?.displayName ?? desk };
   },
-  heard: () => chat.heardLast,
+  lastMessage: () => chat.heardLast,
 });
 const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
 const lists = new Lists(
@@ -88,9 +88,9 @@ const lists = new Lists(
       (name !== chat.name && chat.hasDraft(name)) || noteForm.hasDraft(name),
     onSelect: (name, byPointer) => {
       choose(name);
-      if (byPointer) focusBox();
+      if (byPointer) focusComposer();
     },
-    onMore: () => reported(inbox.readMore()),
+    onMore: () => reportErrors(inbox.readMore()),
     changed: render,
   },
 );
@@ -107,7 +107,7 @@ const panes = new Panes(byId("desk", HTMLElement), buttons, {
   focusList: () => lists.focus(),
   changed: () => telling.tell(),
 });
-const search = new Search({ api, names, onJump: jump, named: (text) => lists.named(text) });
+const search = new Search({ api, names, onJump: jump, findByName: lists.findByName.bind(lists) });
 const notices = new Notices({
   isOther: ({ sender }) => sender !== desk,
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
@@ -118,8 +118,8 @@ activateShortcuts({
   next: () => step(1),
   previous: () => step(-1),
   waiting: chooseWaiting,
-  take: () => caseBar.takeOrLeave(),
-  done: () => caseBar.endOrReopen(),
+  take: () => caseBar.takeOrRelease(),
+  done: () => caseBar.closeOrReopen(),
   note: () => {
     if (chat.name === null) return;
     panes.showCustomer();
@@ -133,11 +133,11 @@ activateShortcuts({
 const changes = new Changes({
   send: (event) => connection.send(event),
   onHeads: (heads) => {
-    for (const head of heads) roster.changed(head);
+    for (const head of heads) roster.onHeadChange(head);
     catchUp(heads.map(({ conversation }) => conversation));
     render();
   },
-  onReadAll: () => reported(inbox.readAll()),
+  onReadAll: () => reportErrors(inbox.readAll()),
 });
 
 names.watch(render);
@@ -149,16 +149,16 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
   handlers: {
     [KEY.WELCOME]: ({ data }) => {
       notices.connected(data.time);
-      reported(presence.follow(data.nodes[0]));
+      reportErrors(presence.follow(data.nodes[0]));
       changes.connected(data.time);
       telling.connected();
       away?.connected();
       mentions?.connected();
-      reported(entries.open(chat.name)); // entries may have been missed
-      if (chat.name !== null) reported(details.told(chat.name));
+      reportErrors(entries.open(chat.name)); // entries may have been missed
+      if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));
     },
-    [KEY.OPEN]: (event) => reported(presence.onChange(event)),
-    [KEY.CLOSE]: (event) => reported(presence.onChange(event)),
+    [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
+    [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
     [KEY.MESSAGE]: ({ data }) => {
       roster.written(data);
       hints.written(data);
@@ -169,11 +169,11 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
     [KEY.CASE]: ({ data }) => onCase(data),
     [KEY.CUSTOMER]: ({ data }) => {
       names.learn({ [data.conversation]: data.displayName });
-      reported(details.told(data.conversation));
+      reportErrors(details.onProfileChanged(data.conversation));
     },
     [KEY.TEAM]: ({ data }) => {
-      away?.told(data.here);
-      if (team) reported(team.tell(data.here, data.gone).then(() => mentions?.update()));
+      away?.onTeamEvent(data.here);
+      if (team) reportErrors(team.onTeamEvent(data.here, data.gone).then(() => mentions?.update()));
     },
     [KEY.TYPING]: ({ data }) => hints.told(data),
     [KEY.READ]: ({ data }) => {
@@ -183,7 +183,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       if (data.heads) changes.answered(data);
     },
     [KEY.ERASED]: ({ data }) => {
-      if (data.conversation === null) readAllAnew();
+      if (data.conversation === null) reloadAll();
       else forget(data.conversation);
     },
   },
@@ -195,7 +195,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
     away?.disconnected();
   },
   onEnded: (ending) => {
-    if (account && ending === "banned") leaveForGood(account.user);
+    if (account && ending === "banned") onDisabled(account.user);
   },
   onSignIn: account ? () => goToSignIn() : undefined,
 });
@@ -211,7 +211,7 @@ if (account) {
   staySignedIn(account, credentials);
   if (account.role === "admin") showForAdmins();
 }
-if (panes.remembered !== null) openConversation(panes.remembered);
+if (panes.savedConversation !== null) openConversation(panes.savedConversation);
 
 /**
  * Load missing display names and latest messages, which only the conversation list provides.
@@ -219,19 +219,21 @@ if (panes.remembered !== null) openConversation(panes.remembered);
  */
 function catchUp(conversations) {
   const nameless = accounts ? conversations.filter((name) => !names.has(name)) : [];
-  const asked = nameless.filter((name) => !namesAsked.has(name)); // an account may have none
-  for (const name of asked) namesAsked.add(name);
-  if (asked.length > 0 || roster.hasGaps) reported(inbox.catchUp());
+  const missing = nameless.filter((name) => !requestedNames.has(name)); // an account may have none
+  for (const name of missing) requestedNames.add(name);
+  if (missing.length > 0 || roster.hasGaps) reportErrors(inbox.catchUp());
 }
 
 /** @param {import("./net/protocol.js").CaseChange} change */
 function onCase(change) {
   const { conversation, entry } = change;
-  const known = roster.marks(conversation).case?.entries ?? Infinity;
-  if (mentions && change.case.entries > known + (entry ? 1 : 0)) reported(mentions.readAgain());
-  roster.handled(change);
-  reported(entries.told(change));
-  if (entry?.kind === "block" || entry?.kind === "unblock") reported(details.told(conversation));
+  const known = roster.summary(conversation).case?.entries ?? Infinity;
+  if (mentions && change.case.entries > known + (entry ? 1 : 0)) reportErrors(mentions.reload());
+  roster.onCaseChange(change);
+  reportErrors(entries.onCaseChange(change));
+  if (entry?.kind === "block" || entry?.kind === "unblock") {
+    reportErrors(details.onProfileChanged(conversation));
+  }
   catchUp([conversation]);
   if (entry && mentions?.add(conversation, entry)) onMention(conversation, entry);
   render();
@@ -242,22 +244,22 @@ function onCase(change) {
  * @param {import("./net/protocol.js").CaseEntry} entry that a colleague addressed to this agent
  */
 function onMention(conversation, entry) {
-  const msg = entry.msg || entryWords(entry, (user) => team?.nameOf(user) ?? user);
-  notices.named(conversation, { ...entry, msg });
-  showMention(entry, names.of(conversation), () => lead(conversation));
+  const msg = entry.msg || entryText(entry, (user) => team?.nameOf(user) ?? user);
+  notices.onMention(conversation, { ...entry, msg });
+  showMention(entry, names.of(conversation), () => navigateTo(conversation));
 }
 
 /** Reload everything: a customer was erased, and the node does not know which one. */
-function readAllAnew() {
-  const reading = inbox.readAll(true).then(() => presence.readAgain());
-  reported(reading.then(() => lists.reset()));
+function reloadAll() {
+  const request = inbox.readAll(true).then(() => presence.reload());
+  reportErrors(request.then(() => lists.reset()));
   chat.reopen();
 }
 
 /** @param {string} conversation of an erased customer */
 function forget(conversation) {
   if (chat.name === conversation) {
-    panes.remember(null);
+    panes.saveConversation(null);
     chat.composer.show(false);
     panes.showLists();
     telling.open(null);
@@ -293,7 +295,7 @@ function choose(name) {
  * @param {number} [from] seq of the message to begin with
  */
 function select(name, from = 0) {
-  attend();
+  recordActivity();
   mentions?.open(name);
   if (name !== chat.name) openConversation(name, from);
 }
@@ -303,13 +305,13 @@ function select(name, from = 0) {
  * @param {number} [from] seq of the message to begin with
  */
 function openConversation(name, from) {
-  panes.remember(name);
+  panes.saveConversation(name);
   chat.open(name, from);
   chat.composer.show(true);
   telling.open(name);
   noteForm.open(name);
-  reported(entries.open(name));
-  reported(details.open(name));
+  reportErrors(entries.open(name));
+  reportErrors(details.open(name));
   render();
 }
 
@@ -328,27 +330,27 @@ function step(by) {
   const { shown } = lists;
   const at = shown.indexOf(chat.name ?? "");
   const name = at < 0 ? shown[0] : shown[at + by];
-  if (name !== undefined) lead(name);
+  if (name !== undefined) navigateTo(name);
 }
 
 /** Open the next waiting customer that no colleague is viewing, longest wait first. */
 function chooseWaiting() {
   const name = lists.nextWaiting(chat.name);
   if (name !== null) {
-    lead(name);
-    focusBox();
+    navigateTo(name);
+    focusComposer();
   } else if (!buttons.next.disabled) {
     showToast(say("desk.all_viewed"), "bad");
   }
 }
 
 /** Focus the composer, unless an on-screen keyboard would cover the conversation. */
-function focusBox() {
-  if (roomy.matches) byId("text", HTMLTextAreaElement).focus();
+function focusComposer() {
+  if (desktop.matches) byId("text", HTMLTextAreaElement).focus();
 }
 
 /** @param {string} name */
-function lead(name) {
+function navigateTo(name) {
   search.close();
   choose(name);
   lists.reveal(name);
@@ -363,7 +365,7 @@ function show() {
   mentions?.showCount();
   const waiting = lists.waiting.length;
   buttons.next.disabled = !lists.waiting.some((name) => name !== chat.name);
-  const isNew = inbox.isRead && roster.names.length === 0;
+  const isNew = inbox.isLoaded && roster.names.length === 0;
   showEmptyPane({ isOpen: chat.name !== null, isNew, waiting });
   const title = say("desk.name");
   document.title = waiting ? `(${waiting}) ${title}` : title;
@@ -372,22 +374,22 @@ function show() {
 /** @param {string | null} name */
 function showSelected(name) {
   const shownName = name === null ? say("desk.nobody") : names.of(name);
-  const doing = name === null ? "" : hintWords(hints.of(name), name);
+  const activity = name === null ? "" : hintWords(hints.of(name), name);
   setText(byId("selected", HTMLElement), shownName);
-  const namesake = name !== null && lists.isShared(name) && shownName !== name ? name : "";
+  const namesake = name !== null && lists.hasDuplicateName(name) && shownName !== name ? name : "";
   setText(byId("selected-account", HTMLElement), namesake);
-  setText(byId("typing", HTMLElement), doing);
+  setText(byId("typing", HTMLElement), activity);
   buttons.details.hidden = name === null;
-  const marks = roster.marks(name ?? "");
-  caseBar.show(name, name === null ? null : (marks.case ?? entries.case), marks.lastSeq);
+  const summary = roster.summary(name ?? "");
+  caseBar.show(name, name === null ? null : (summary.case ?? entries.case), summary.lastSeq);
   customer.show(name);
   if (name !== null) details.show(shownName, presence.people.has(name), entries.earlier);
 }
 
-/** @param {Promise<void>} reading */
-async function reported(reading) {
+/** @param {Promise<void>} request */
+async function reportErrors(request) {
   try {
-    await reading;
+    await request;
   } catch (error) {
     if (error instanceof Refused) onRefused(error);
     else if (!(error instanceof Unreachable)) throw error; // Unreachable was already retried

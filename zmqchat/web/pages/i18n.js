@@ -14,7 +14,7 @@
 
 import { ofBrowser } from "./ui/storage.js";
 
-const CHOICE = "zmqchat-language";
+const STORAGE_KEY = "zmqchat-language";
 
 /** @type {Readonly<Record<string, () => Promise<{phrases: Phrases}>>>} */
 const DICTIONARIES = Object.freeze({
@@ -22,21 +22,21 @@ const DICTIONARIES = Object.freeze({
   en: () => import("./i18n/en.js"),
 });
 const DEFAULT = "en";
-const UNFILLED = "unfilled"; // hides the page until it is translated
+const UNTRANSLATED_CLASS = "unfilled"; // hides the page until it is translated
 
 /** @type {(() => void)[]} */
 const watchers = [];
 let language = DEFAULT;
 let locale = DEFAULT;
 let plurals = new Intl.PluralRules(DEFAULT);
-let numbers = new Intl.NumberFormat(DEFAULT);
+let numberFormat = new Intl.NumberFormat(DEFAULT);
 /** @type {Phrases} */
 let phrases;
-let wanted = DEFAULT; // the language being loaded
+let requested = DEFAULT; // the language being loaded
 /** @type {Partial<Record<Key, Record<string, string>>>} a site's custom texts, by language */
-let own = {};
+let overrides = {};
 
-await speak(chosen());
+await loadLanguage(initialLanguage());
 
 /** @returns {Record<string, string>} the native name of each language */
 export function languages() {
@@ -62,9 +62,9 @@ export function localeInUse() {
  * @param {Values} [values] for the placeholders; `count` also selects the plural form
  */
 export function say(key, values = {}) {
-  const phrase = own[key]?.[language] || phrases[key];
-  const form = typeof phrase === "string" ? phrase : chosenForm(phrase, values.count);
-  return form.replace(/\{(\w+)\}/g, (_place, name) => written(values[name]));
+  const phrase = overrides[key]?.[language] || phrases[key];
+  const form = typeof phrase === "string" ? phrase : pluralForm(phrase, values.count);
+  return form.replace(/\{(\w+)\}/g, (_match, name) => formatValue(values[name]));
 }
 
 /**
@@ -72,8 +72,8 @@ export function say(key, values = {}) {
  * @param {Partial<Record<Key, Record<string, string>>>} texts by language
  */
 export function sayInstead(texts) {
-  own = texts;
-  fill();
+  overrides = texts;
+  translateDocument();
 }
 
 /**
@@ -95,7 +95,7 @@ export function formatted(options) {
   watchLanguage(() => {
     format = new Intl.DateTimeFormat(locale, options);
   });
-  return (moment) => format.format(moment);
+  return (date) => format.format(date);
 }
 
 /** @param {() => void} changed called after each language change */
@@ -110,28 +110,28 @@ export function watchLanguage(changed) {
  */
 export async function chooseLanguage(code) {
   try {
-    await speak(code);
+    await loadLanguage(code);
   } catch (error) {
     if (error instanceof TypeError) return false; // the module could not be fetched
     throw error;
   }
-  ofBrowser.remember(CHOICE, language);
+  ofBrowser.remember(STORAGE_KEY, language);
   for (const changed of watchers) changed();
   return true;
 }
 
 /** @param {string} code */
-async function speak(code) {
-  wanted = code;
+async function loadLanguage(code) {
+  requested = code;
   const dictionary = await DICTIONARIES[code]();
-  if (wanted !== code) return; // another one was chosen meanwhile
+  if (requested !== code) return; // another one was chosen meanwhile
   phrases = dictionary.phrases;
   language = code;
-  locale = navigator.languages.find((tag) => languageOf(tag) === code) ?? foreignLocale(code);
+  locale = navigator.languages.find((tag) => languageOf(tag) === code) ?? fallbackLocale(code);
   plurals = new Intl.PluralRules(code);
-  numbers = new Intl.NumberFormat(locale, { useGrouping: false });
+  numberFormat = new Intl.NumberFormat(locale, { useGrouping: false });
   document.documentElement.lang = code === "zh" ? "zh-CN" : code;
-  fill();
+  translateDocument();
 }
 
 /**
@@ -139,14 +139,14 @@ async function speak(code) {
  * month would mislead most of those users.
  * @param {string} code
  */
-function foreignLocale(code) {
+function fallbackLocale(code) {
   const region = new Intl.DateTimeFormat(undefined, { hour: "numeric" });
   const clock = region.resolvedOptions().hourCycle ?? "h23";
   return code === "en" ? `en-GB-u-hc-${clock}` : code;
 }
 
-function chosen() {
-  const codes = [ofBrowser.recall(CHOICE), ...navigator.languages.map(languageOf)];
+function initialLanguage() {
+  const codes = [ofBrowser.recall(STORAGE_KEY), ...navigator.languages.map(languageOf)];
   return codes.find((code) => code in DICTIONARIES) ?? DEFAULT;
 }
 
@@ -156,7 +156,7 @@ function languageOf(tag) {
 }
 
 /** Translate all marked elements of the document. */
-function fill() {
+function translateDocument() {
   for (const element of document.querySelectorAll("[data-words]")) {
     element.textContent = say(keyIn(element, "data-words"));
   }
@@ -166,7 +166,7 @@ function fill() {
   for (const element of document.querySelectorAll("[data-words-hint]")) {
     element.setAttribute("placeholder", say(keyIn(element, "data-words-hint")));
   }
-  document.documentElement.classList.remove(UNFILLED);
+  document.documentElement.classList.remove(UNTRANSLATED_CLASS);
 }
 
 /**
@@ -181,11 +181,11 @@ function keyIn(element, attribute) {
  * @param {{one?: string, other: string}} phrase
  * @param {string | number} count
  */
-function chosenForm(phrase, count) {
+function pluralForm(phrase, count) {
   return (plurals.select(Number(count)) === "one" && phrase.one) || phrase.other;
 }
 
 /** @param {string | number} value */
-function written(value) {
-  return typeof value === "number" ? numbers.format(value) : value;
+function formatValue(value) {
+  return typeof value === "number" ? numberFormat.format(value) : value;
 }

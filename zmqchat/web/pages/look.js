@@ -12,10 +12,10 @@ const tag = byId("tag", HTMLElement);
 const widget = /** @type {any} */ (window).zmqchat;
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
-let typing;
+let timer;
 form.addEventListener("input", () => {
-  clearTimeout(typing);
-  typing = setTimeout(show, PAUSE_MS);
+  clearTimeout(timer);
+  timer = setTimeout(show, PAUSE_MS);
 });
 form.querySelector("select[name=site]")?.addEventListener("change", fill);
 form.addEventListener("submit", (event) => event.preventDefault());
@@ -29,7 +29,7 @@ show();
 
 /** Fill the form with the site's appearance from nodes.yaml. */
 function fill() {
-  for (const [name, value] of Object.entries({ ...DEFAULTS, ...lookOfSite() })) {
+  for (const [name, value] of Object.entries({ ...DEFAULTS, ...siteAppearance() })) {
     const field = form.elements.namedItem(name);
     if (field instanceof HTMLInputElement || field instanceof HTMLSelectElement) {
       field.value = value;
@@ -38,7 +38,7 @@ function fill() {
 }
 
 /** @returns {Record<string, string>} */
-function lookOfSite() {
+function siteAppearance() {
   const [option] = form.querySelector("select")?.selectedOptions ?? [];
   const { greeting = {}, ...look } = JSON.parse(option?.dataset["look"] ?? "{}");
   return { ...look, greeting: greeting[spoken()] ?? "" };
@@ -47,7 +47,7 @@ function lookOfSite() {
 function show() {
   const chosen = [...new FormData(form)].map(([name, value]) => [name, `${value}`.trim()]);
   const { site, ...look } = Object.fromEntries(chosen);
-  setText(tag, tagOf({ site, ...look }));
+  setText(tag, scriptTag({ site, ...look }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   widget("boot", { ...look, site: "" });
   if (matchMedia("(min-width: 801px)").matches) widget("open"); // else it would hide the form
@@ -56,15 +56,15 @@ function show() {
 }
 
 /** @param {Record<string, string>} look values that match nodes.yaml are omitted */
-function tagOf({ site, ...look }) {
-  const known = { ...DEFAULTS, ...lookOfSite() };
-  const own = Object.entries(look).filter(([name, value]) => value !== Reflect.get(known, name));
-  const given = [["site", site || "shop"], ...own];
+function scriptTag({ site, ...look }) {
+  const known = { ...DEFAULTS, ...siteAppearance() };
+  const custom = Object.entries(look).filter(([name, value]) => value !== Reflect.get(known, name));
+  const given = [["site", site || "shop"], ...custom];
   const attributes = [["src", `${location.origin}/widget.js`]].concat(
     given.map(([name, value]) => [`data-${name}`, value]),
   );
-  const written = attributes.map(([name, value]) => `${name}="${escaped(value)}"`).join("\n  ");
-  return `<script async ${written}></script>`;
+  const markup = attributes.map(([name, value]) => `${name}="${escaped(value)}"`).join("\n  ");
+  return `<script async ${markup}></script>`;
 }
 
 /** @param {string} value of an attribute */

@@ -16,13 +16,13 @@ const LINK = /^#(open|stop)=(.+)$/;
 const CHAT = "/";
 
 const [, act, token] = LINK.exec(location.hash) ?? [];
-if (act === "open") offer("open", open);
-else if (act === "stop") offer("stop", stop);
+if (act === "open") showForm("open", open);
+else if (act === "stop") showForm("stop", stop);
 else byId("unusable", HTMLElement).hidden = false;
 
 /** Continue the conversation in this browser. */
 async function open() {
-  const { data } = await askHere({ path: "/api/identity", body: { mail: token } });
+  const { data } = await callOwnNode({ path: "/api/identity", body: { mail: token } });
   const user = kept()?.user;
   if (user && user !== data.user) {
     const answers = { yes: say("mail.replace_yes"), no: say("mail.replace_no") };
@@ -35,7 +35,7 @@ async function open() {
 
 /** Unsubscribe from e-mails. */
 async function stop() {
-  await askHere({ path: "/api/mail/stop", query: { token }, body: {} });
+  await callOwnNode({ path: "/api/mail/stop", query: { token }, body: {} });
   byId("stop", HTMLElement).hidden = true;
   byId("stopped", HTMLElement).hidden = false;
 }
@@ -45,7 +45,7 @@ async function stop() {
  * @param {string} id
  * @param {() => Promise<void>} action
  */
-function offer(id, action) {
+function showForm(id, action) {
   const form = byId(id, HTMLFormElement);
   const button = /** @type {HTMLButtonElement} */ (form.querySelector("button"));
   form.hidden = false;
@@ -56,15 +56,15 @@ function offer(id, action) {
     try {
       await action();
     } catch (error) {
-      const isOld = error instanceof Refused && error.code === "unauthenticated";
-      const words = isOld ? say("mail.unusable") : failureWords(error);
-      byId(`${id}-problem`, HTMLElement).textContent = words;
+      const isExpired = error instanceof Refused && error.code === "unauthenticated";
+      const text = isExpired ? say("mail.unusable") : failureWords(error);
+      byId(`${id}-problem`, HTMLElement).textContent = text;
     }
     button.disabled = false;
   });
 }
 
 /** @param {import("./net/rest.js").Question} question */
-function askHere(question) {
+function callOwnNode(question) {
   return ask(location.origin, question, NO_PROOF);
 }

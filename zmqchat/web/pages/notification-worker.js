@@ -7,11 +7,11 @@ const scope = /** @type {any} */ (self); // the type checker has no worker types
 
 scope.addEventListener("notificationclick", (/** @type {any} */ event) => {
   event.notification.close();
-  event.waitUntil(lead(event.notification));
+  event.waitUntil(focusPage(event.notification));
 });
 
 /** @param {{tag: string, data: {page: string}}} notification */
-async function lead({ tag, data }) {
+async function focusPage({ tag, data }) {
   const pages = await scope.clients.matchAll({ type: "window", includeUncontrolled: true });
   const page = pages.find((/** @type {{url: string}} */ { url }) => url === data.page);
   if (page === undefined) return scope.clients.openWindow(data.page);

@@ -11,7 +11,7 @@
  */
 
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
-import { ago } from "./desk/relative-time.js";
+import { relativeTime } from "./desk/relative-time.js";
 import { Cluster } from "./net/cluster.js";
 import { Credentials } from "./net/credentials.js";
 import { failureWords } from "./net/failures.js";
@@ -23,13 +23,13 @@ import { matcher } from "./ui/search-text.js";
 import { activateSettings } from "./ui/settings.js";
 import { say, watchLanguage } from "./i18n.js";
 
-const READ_MS = 1000;
-const SELDOM = 5; // expensive or slow-changing data is loaded on every nth poll
-const SHOWN = 100; // sessions
+const POLL_MS = 1000;
+const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every nth poll
+const MAX_SESSIONS = 100; // sessions
 const MIB = 2 ** 20;
 
 /** @type {Readonly<Record<TroubleKind, Key>>} */
-const TROUBLES = Object.freeze({
+const PROBLEM_KEYS = Object.freeze({
   database: "ops.database",
   silent: "ops.silent",
   refused: "ops.refused",
@@ -57,11 +57,11 @@ const ROLES = Object.freeze({
 
 const problem = byId("problem", HTMLElement);
 const done = byId("done", HTMLElement);
-const find = byId("find", HTMLInputElement);
-const troubles = new KeyedChildren(byId("troubles", HTMLElement), {
+const filter = byId("find", HTMLInputElement);
+const problems = new KeyedChildren(byId("troubles", HTMLElement), {
   keyOf: (/** @type {Trouble} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
-  update: (row, trouble) => setText(row, say(TROUBLES[trouble.kind], { ...trouble })),
+  update: (row, trouble) => setText(row, say(PROBLEM_KEYS[trouble.kind], { ...trouble })),
 });
 const nodes = new KeyedChildren(byId("nodes", HTMLElement), {
   keyOf: (/** @type {NodeReport} */ { name }) => name,
@@ -81,20 +81,20 @@ let connected = [];
 let waiting = { waiting: 0, longestMs: null };
 
 activateSettings();
-const own = await signedInAgent();
+const account = await signedInAgent();
 const credentials = new Credentials(true);
-credentials.haveCookie(own.xsrf);
+credentials.haveCookie(account.xsrf);
 const cluster = new Cluster(credentials);
-if (own.role === "admin") await begin();
+if (account.role === "admin") await start();
 else watch(() => setText(problem, say("ops.admins_only")));
 
-async function begin() {
-  staySignedIn(own, credentials);
+async function start() {
+  staySignedIn(account, credentials);
   watch(show);
-  find.addEventListener("input", showSessions);
+  filter.addEventListener("input", showSessions);
   for (let reads = 0; ; reads += 1) {
-    if (!document.hidden) await read(reads % SELDOM === 0);
-    await new Promise((resolve) => setTimeout(resolve, READ_MS));
+    if (!document.hidden) await read(reads % FULL_POLL_EVERY === 0);
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
@@ -118,12 +118,12 @@ async function read(everything) {
     byId("elsewhere", HTMLElement).hidden = true;
   } catch (error) {
     setText(problem, failureWords(error));
-    showElsewhere();
+    showOtherNodes();
   }
 }
 
 /** Link to this page on the other nodes, since this node may be down. */
-function showElsewhere() {
+function showOtherNodes() {
   const answering = (status?.nodes ?? []).filter((one) => one.status !== null);
   const others = answering.filter(({ url }) => new URL(url).origin !== location.origin);
   const links = others.map(({ name, url }) => {
@@ -131,29 +131,29 @@ function showElsewhere() {
     link.href = new URL(location.pathname, url).href;
     return link;
   });
-  const place = byId("elsewhere", HTMLElement);
-  place.replaceChildren(say("ops.elsewhere"), ...links);
-  place.hidden = links.length === 0;
+  const container = byId("elsewhere", HTMLElement);
+  container.replaceChildren(say("ops.elsewhere"), ...links);
+  container.hidden = links.length === 0;
 }
 
 function show() {
   if (status === null) return;
   byId("ops", HTMLElement).hidden = false;
   const reports = status.nodes;
-  const told = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
-  troubles.show(status.troubles);
+  const statuses = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
+  problems.show(status.troubles);
   byId("well", HTMLElement).hidden = status.troubles.length > 0;
   const sum = (/** @type {"customers" | "agents"} */ of) => {
-    return String(told.reduce((total, one) => total + one[of], 0));
+    return String(statuses.reduce((total, one) => total + one[of], 0));
   };
   byId("totals", HTMLElement).replaceChildren(
-    card("ops.nodes", `${told.length}/${reports.length}`),
+    card("ops.nodes", `${statuses.length}/${reports.length}`),
     card("ops.customers", sum("customers")),
     card("ops.agents", sum("agents")),
     card("numbers.waiting", String(waiting.waiting), longestWait()),
   );
   showCharts(reports);
-  showHeads();
+  showTableHeaders();
   nodes.show(reports);
   showSessions();
 }
@@ -176,9 +176,9 @@ function longestWait() {
   return say("numbers.longest", { time });
 }
 
-function showHeads() {
+function showTableHeaders() {
   /** @type {Key[]} */
-  const ofNodes = [
+  const nodeColumns = [
     "ops.node",
     "ops.state",
     "ops.version",
@@ -191,10 +191,10 @@ function showHeads() {
     "ops.commit",
   ];
   /** @type {Key[]} */
-  const ofSessions = ["ops.user", "ops.role", "ops.node", "ops.since", "ops.bytes"];
+  const sessionColumns = ["ops.user", "ops.role", "ops.node", "ops.since", "ops.bytes"];
   for (const [id, keys] of /** @type {[string, Key[]][]} */ ([
-    ["node-heads", ofNodes],
-    ["session-heads", ofSessions],
+    ["node-heads", nodeColumns],
+    ["session-heads", sessionColumns],
   ])) {
     const heads = keys.map((key) => {
       const head = make("th", "", say(key));
@@ -239,14 +239,14 @@ function fill(row, texts, act, label) {
  * @param {NodeReport} report
  */
 function updateNode(row, { name, since, status: one }) {
-  const began = ago(new Date(since));
+  const started = relativeTime(new Date(since));
   const texts =
     one === null
-      ? [say("ops.is_silent"), "", began, "", "", "", "", "", ""]
+      ? [say("ops.is_silent"), "", started, "", "", "", "", "", ""]
       : [
           say(STATES[one.state] ?? "ops.draining"),
           one.version,
-          began,
+          started,
           String(one.customers),
           String(one.agents),
           one.memoryBytes === null ? "–" : `${Math.round(one.memoryBytes / MIB)} MiB`,
@@ -260,14 +260,14 @@ function updateNode(row, { name, since, status: one }) {
 }
 
 function showSessions() {
-  const matches = matcher(find.value);
+  const matches = matcher(filter.value);
   const found = connected.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */
   const counts = new Map();
-  const rows = found.slice(0, SHOWN).map((one) => {
-    const life = `${one.node} ${one.since} ${one.user}`;
-    counts.set(life, (counts.get(life) ?? 0) + 1);
-    return { ...one, key: `${life} ${counts.get(life)}` };
+  const rows = found.slice(0, MAX_SESSIONS).map((one) => {
+    const identity = `${one.node} ${one.since} ${one.user}`;
+    counts.set(identity, (counts.get(identity) ?? 0) + 1);
+    return { ...one, key: `${identity} ${counts.get(identity)}` };
   });
   sessions.show(rows);
 }
@@ -277,7 +277,7 @@ function showSessions() {
  * @param {OpenSession} session
  */
 function updateSession(row, { user, role, node, since, waitingBytes }) {
-  const texts = [say(ROLES[role]), node, ago(new Date(since)), String(waitingBytes)];
+  const texts = [say(ROLES[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
   fill(row, texts, say("ops.kick"), `${say("ops.kick")}: ${user}`);
 }
 

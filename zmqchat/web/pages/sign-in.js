@@ -11,7 +11,7 @@ import { activateSettings } from "./ui/settings.js";
 import { say } from "./i18n.js";
 
 const LINK = /^#link=(.+)$/;
-const AFTERWARDS = "/desk";
+const DEFAULT_DESTINATION = "/desk";
 
 const form = byId("sign-in", HTMLFormElement);
 const nameField = byId("name", HTMLInputElement);
@@ -24,7 +24,7 @@ form.addEventListener("submit", async (event) => {
   event.preventDefault();
   if (button.disabled) return; // Enter was pressed twice
   const name = nameField.value.normalize("NFC").trim();
-  if (await isLetIn({ name, password: passwordField.value })) return;
+  if (await trySignIn({ name, password: passwordField.value })) return;
   passwordField.focus();
   passwordField.select();
 });
@@ -32,14 +32,14 @@ form.addEventListener("submit", async (event) => {
 if (new URLSearchParams(location.search).has("disabled")) {
   problem.textContent = say("status.closed", { reason: say("refused.disabled") });
 }
-const link = linkInAddress();
-if (!link || !(await isLetIn({ link }))) nameField.focus();
+const link = takeLinkFromUrl();
+if (!link || !(await trySignIn({ link }))) nameField.focus();
 
 /**
  * Remove the link token from the URL, so that it is not copied or left in the history.
  * @returns {string | undefined}
  */
-function linkInAddress() {
+function takeLinkFromUrl() {
   const found = LINK.exec(location.hash)?.[1];
   if (found) history.replaceState(null, "", location.pathname + location.search);
   return found;
@@ -49,7 +49,7 @@ function linkInAddress() {
  * Sign in and continue, or show the error.
  * @param {{name: string, password: string} | {link: string}} proof
  */
-async function isLetIn(proof) {
+async function trySignIn(proof) {
   problem.textContent = "";
   button.disabled = true;
   try {
@@ -59,7 +59,7 @@ async function isLetIn(proof) {
     return true;
   } catch (error) {
     button.disabled = false;
-    problem.textContent = words(error, "link" in proof);
+    problem.textContent = errorMessage(error, "link" in proof);
     return false;
   }
 }
@@ -89,8 +89,8 @@ function askForPassword(account) {
     } catch (error) {
       save.disabled = false;
       const isBad = error instanceof Refused && error.code === "bad_argument";
-      const words = isBad ? say("first_password.bad") : failureWords(error);
-      byId("first-problem", HTMLElement).textContent = words;
+      const text = isBad ? say("first_password.bad") : failureWords(error);
+      byId("first-problem", HTMLElement).textContent = text;
     }
   });
 }
@@ -103,7 +103,7 @@ function leave() {
  * @param {unknown} error
  * @param {boolean} byLink
  */
-function words(error, byLink) {
+function errorMessage(error, byLink) {
   const refused = byLink && error instanceof Refused && error.code === "sign_in_failed";
   return refused ? say("sign_in.used_link") : failureWords(error);
 }
@@ -114,10 +114,10 @@ function words(error, byLink) {
  */
 function destination(wanted) {
   try {
-    const url = new URL(wanted ?? AFTERWARDS, location.origin);
-    return url.origin === location.origin ? url.href : AFTERWARDS;
+    const url = new URL(wanted ?? DEFAULT_DESTINATION, location.origin);
+    return url.origin === location.origin ? url.href : DEFAULT_DESTINATION;
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    return AFTERWARDS;
+    return DEFAULT_DESTINATION;
   }
 }

@@ -19,9 +19,9 @@ const READ_EVERY_MS = 60_000;
 const DEADLINE_MS = 30_000; // a range of years is slow
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const MOST_DATES = 7; // below the chart
-const MOST_VALUES = 14; // above its columns
-const MOST_LINES = 4;
+const MAX_DATES = 7; // below the chart
+const MAX_VALUES = 14; // above its columns
+const MAX_LINES = 4;
 const DAY_FIRST = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/;
 const YEAR_FIRST = /^(\d{4})[-/.]?(\d{1,2})[-/.]?(\d{1,2})$/;
 
@@ -34,21 +34,21 @@ const dayAndMonth = formatted({ day: "numeric", month: "short", timeZone: "UTC" 
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Numbers | null} */
-let numbers = null;
-let asked = 0; // responses to older requests are ignored
+let statistics = null;
+let lastRequestId = 0; // responses to older requests are ignored
 
 activateSettings();
 const account = await signedInAgent();
-if (account.role === "admin") await begin();
+if (account.role === "admin") await start();
 else watch(() => setText(problem, say("numbers.admins_only")));
 
-async function begin() {
+async function start() {
   byId("numbers", HTMLElement).hidden = false;
   const address = new URLSearchParams(location.search);
-  const wanted = [address.get("from") || dayBefore(6), address.get("to") || dayBefore(0)];
-  const [first, last] = wanted.map(dateOf);
-  if (first && last) choose(first, last);
-  else choose(dayBefore(6), dayBefore(0));
+  const wanted = [address.get("from") || daysAgo(6), address.get("to") || daysAgo(0)];
+  const [first, last] = wanted.map(parseDate);
+  if (first && last) setRange(first, last);
+  else setRange(daysAgo(6), daysAgo(0));
   watch(show);
   form.addEventListener("submit", (event) => event.preventDefault());
   form.addEventListener("change", read);
@@ -61,7 +61,7 @@ async function begin() {
  * @param {string} text a date as typed into the URL
  * @returns {string} YYYY-MM-DD, "" if invalid
  */
-function dateOf(text) {
+function parseDate(text) {
   const [day, month, year] = DAY_FIRST.exec(text)?.slice(1) ?? [];
   const parts = year ? [year, month, day] : (YEAR_FIRST.exec(text)?.slice(1) ?? []);
   const field = make("input");
@@ -80,13 +80,13 @@ function watch(action) {
  * @param {string} first
  * @param {string} last
  */
-function choose(first, last) {
+function setRange(first, last) {
   from.value = first;
   to.value = last;
 }
 
 /** @param {number} days */
-function dayBefore(days) {
+function daysAgo(days) {
   const moment = new Date();
   moment.setDate(moment.getDate() - days);
   const parts = [moment.getFullYear(), moment.getMonth() + 1, moment.getDate()];
@@ -103,20 +103,20 @@ async function read() {
   const query = { ...span, zone };
   const address = new URLSearchParams(span);
   history.replaceState(null, "", `?${address}`);
-  const saving = new URLSearchParams({ ...query, format: "csv", separator: listSeparator() });
-  byId("save", HTMLAnchorElement).href = `${PATH}?${saving}`;
-  asked += 1;
-  const question = asked;
+  const csvQuery = new URLSearchParams({ ...query, format: "csv", separator: listSeparator() });
+  byId("save", HTMLAnchorElement).href = `${PATH}?${csvQuery}`;
+  lastRequestId += 1;
+  const requestId = lastRequestId;
   try {
     const proof = /** @type {const} */ ({ credentials: "same-origin", headers: {} });
     const answer = await ask(location.origin, { path: PATH, query, deadlineMs: DEADLINE_MS }, proof);
-    if (question !== asked) return;
-    numbers = answer.data;
+    if (requestId !== lastRequestId) return;
+    statistics = answer.data;
     setText(problem, "");
     show();
   } catch (error) {
-    const words = failureWords(error);
-    if (question === asked) setText(problem, words);
+    const text = failureWords(error);
+    if (requestId === lastRequestId) setText(problem, text);
   }
 }
 
@@ -128,8 +128,8 @@ function listSeparator() {
 
 function show() {
   byId("spans", HTMLElement).replaceChildren(...SPANS.map(spanButton));
-  if (numbers === null) return;
-  const { total, waiting, longestMs, medianMs, mostMs, unanswered, displayNames } = numbers;
+  if (statistics === null) return;
+  const { total, waiting, longestMs, medianMs, mostMs, unanswered, displayNames } = statistics;
   const longest = longestMs === null ? "" : say("numbers.longest", { time: duration(longestMs) });
   const ninety = mostMs === null ? "" : say("numbers.most", { time: duration(mostMs) });
   const left = unanswered ? say("numbers.unanswered", { count: unanswered }) : "";
@@ -138,25 +138,25 @@ function show() {
     card(say("numbers.first_answer"), medianMs === null ? "–" : duration(medianMs), ninety),
     card(say("numbers.answers"), say("numbers.count", { count: total.answers }), left),
     card(say("numbers.conversations"), say("numbers.count", { count: total.conversations }), ""),
-    card(say("numbers.ratings"), shareOfGood(total), ratingWords(total)),
+    card(say("numbers.ratings"), shareOfGood(total), ratingText(total)),
   );
-  const { days, agents, sites } = numbers;
+  const { days, agents, sites } = statistics;
   showDays(days);
   const unknown = say("numbers.unknown");
   byId("tables", HTMLElement).replaceChildren(
     table(say("numbers.by_agent"), agents, (name) => displayNames[name] ?? (name || unknown)),
     table(say("numbers.by_site"), sites, (name) => name || unknown),
-    table(say("numbers.by_day"), days, dateWords),
+    table(say("numbers.by_day"), days, formatDate),
   );
 }
 
 /** @param {number} count of days */
 function spanButton(count) {
-  const words = count === 1 ? say("day.today") : say("numbers.days", { count });
-  const button = make("button", "light", words);
+  const text = count === 1 ? say("day.today") : say("numbers.days", { count });
+  const button = make("button", "light", text);
   button.type = "button";
   button.addEventListener("click", () => {
-    choose(dayBefore(count - 1), dayBefore(0));
+    setRange(daysAgo(count - 1), daysAgo(0));
     read();
   });
   return button;
@@ -177,63 +177,63 @@ function shareOfGood({ good, bad }) {
 }
 
 /** @param {Figures} figures */
-function ratingWords({ good, bad }) {
+function ratingText({ good, bad }) {
   return good + bad === 0 ? "" : say("numbers.good_and_bad", { good, bad });
 }
 
 /** @param {Figures[]} days */
 function showDays(days) {
-  const most = Math.max(1, ...days.map(({ answers }) => answers));
-  const step = stepFor(most);
-  const top = Math.ceil(most / step) * step;
+  const max = Math.max(1, ...days.map(({ answers }) => answers));
+  const step = stepFor(max);
+  const top = Math.ceil(max / step) * step;
   const lines = [];
   for (let value = 0; value <= top; value += step) {
     const line = make("span", "line", say("numbers.count", { count: value }));
     line.style.insetBlockEnd = `${(100 * value) / top}%`;
     lines.push(line);
   }
-  const every = Math.ceil(days.length / MOST_DATES);
-  const columns = days.map(({ name, answers }, place) => {
-    const value = make("span", "", answers && days.length <= MOST_VALUES ? String(answers) : "");
+  const every = Math.ceil(days.length / MAX_DATES);
+  const columns = days.map(({ name, answers }, index) => {
+    const value = make("span", "", answers && days.length <= MAX_VALUES ? String(answers) : "");
     const bar = make("span", "column");
     bar.style.height = `${(100 * answers) / top}%`;
-    const date = make("span", "date", place % every === 0 ? dayAndMonth(new Date(name)) : "");
+    const date = make("span", "date", index % every === 0 ? dayAndMonth(new Date(name)) : "");
     const day = make("span", "day", value, bar, date);
-    day.title = `${dateWords(name)}: ${answers}`;
+    day.title = `${formatDate(name)}: ${answers}`;
     return day;
   });
   byId("days", HTMLElement).replaceChildren(...lines, ...columns);
 }
 
 /**
- * @param {number} most
+ * @param {number} max
  * @returns {number} the grid line interval: 1, 2 or 5 times a power of ten
  */
-function stepFor(most) {
-  const power = 10 ** Math.floor(Math.log10(Math.max(1, most / MOST_LINES)));
-  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => most / step <= MOST_LINES) ?? most;
+function stepFor(max) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(1, max / MAX_LINES)));
+  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => max / step <= MAX_LINES) ?? max;
 }
 
 /**
  * @param {string} title
  * @param {Figures[]} rows
- * @param {(name: string) => string} nameWords
+ * @param {(name: string) => string} formatName
  */
-function table(title, rows, nameWords) {
-  const most = Math.max(1, ...rows.map(({ answers }) => answers));
+function table(title, rows, formatName) {
+  const max = Math.max(1, ...rows.map(({ answers }) => answers));
   const heads = [
     say("numbers.answers"),
     say("numbers.conversations"),
     say("numbers.good"),
     say("numbers.bad"),
   ];
-  const head = make("tr", "", ...[title, ...heads].map((words) => headCell(words, "col")));
+  const head = make("tr", "", ...[title, ...heads].map((text) => headCell(text, "col")));
   const body = rows.map(({ name, answers, conversations, good, bad }) => {
     const bar = make("span", "bar");
-    bar.style.width = `${(100 * answers) / most}%`;
-    const counts = [conversations, good, bad].map((count) => make("td", "", written(count)));
-    const answered = make("td", "", written(answers), answers ? bar : "");
-    return make("tr", "", headCell(nameWords(name), "row"), answered, ...counts);
+    bar.style.width = `${(100 * answers) / max}%`;
+    const counts = [conversations, good, bad].map((count) => make("td", "", formatCount(count)));
+    const answered = make("td", "", formatCount(answers), answers ? bar : "");
+    return make("tr", "", headCell(formatName(name), "row"), answered, ...counts);
   });
   const frame = make("div", "table", make("table", "", make("thead", "", head), make("tbody", "", ...body)));
   frame.tabIndex = 0; // allows keyboard scrolling
@@ -243,22 +243,22 @@ function table(title, rows, nameWords) {
 }
 
 /**
- * @param {string} words
+ * @param {string} text
  * @param {"col" | "row"} scope
  */
-function headCell(words, scope) {
-  const cell = make("th", "", make("bdi", "", words));
+function headCell(text, scope) {
+  const cell = make("th", "", make("bdi", "", text));
   cell.scope = scope;
   return cell;
 }
 
 /** @param {number} count */
-function written(count) {
+function formatCount(count) {
   return count === 0 ? "–" : say("numbers.count", { count });
 }
 
 /** @param {string} date */
-function dateWords(date) {
+function formatDate(date) {
   return shortDate(new Date(date));
 }
 

@@ -7,7 +7,7 @@
 
 import { goToSignIn } from "./net/account.js";
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
-import { inFull } from "./desk/relative-time.js";
+import { fullTime } from "./desk/relative-time.js";
 import { Credentials } from "./net/credentials.js";
 import { failureWords } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
@@ -18,7 +18,7 @@ import { isConfirmed } from "./ui/confirm.js";
 import { activateSettings } from "./ui/settings.js";
 import { say, watchLanguage } from "./i18n.js";
 
-const READ_MS = 5000;
+const POLL_MS = 5000;
 
 const problem = byId("problem", HTMLElement);
 const done = byId("done", HTMLElement);
@@ -34,20 +34,20 @@ const working = new KeyedChildren(byId("working", HTMLElement), rows);
 const disabled = new KeyedChildren(byId("disabled-list", HTMLElement), rows);
 /** @type {Colleague[]} */
 let colleagues = [];
-let made = 0;
+let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
 
 activateSettings();
-const own = await signedInAgent();
+const account = await signedInAgent();
 const credentials = new Credentials(true);
-credentials.haveCookie(own.xsrf);
+credentials.haveCookie(account.xsrf);
 const staff = new Staff(credentials);
-if (own.role === "admin") await begin();
-else refuse();
+if (account.role === "admin") await start();
+else showAdminsOnly();
 
-async function begin() {
-  staySignedIn(own, credentials);
+async function start() {
+  staySignedIn(account, credentials);
   byId("invite", HTMLButtonElement).addEventListener("click", () => edit(null));
   byId("cancel", HTMLButtonElement).addEventListener("click", () => dialog.close());
   byId("colleague-form", HTMLFormElement).addEventListener("submit", onSubmit);
@@ -55,15 +55,15 @@ async function begin() {
   watchLanguage(show);
   await attempt(read);
   byId("team", HTMLElement).hidden = false;
-  setInterval(readAgain, READ_MS); // refreshes presence
+  setInterval(poll, POLL_MS); // refreshes presence
 }
 
-function refuse() {
-  const words = byId("refused", HTMLElement);
-  const tell = () => setText(words, say("team.admins_only"));
-  words.hidden = false;
-  watchLanguage(tell);
-  tell();
+function showAdminsOnly() {
+  const notice = byId("refused", HTMLElement);
+  const render = () => setText(notice, say("team.admins_only"));
+  notice.hidden = false;
+  watchLanguage(render);
+  render();
 }
 
 async function read() {
@@ -71,12 +71,12 @@ async function read() {
   show();
 }
 
-async function readAgain() {
+async function poll() {
   if (document.hidden) return;
   try {
     await read();
   } catch (error) {
-    if (!(error instanceof Unreachable)) whenFailed(error); // otherwise the next poll retries
+    if (!(error instanceof Unreachable)) handleError(error); // otherwise the next poll retries
   }
 }
 
@@ -90,20 +90,21 @@ function show() {
 /** @param {Colleague} colleague */
 function makeRow({ user }) {
   const name = make("bdi", "name");
-  name.id = `name-${++made}`; // an account's name may have spaces
-  const acts = make("div", "acts");
-  const add = (/** @type {string} */ className, /** @type {(one: Colleague) => void} */ act) => {
+  name.id = `name-${++rowCount}`; // an account's name may have spaces
+  const actions = make("div", "acts");
+  const add = (/** @type {string} */ className, /** @type {(one: Colleague) => void} */ action) => {
     const button = make("button", `quiet ${className}`);
     button.type = "button";
     button.setAttribute("aria-describedby", name.id);
-    button.addEventListener("click", () => act(colleagueOf(user)));
-    acts.append(button);
+    button.addEventListener("click", () => action(colleagueOf(user)));
+    actions.append(button);
   };
   add("edit", edit);
-  add("link", giveLink);
+  add("link", createLink);
   add("switch", disableOrEnable);
   const who = make("div", "", make("p", "", name), make("p", "account"));
-  return make("li", "colleague", who, make("div", "", make("p", "role"), make("p", "state")), acts);
+  const status = make("div", "", make("p", "role"), make("p", "state"));
+  return make("li", "colleague", who, status, actions);
 }
 
 /**
@@ -111,7 +112,7 @@ function makeRow({ user }) {
  * @param {Colleague} colleague
  */
 function updateRow(row, { user, displayName, role, hasPassword, disabled: isDisabled, presence }) {
-  const isOwn = user === own.user;
+  const isOwn = user === account.user;
   const part = (/** @type {string} */ name) => {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
@@ -145,7 +146,7 @@ function edit(colleague) {
   fields.role.value = colleague?.role ?? "agent";
   fields.user.readOnly = colleague !== null;
   // To prevent a lockout, admins cannot change their own role or that of the desk account.
-  const isFixed = [own.user, metaContent("zmqchat-desk")].includes(fields.user.value);
+  const isFixed = [account.user, metaContent("zmqchat-desk")].includes(fields.user.value);
   fields.role.disabled = isFixed || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? say("team.invite"));
   setText(save, say(colleague ? "replies.save" : "team.make_link"));
@@ -187,7 +188,7 @@ async function change({ user, displayName, role }, wanted) {
 }
 
 /** @param {Colleague} colleague */
-async function giveLink({ user, displayName, hasPassword }) {
+async function createLink({ user, displayName, hasPassword }) {
   const question = say("team.link_question", { name: displayName });
   const answers = { yes: say("team.make_link"), no: say("message.cancel") };
   if (hasPassword && !(await isConfirmed(question, answers))) return;
@@ -214,7 +215,7 @@ function showLink({ user, link, expiresAt }) {
   const name = colleagueOf(user).displayName;
   const address = byId("link-address", HTMLInputElement);
   setText(byId("link-title", HTMLElement), say("team.link_of", { name }));
-  const time = inFull(new Date(expiresAt));
+  const time = fullTime(new Date(expiresAt));
   setText(byId("link-hint", HTMLElement), say("team.link_hint", { name, time }));
   setText(byId("copied", HTMLElement), "");
   address.value = `${location.origin}/sign-in#link=${link}`;
@@ -232,26 +233,26 @@ async function copyLink() {
 /**
  * Run an action and show its error, if any.
  * @template T
- * @param {() => Promise<T>} act
- * @param {HTMLElement} place shows the error
+ * @param {() => Promise<T>} action
+ * @param {HTMLElement} output shows the error
  * @returns {Promise<T | undefined>}
  */
-async function attempt(act, place = problem) {
-  setText(place, "");
+async function attempt(action, output = problem) {
+  setText(output, "");
   setText(done, "");
   try {
-    return await act();
+    return await action();
   } catch (error) {
-    whenFailed(error, place);
+    handleError(error, output);
     return undefined;
   }
 }
 
 /**
  * @param {unknown} error
- * @param {HTMLElement} place
+ * @param {HTMLElement} output
  */
-function whenFailed(error, place = problem) {
+function handleError(error, output = problem) {
   if (error instanceof Refused && error.code === "unauthenticated") goToSignIn();
-  setText(place, failureWords(error));
+  setText(output, failureWords(error));
 }

@@ -14,7 +14,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { say } from "../i18n.js";
 
 const RETRY_MS = 2000;
-const KEEP_MS = 3600_000;
+const RENEW_MS = 3600_000;
 // Broadcast channels between the tabs of a browser:
 const SIGNED_IN = "zmqchat-signed-in";
 const SIGNED_OUT = "zmqchat-signed-out";
@@ -69,7 +69,7 @@ export function staySignedIn({ user }, credentials) {
       // A signed-out user finds out on the next request.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
-  }, KEEP_MS);
+  }, RENEW_MS);
 }
 
 /**
@@ -96,7 +96,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
   who.title = user;
   who.hidden = button.hidden = false;
   button.addEventListener("click", async () => {
-    if (!(await mayLeave(chat.hasUnsent, waiting()))) return;
+    if (!(await confirmSignOut(chat.hasUnsent, waiting()))) return;
     button.disabled = true;
     try {
       const now = await whoIsSignedIn(); // another tab may have replaced the cookie
@@ -118,7 +118,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
  * Clear local data and leave the page, because the account was disabled.
  * @param {string} user
  */
-export function leaveForGood(user) {
+export function onDisabled(user) {
   forgetWritten(user);
   goToSignIn(true);
 }
@@ -134,7 +134,7 @@ export function showForAdmins() {
  * @param {boolean} hasUnsent
  * @param {number} waiting
  */
-async function mayLeave(hasUnsent, waiting) {
+async function confirmSignOut(hasUnsent, waiting) {
   const reasons = [];
   if (hasUnsent) reasons.push(say("chat.unsent"));
   if (waiting > 0) reasons.push(say("desk.left_waiting", { count: waiting }));

@@ -12,36 +12,36 @@ import { showToast } from "../ui/toasts.js";
 import { say, watchLanguage } from "../i18n.js";
 
 const IDLE_MS = 10 * 60_000;
-const ACTS = Object.freeze(["keydown", "pointerdown", "wheel"]);
+const INPUT_EVENTS = Object.freeze(["keydown", "pointerdown", "wheel"]);
 
-export class Away {
+export class AwayStatus {
   #api;
-  #own;
+  #user;
   #button = byId("away", HTMLButtonElement);
   #isAway = false;
-  #byHand = false;
+  #isManual = false;
   #wasHere = false; // according to the last team event
   #timer = 0;
 
   /**
    * @param {Api} api
-   * @param {string} own the signed-in agent's account
+   * @param {string} user the signed-in agent's account
    */
-  constructor(api, own) {
+  constructor(api, user) {
     this.#api = api;
-    this.#own = own;
+    this.#user = user;
     this.#button.hidden = false;
-    this.#button.addEventListener("click", () => this.#switch());
-    for (const act of ACTS) {
-      addEventListener(act, ({ target }) => this.#onAct(target), { passive: true });
+    this.#button.addEventListener("click", () => this.#toggle());
+    for (const type of INPUT_EVENTS) {
+      addEventListener(type, ({ target }) => this.#onInput(target), { passive: true });
     }
     watchLanguage(() => this.#show());
     this.#show();
   }
 
   connected() {
-    if (!this.#isAway) this.#arm();
-    this.#set(this.#isAway, this.#byHand);
+    if (!this.#isAway) this.#restartIdleTimer();
+    this.#set(this.#isAway, this.#isManual);
   }
 
   /** Stop the idle timer: the agent may be working on another page. */
@@ -54,29 +54,29 @@ export class Away {
    * Adopt a status set on another of the agent's pages; the next input here ends the absence.
    * @param {string[]} here accounts of the available agents
    */
-  told(here) {
-    const isHere = here.includes(this.#own);
+  onTeamEvent(here) {
+    const isHere = here.includes(this.#user);
     if (isHere !== this.#wasHere && isHere === this.#isAway) {
       this.#isAway = !isHere;
-      this.#byHand = false;
+      this.#isManual = false;
       this.#show();
     }
     this.#wasHere = isHere;
   }
 
   /** @param {EventTarget | null} target */
-  #onAct(target) {
+  #onInput(target) {
     if (target instanceof Node && this.#button.contains(target)) return; // handled on click
-    this.#arm();
-    if (this.#isAway && !this.#byHand) this.#set(false, false);
+    this.#restartIdleTimer();
+    if (this.#isAway && !this.#isManual) this.#set(false, false);
   }
 
-  async #switch() {
+  async #toggle() {
     const isAway = !this.#isAway;
     if (await this.#set(isAway, isAway)) showToast(say(isAway ? "away.left" : "away.back"), "good");
   }
 
-  #arm() {
+  #restartIdleTimer() {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       if (!this.#isAway) this.#set(true, false);
@@ -85,12 +85,12 @@ export class Away {
 
   /**
    * @param {boolean} isAway
-   * @param {boolean} byHand
+   * @param {boolean} isManual
    * @returns {Promise<boolean>} whether a node accepted the change
    */
-  async #set(isAway, byHand) {
+  async #set(isAway, isManual) {
     this.#isAway = isAway;
-    this.#byHand = byHand;
+    this.#isManual = isManual;
     this.#show();
     try {
       await this.#api.setAway(isAway);

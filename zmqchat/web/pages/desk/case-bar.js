@@ -10,14 +10,14 @@
 import { byId, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { tellFailure } from "../ui/toasts.js";
+import { showError } from "../ui/toasts.js";
 import { say } from "../i18n.js";
 
 export class CaseBar {
   #api;
   #team;
   #changed;
-  #whose = byId("case-whose", HTMLElement);
+  #assignee = byId("case-whose", HTMLElement);
   #take = byId("case-take", HTMLButtonElement);
   #give = byId("case-give", HTMLSelectElement);
   #wait = byId("case-wait", HTMLButtonElement);
@@ -43,65 +43,65 @@ export class CaseBar {
     );
     this.#wait.addEventListener("click", () => this.#act("wait"));
     // The second click of a double click would undo the first.
-    this.#take.addEventListener("click", ({ detail }) => detail > 1 || this.takeOrLeave());
-    this.#done.addEventListener("click", ({ detail }) => detail > 1 || this.endOrReopen());
+    this.#take.addEventListener("click", ({ detail }) => detail > 1 || this.takeOrRelease());
+    this.#done.addEventListener("click", ({ detail }) => detail > 1 || this.closeOrReopen());
     // Arrow keys change the value of a closed select, so only Enter or Tab assigns.
     let byKey = false;
     this.#give.addEventListener("keydown", (event) => {
       byKey = !(event.altKey || ["Enter", " "].includes(event.key)); // these open the list
       if (this.#give.value === "" || !["Enter", "Tab"].includes(event.key)) return;
       if (event.key === "Enter") event.preventDefault(); // it would reopen the list
-      this.#giveAway();
+      this.#assign();
     });
     this.#give.addEventListener("pointerdown", () => (byKey = false));
     this.#give.addEventListener("blur", () => (this.#give.value = ""));
-    this.#give.addEventListener("change", () => byKey || this.#giveAway());
+    this.#give.addEventListener("change", () => byKey || this.#assign());
   }
 
   /**
    * @param {string | null} name of the open conversation
-   * @param {Case | null} known
+   * @param {Case | null} current
    * @param {number} seq of the newest known message
    */
-  show(name, known, seq) {
+  show(name, current, seq) {
     if (name !== this.#name) this.#give.value = ""; // chosen for another conversation
     this.#name = name ?? "";
-    this.#case = known;
+    this.#case = current;
     this.#seq = seq;
-    byId("case", HTMLElement).hidden = this.#urgent.hidden = known === null;
-    if (known === null) return;
-    const isDone = known.status === "done";
-    this.#urgent.setAttribute("aria-pressed", String(known.urgent));
-    setText(this.#urgent, say(known.urgent ? "case.urgent" : "case.mark_urgent"));
-    setText(this.#whose, this.#whoseWords(known));
+    byId("case", HTMLElement).hidden = this.#urgent.hidden = current === null;
+    if (current === null) return;
+    const isDone = current.status === "done";
+    this.#urgent.setAttribute("aria-pressed", String(current.urgent));
+    setText(this.#urgent, say(current.urgent ? "case.urgent" : "case.mark_urgent"));
+    setText(this.#assignee, this.#assigneeText(current));
     setText(this.#done, say(isDone ? "case.reopen" : "case.done"));
     setText(this.#wait, say("case.wait"));
-    this.#wait.hidden = isDone || known.waitingSince !== null;
+    this.#wait.hidden = isDone || current.waitingSince !== null;
     this.#take.hidden = this.#give.hidden = this.#team === null;
     if (this.#team === null) return;
-    setText(this.#take, say(this.#team.isMine(known) ? "case.give_back" : "case.take"));
+    setText(this.#take, say(this.#team.isMine(current) ? "case.give_back" : "case.take"));
     this.#showColleagues(this.#team);
   }
 
-  #giveAway() {
+  #assign() {
     const to = this.#give.value;
     this.#give.value = "";
     if (to) this.#act("give", to);
   }
 
-  takeOrLeave() {
+  takeOrRelease() {
     if (this.#team) this.#act(this.#team.isMine(this.#case) ? "give_back" : "take");
   }
 
-  endOrReopen() {
+  closeOrReopen() {
     this.#act(this.#case?.status === "done" ? "reopen" : "done");
   }
 
-  /** @param {Case} known */
-  #whoseWords(known) {
-    if (known.status === "done") return say("case.is_done");
-    if (this.#team?.isMine(known)) return say("case.is_mine");
-    const name = this.#team?.holderOf(known);
+  /** @param {Case} current */
+  #assigneeText(current) {
+    if (current.status === "done") return say("case.is_done");
+    if (this.#team?.isMine(current)) return say("case.is_mine");
+    const name = this.#team?.assigneeName(current);
     return name ? say("case.is_of", { name }) : "";
   }
 
@@ -115,8 +115,8 @@ export class CaseBar {
     if (wanted === this.#colleagues || document.activeElement === this.#give) return;
     this.#colleagues = wanted;
     this.#give.replaceChildren(
-      ...[["", say("case.give")], ...rows].map(([user, words]) => {
-        const option = make("option", "", words);
+      ...[["", say("case.give")], ...rows].map(([user, label]) => {
+        const option = make("option", "", label);
         option.value = user;
         return option;
       }),
@@ -135,7 +135,7 @@ export class CaseBar {
       this.#changed({ conversation, ...(await this.#api.act(conversation, body)) });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
-      tellFailure(failureWords(error));
+      showError(failureWords(error));
     }
   }
 }

@@ -10,22 +10,22 @@
  * @typedef {[string, string | Node]} Row label and value
  */
 
-import { inFull } from "./relative-time.js";
+import { fullTime } from "./relative-time.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
 import { isConfirmed } from "../ui/confirm.js";
 import { Reading } from "../net/coalesced-load.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { tellFailure } from "../ui/toasts.js";
+import { showError } from "../ui/toasts.js";
 import { localeInUse, say } from "../i18n.js";
 
-const MOST_EARLIER = 5;
+const MAX_EARLIER = 5;
 
 export class CustomerDetails {
   #api;
   #changed;
   #onCase;
-  #place = byId("customer-details", HTMLElement);
+  #container = byId("customer-details", HTMLElement);
   #block = byId("customer-block", HTMLButtonElement);
   #name = "";
   #shownName = "";
@@ -42,7 +42,7 @@ export class CustomerDetails {
     this.#api = api;
     this.#changed = changed;
     this.#onCase = onCase;
-    this.#block.addEventListener("click", () => this.#blockOrNot());
+    this.#block.addEventListener("click", () => this.#toggleBlock());
   }
 
   /** @param {string} name of the open conversation */
@@ -52,7 +52,7 @@ export class CustomerDetails {
   }
 
   /** @param {string} name of a customer whose profile changed */
-  async told(name) {
+  async onProfileChanged(name) {
     if (name === this.#name) await this.#reading.want();
   }
 
@@ -69,11 +69,11 @@ export class CustomerDetails {
     const isBlocked = details?.blocked ?? false;
     setText(byId("customer-blocked", HTMLElement), isBlocked ? say("details.blocked") : "");
     setText(this.#block, say(isBlocked ? "details.unblock" : "details.block"));
-    const parts = details === null ? [] : partsOf(details, isOnline, earlier);
+    const parts = details === null ? [] : makeSections(details, isOnline, earlier);
     // Replace only on a change: the agent may be selecting text to copy.
-    const shown = [...this.#place.children];
+    const shown = [...this.#container.children];
     const isSame = parts.every((part, at) => part.isEqualNode(shown[at]));
-    if (!isSame || parts.length !== shown.length) this.#place.replaceChildren(...parts);
+    if (!isSame || parts.length !== shown.length) this.#container.replaceChildren(...parts);
   }
 
   /**
@@ -81,10 +81,10 @@ export class CustomerDetails {
    * @param {string} email "" hides the prompt
    */
   #showNoMail(email) {
-    const place = byId("no-mail", HTMLElement);
-    place.hidden = email === "" || place.dataset["sends"] === "yes";
-    const words = make("p", "", `${say("details.no_mail")} `, mailTo(email));
-    if (!words.isEqualNode(place.firstChild)) place.replaceChildren(words);
+    const container = byId("no-mail", HTMLElement);
+    container.hidden = email === "" || container.dataset["sends"] === "yes";
+    const text = make("p", "", `${say("details.no_mail")} `, mailTo(email));
+    if (!text.isEqualNode(container.firstChild)) container.replaceChildren(text);
   }
 
   async #read() {
@@ -95,7 +95,7 @@ export class CustomerDetails {
     this.#changed();
   }
 
-  async #blockOrNot() {
+  async #toggleBlock() {
     const [name, isBlocked] = [this.#name, this.#details?.blocked];
     const question = say("details.block_question", { name: this.#shownName });
     const answers = { yes: say("details.block_yes"), no: say("details.block_no") };
@@ -105,7 +105,7 @@ export class CustomerDetails {
       this.#onCase({ conversation: name, ...(await this.#api.act(name, { act, seen: null })) });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
-      tellFailure(failureWords(error));
+      showError(failureWords(error));
     }
   }
 }
@@ -115,24 +115,24 @@ export class CustomerDetails {
  * @param {boolean} isOnline
  * @param {CaseEntry[]} earlier
  */
-function partsOf({ email = "", visit = {}, said = {}, proven = {} }, isOnline, earlier) {
+function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnline, earlier) {
   const { title, address = "", site = "", language = "", browser = "", system = "" } = visit;
   const device = browser && system ? say("details.on", { browser, system }) : browser || system;
-  const ended = earlier.slice(0, MOST_EARLIER).map(({ createTime, agent }) => {
-    return make("div", "", say("details.done_by", { day: inFull(new Date(createTime)), agent }));
+  const ended = earlier.slice(0, MAX_EARLIER).map(({ createTime, agent }) => {
+    return make("div", "", say("details.done_by", { day: fullTime(new Date(createTime)), agent }));
   });
   return [
-    ...listOf("", [
+    ...makeSection("", [
       [say("details.email"), mailTo(email)],
-      [say(isOnline ? "details.on_page" : "details.was_on_page"), page(title || address, address)],
+      [say(isOnline ? "details.on_page" : "details.was_on_page"), pageLink(title || address, address)],
       [say("details.site"), site],
       [say("details.language"), languageName(language)],
       [say("details.device"), device],
       [say("details.time"), timeIn(visit.timeZone ?? "")],
       [say("details.earlier"), ended.length ? make("div", "", ...ended) : ""],
     ]),
-    ...listOf(say("details.proven"), factRows(proven)),
-    ...listOf(say("details.said"), factRows(said)),
+    ...makeSection(say("details.proven"), factRows(proven)),
+    ...makeSection(say("details.said"), factRows(said)),
   ];
 }
 
@@ -140,7 +140,7 @@ function partsOf({ email = "", visit = {}, said = {}, proven = {} }, isOnline, e
  * @param {string} title "" for none
  * @param {Row[]} rows
  */
-function listOf(title, rows) {
+function makeSection(title, rows) {
   const known = rows.filter(([, value]) => value !== "");
   if (known.length === 0) return [];
   const list = make("dl");
@@ -172,12 +172,12 @@ function mailTo(email) {
 }
 
 /**
- * @param {string} words
+ * @param {string} text
  * @param {string} address a web URL, validated by the node
  */
-function page(words, address) {
-  if (!address) return words;
-  const link = make("a", "", words);
+function pageLink(text, address) {
+  if (!address) return text;
+  const link = make("a", "", text);
   Object.assign(link, { href: address, title: address, target: "_blank", rel: "noreferrer" });
   return link;
 }
@@ -186,23 +186,23 @@ function page(words, address) {
 function languageName(code) {
   /** @type {Intl.DisplayNamesOptions} */
   const options = { type: "language", languageDisplay: "standard" };
-  return code && attempt(() => new Intl.DisplayNames(localeInUse(), options).of(code) ?? code);
+  return code && tryFormat(() => new Intl.DisplayNames(localeInUse(), options).of(code) ?? code);
 }
 
 /** @param {string} timeZone such as "Europe/Zurich"; untrusted */
 function timeIn(timeZone) {
   /** @type {Intl.DateTimeFormatOptions} */
   const options = { weekday: "short", hour: "numeric", minute: "numeric", timeZone };
-  return timeZone && attempt(() => new Date().toLocaleTimeString(localeInUse(), options));
+  return timeZone && tryFormat(() => new Date().toLocaleTimeString(localeInUse(), options));
 }
 
 /**
- * @param {() => string} words
+ * @param {() => string} format
  * @returns {string} "" for an invalid language code or time zone
  */
-function attempt(words) {
+function tryFormat(format) {
   try {
-    return words();
+    return format();
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     return "";

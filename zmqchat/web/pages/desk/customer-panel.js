@@ -3,10 +3,10 @@
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("./roster.js").Marks} Marks
+ * @typedef {import("./roster.js").Summary} Summary
  */
 
-import { inFull, showMoment } from "./relative-time.js";
+import { fullTime, showTime } from "./relative-time.js";
 import { hintWords } from "../chat/typing-text.js";
 import { byId, setText } from "../ui/dom.js";
 import { makeFace, updateFace } from "../ui/avatar.js";
@@ -24,11 +24,11 @@ export class CustomerPanel {
   #api;
   #sources;
   #changed;
-  #face = makeFace();
+  #avatar = makeFace();
   #name = "";
   /** @type {Message | null} the oldest stored message */
   #oldest = null;
-  #asked = false;
+  #isRequested = false;
 
   /**
    * @param {Api} api
@@ -43,7 +43,7 @@ export class CustomerPanel {
     this.#api = api;
     this.#sources = sources;
     this.#changed = changed;
-    byId("customer-face", HTMLElement).append(this.#face);
+    byId("customer-face", HTMLElement).append(this.#avatar);
   }
 
   /** @param {string | null} name of the account, null if none is selected */
@@ -53,26 +53,26 @@ export class CustomerPanel {
     const { names, hints, roster } = this.#sources;
     const shownName = names.of(name);
     const presence = this.#sources.presence.people.get(name) ?? "offline";
-    const marks = roster.marks(name);
+    const summary = roster.summary(name);
     const colleagues = hints.of(name).filter(({ user }) => user !== name);
-    const doing = hintWords(colleagues, name);
-    this.#learn(name, marks);
-    updateFace(this.#face, { account: name, shownName });
+    const activity = hintWords(colleagues, name);
+    this.#loadOldest(name, summary);
+    updateFace(this.#avatar, { account: name, shownName });
     byId("customer-face", HTMLElement).dataset.presence = presence;
     setText(byId("customer-name", HTMLElement), shownName);
     setText(byId("customer-presence", HTMLElement), say(PRESENCE[presence]));
     setText(byId("customer-account", HTMLElement), name);
-    setText(byId("customer-doing", HTMLElement), doing || say("customer.nobody_else"));
-    this.#showMessages(marks);
+    setText(byId("customer-doing", HTMLElement), activity || say("customer.nobody_else"));
+    this.#showMessages(summary);
   }
 
-  /** @param {Marks} marks */
+  /** @param {Summary} summary */
   #showMessages({ lastSeq, lastTime }) {
     const { createTime: firstTime = "", seq: firstSeq = 1 } = this.#oldest ?? {};
     const first = /** @type {HTMLTimeElement} */ (byId("customer-first", HTMLElement));
     const last = /** @type {HTMLTimeElement} */ (byId("customer-last", HTMLElement));
-    showMoment(first, firstTime, inFull);
-    showMoment(last, lastSeq > 0 ? lastTime : "", inFull);
+    showTime(first, firstTime, fullTime);
+    showTime(last, lastSeq > 0 ? lastTime : "", fullTime);
     const isPurged = firstSeq > 1;
     setText(
       byId("customer-first-label", HTMLElement),
@@ -88,16 +88,16 @@ export class CustomerPanel {
 
   /**
    * @param {string} name
-   * @param {Marks} marks
+   * @param {Summary} summary
    */
-  async #learn(name, { lastSeq }) {
+  async #loadOldest(name, { lastSeq }) {
     if (name !== this.#name) {
       this.#name = name;
       this.#oldest = null;
-      this.#asked = false;
+      this.#isRequested = false;
     }
-    if (this.#asked || lastSeq === 0) return;
-    this.#asked = true;
+    if (this.#isRequested || lastSeq === 0) return;
+    this.#isRequested = true;
     try {
       const { messages } = await this.#api.history(name, { after: 0 }, 1);
       if (name !== this.#name) return;

@@ -13,7 +13,7 @@ export function showEmptyPane({ isOpen, isNew, waiting }) {
   byId("nobody", HTMLElement).hidden = isOpen;
   byId("first-steps", HTMLElement).hidden = !isNew;
   const other = say(isNew ? "first.title" : "desk.choose");
-  const words = waiting ? say("desk.waiting_count", { count: waiting }) : other;
-  setText(byId("nobody-words", HTMLElement), words);
+  const text = waiting ? say("desk.waiting_count", { count: waiting }) : other;
+  setText(byId("nobody-words", HTMLElement), text);
   byId("open-waiting", HTMLElement).hidden = waiting === 0;
 }

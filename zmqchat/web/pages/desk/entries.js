@@ -13,7 +13,7 @@ import { Reading } from "../net/coalesced-load.js";
 import { say } from "../i18n.js";
 
 /** @type {Readonly<Record<CaseEntry["kind"], (names: {agent: string, name: string}) => string>>} */
-const WORDS = Object.freeze({
+const LABELS = Object.freeze({
   take: (names) => say("entry.take", names),
   give: (names) => say("entry.give", names),
   give_back: (names) => say("entry.give_back", names),
@@ -33,11 +33,11 @@ const WORDS = Object.freeze({
  * @param {CaseEntry} entry
  * @param {(user: string) => string} nameOf returns a colleague's display name
  */
-export function entryWords({ kind, agent, to }, nameOf) {
-  return WORDS[kind]({ agent, name: nameOf(to ?? "") });
+export function entryText({ kind, agent, to }, nameOf) {
+  return LABELS[kind]({ agent, name: nameOf(to ?? "") });
 }
 
-export class Entries {
+export class CaseEntries {
   #api;
   #nameOf;
   #changed;
@@ -69,7 +69,7 @@ export class Entries {
   }
 
   /** @param {CaseChange} change */
-  async told({ conversation, case: changed, entry }) {
+  async onCaseChange({ conversation, case: changed, entry }) {
     if (conversation !== this.#name) return;
     if (changed.version > (this.case?.version ?? -1)) this.case = changed;
     const known = this.#entries;
@@ -100,7 +100,7 @@ export class Entries {
     return this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (entry.kind === "note" ? "note" : "act"),
-      title: entryWords(entry, this.#nameOf),
+      title: entryText(entry, this.#nameOf),
       text: entry.msg,
       moment: new Date(entry.createTime),
     }));

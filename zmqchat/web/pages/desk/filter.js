@@ -5,7 +5,7 @@ import { matcher, wordsOf } from "../ui/search-text.js";
 
 export class Filter {
   #field;
-  #wanted = "";
+  #query = "";
   #matches = matcher("");
   #changed;
 
@@ -21,9 +21,9 @@ export class Filter {
     this.#changed = changed;
     const isComposing = watchComposition(field);
     field.addEventListener("input", (event) => {
-      if (!(event instanceof InputEvent && event.isComposing)) this.#take();
+      if (!(event instanceof InputEvent && event.isComposing)) this.#update();
     });
-    field.addEventListener("compositionend", () => this.#take());
+    field.addEventListener("compositionend", () => this.#update());
     /** @type {Readonly<Record<string, () => void>>} */
     const actions = { ArrowDown: onDown, Enter: onEnter, Escape: () => this.clear() };
     field.addEventListener("keydown", (event) => {
@@ -35,24 +35,24 @@ export class Filter {
   }
 
   get isEmpty() {
-    return this.#wanted === "";
+    return this.#query === "";
   }
 
   clear() {
     this.#field.value = "";
-    this.#take();
+    this.#update();
   }
 
   /** @param {...string} names of one person */
-  lets(...names) {
+  accepts(...names) {
     return this.isEmpty || this.#matches(...names);
   }
 
-  #take() {
-    const wanted = wordsOf(this.#field.value).join(" ");
-    if (wanted === this.#wanted) return;
-    this.#wanted = wanted;
-    this.#matches = matcher(wanted);
+  #update() {
+    const query = wordsOf(this.#field.value).join(" ");
+    if (query === this.#query) return;
+    this.#query = query;
+    this.#matches = matcher(query);
     this.#changed();
   }
 }

@@ -11,26 +11,26 @@
 
 import { Reading } from "../net/coalesced-load.js";
 
-const PART = 2000; // conversations
-const PAGE = 500;
-const NEWEST = 50; // rows likely to contain the missing data
-const MOST_CATCHING_UP = 1000; // rows; the same limit as RESUME
+const BATCH_SIZE = 2000; // conversations
+const PAGE_SIZE = 500;
+const CATCH_UP_PAGE_SIZE = 50; // rows likely to contain the missing data
+const MAX_CATCH_UP_ROWS = 1000; // rows; the same limit as RESUME
 
 export class Inbox {
   #api;
   #roster;
   #names;
   #changed;
-  #depth = PART; // number of conversations to load
+  #depth = BATCH_SIZE; // number of conversations to load
   #count = 0;
   /** @type {string | undefined} where the next page begins */
   #cursor;
   #atEnd = false; // no older conversations exist
   #fromStart = true;
   /** @type {("waiting" | "mine")[]} lists to load completely before the rest */
-  #first = [];
-  #isWhole = false; // a full load is in progress
-  #anew = false;
+  #priorityLists = [];
+  #isFullLoad = false; // a full load is in progress
+  #discardOld = false;
   #reading = new Reading(() => this.#read());
   #catchingUp = new Reading(() => this.#catchUp());
 
@@ -49,27 +49,27 @@ export class Inbox {
 
   /**
    * Start a full load.
-   * @param {boolean} [anew] whether to discard the data loaded earlier
+   * @param {boolean} [discardOld] whether to discard the data loaded earlier
    */
-  readAll(anew = false) {
+  readAll(discardOld = false) {
     this.#fromStart = true;
-    this.#anew ||= anew;
+    this.#discardOld ||= discardOld;
     return this.#reading.want();
   }
 
   /** Whether older conversations remain to be loaded. */
   get hasMore() {
-    return !this.#atEnd && !this.#isWhole;
+    return !this.#atEnd && !this.#isFullLoad;
   }
 
   /** Whether the list has been loaded at least once. */
-  get isRead() {
+  get isLoaded() {
     return this.#count > 0 || this.#atEnd;
   }
 
   /** Load older conversations. */
   readMore() {
-    this.#depth = this.#count + PART;
+    this.#depth = this.#count + BATCH_SIZE;
     return this.#reading.want();
   }
 
@@ -79,21 +79,21 @@ export class Inbox {
   }
 
   async #read() {
-    if (this.#fromStart) this.#begin();
-    while (this.#first.length > 0) {
-      await this.#readWhole(this.#first[0]);
+    if (this.#fromStart) this.#startFullLoad();
+    while (this.#priorityLists.length > 0) {
+      await this.#readAllPages(this.#priorityLists[0]);
       if (this.#fromStart) return; // a new full load follows
-      this.#first.shift();
+      this.#priorityLists.shift();
     }
     while (!this.#atEnd && this.#count < this.#depth) {
-      const page = await this.#api.conversations(this.#cursor, PAGE);
+      const page = await this.#api.conversations(this.#cursor, PAGE_SIZE);
       if (this.#fromStart) return; // a new full load follows
       this.#merge(page);
       this.#count += page.heads.length;
       this.#cursor = page.heads[page.heads.length - 1]?.cursor;
       this.#atEnd = !page.hasMore;
     }
-    if (this.#isWhole) this.#end();
+    if (this.#isFullLoad) this.#finishFullLoad();
     this.#changed();
   }
 
@@ -101,39 +101,39 @@ export class Inbox {
    * Load every page of a list: no waiting customer may be missing, however old the conversation.
    * @param {"waiting" | "mine"} list
    */
-  async #readWhole(list) {
+  async #readAllPages(list) {
     /** @type {string | undefined} */
     let cursor;
     for (;;) {
       /** @type {import("../net/api.js").HeadPage} */
-      const page = await this.#api.conversations(cursor, PAGE, list);
+      const page = await this.#api.conversations(cursor, PAGE_SIZE, list);
       this.#merge(page);
       if (!page.hasMore) return;
       cursor = page.heads[page.heads.length - 1].cursor;
     }
   }
 
-  #begin() {
-    this.#roster.beginReading(this.#anew);
+  #startFullLoad() {
+    this.#roster.beginReading(this.#discardOld);
     this.#fromStart = this.#atEnd = false;
-    this.#isWhole = true;
-    this.#first = ["waiting", "mine"];
+    this.#isFullLoad = true;
+    this.#priorityLists = ["waiting", "mine"];
     this.#cursor = undefined;
     this.#count = 0;
   }
 
-  #end() {
-    const gone = this.#roster.endReading();
-    if (this.#anew) for (const name of gone) this.#names.forget(name);
-    this.#isWhole = this.#anew = false;
+  #finishFullLoad() {
+    const removed = this.#roster.endReading();
+    if (this.#discardOld) for (const name of removed) this.#names.forget(name);
+    this.#isFullLoad = this.#discardOld = false;
   }
 
   async #catchUp() {
     /** @type {string | undefined} */
     let cursor;
-    for (let count = 0; count < MOST_CATCHING_UP; count += NEWEST) {
+    for (let count = 0; count < MAX_CATCH_UP_ROWS; count += CATCH_UP_PAGE_SIZE) {
       /** @type {import("../net/api.js").HeadPage} */
-      const page = await this.#api.conversations(cursor, NEWEST);
+      const page = await this.#api.conversations(cursor, CATCH_UP_PAGE_SIZE);
       this.#merge(page);
       if (!page.hasMore || !this.#roster.hasGaps) return;
       cursor = page.heads[page.heads.length - 1].cursor;

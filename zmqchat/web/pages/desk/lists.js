@@ -22,8 +22,8 @@ import { hintWords } from "../chat/typing-text.js";
 import { matcher } from "../ui/search-text.js";
 import { localeInUse, say } from "../i18n.js";
 
-const MOST_LINE_CHARS = 120; // as much as fits in a row
-const MOST_NAMED = 5;
+const MAX_LINE_CHARS = 120; // as much as fits in a row
+const MAX_NAME_MATCHES = 5;
 
 /** @type {readonly ListName[]} */
 const LISTS = Object.freeze(["waiting", "mine", "online", "all"]);
@@ -37,7 +37,7 @@ export class Lists {
   /** @type {string | null} */
   #selected = null;
   /** @type {Map<string, number>} number of customers per display name */
-  #namesakes = new Map();
+  #nameCounts = new Map();
   /** @type {Record<ListName, PeopleList>} */
   #lists;
   /** @type {Record<ListName, string[]>} the rows of each list */
@@ -63,7 +63,7 @@ export class Lists {
     this.#desk = desk;
     this.#hasDraft = hasDraft;
     this.#onSelect = onSelect;
-    const parts = { onSelect, onMore, onFree: changed };
+    const parts = { onSelect, onMore, onRelease: changed };
     const list = (/** @type {ListName} */ name) => {
       const personOf = (/** @type {string} */ person) => this.#person(person, name);
       return new PeopleList(byId(`${name}-panel`, HTMLElement), { ...parts, personOf });
@@ -88,7 +88,7 @@ export class Lists {
 
   /** @returns {string[]} the accounts in the current list, in order */
   get shown() {
-    return this.#shown[this.#openName];
+    return this.#shown[this.#currentList];
   }
 
   /**
@@ -108,17 +108,17 @@ export class Lists {
       online: known ? say("desk.nobody_online") : "",
       all: say("desk.nobody_wrote"),
     };
-    const whole = this.#everybody(waiting);
-    const lets = (/** @type {string} */ name) => this.#filter.lets(names.of(name), name);
+    const unfiltered = this.#buildLists(waiting);
+    const accepts = (/** @type {string} */ name) => this.#filter.accepts(names.of(name), name);
     for (const name of LISTS) {
-      this.#shown[name] = whole[name].filter(lets);
+      this.#shown[name] = unfiltered[name].filter(accepts);
       const more = hasMore && name === "all";
       const notFound = say(more ? "people.none_found_yet" : "people.none_found");
-      const nobody = this.#filter.isEmpty ? empty[name] : notFound;
+      const emptyText = this.#filter.isEmpty ? empty[name] : notFound;
       const below = name === "waiting" ? left : "";
-      const foot = this.#shown[name].length > 0 ? below : nobody;
-      this.#lists[name].show(this.#shown[name], { selected, foot, hasMore: more });
-      const count = `${whole[name].length}${more ? "+" : ""}`;
+      const footer = this.#shown[name].length > 0 ? below : emptyText;
+      this.#lists[name].show(this.#shown[name], { selected, footer, hasMore: more });
+      const count = `${unfiltered[name].length}${more ? "+" : ""}`;
       setText(byId(`${name}-count`, HTMLElement), count);
     }
     this.#showMineWaiting(this.mineWaiting);
@@ -131,39 +131,39 @@ export class Lists {
 
   /** @param {number} count */
   #showMineWaiting(count) {
-    const mark = byId("mine-waiting", HTMLElement);
-    const [number, words] = /** @type {HTMLElement[]} */ ([...mark.children]);
-    mark.hidden = count === 0;
+    const badge = byId("mine-waiting", HTMLElement);
+    const [number, label] = /** @type {HTMLElement[]} */ ([...badge.children]);
+    badge.hidden = count === 0;
     setText(number, String(count));
-    setText(words, say("desk.mine_waiting", { count }));
+    setText(label, say("desk.mine_waiting", { count }));
   }
 
   /**
    * Whether another customer has the same display name.
    * @param {string} name of the account
    */
-  isShared(name) {
-    return (this.#namesakes.get(this.#sources.names.of(name)) ?? 0) > 1;
+  hasDuplicateName(name) {
+    return (this.#nameCounts.get(this.#sources.names.of(name)) ?? 0) > 1;
   }
 
-  /** @param {string} text @returns {string[]} some whose name has it */
-  named(text) {
+  /** @param {string} text @returns {string[]} the first few accounts with a matching name */
+  findByName(text) {
     const { roster, presence, names } = this.#sources;
     const matches = matcher(text);
     return [...new Set([...roster.names, ...presence.people.keys()])]
       .filter((name) => matches(names.of(name)))
-      .slice(0, MOST_NAMED);
+      .slice(0, MAX_NAME_MATCHES);
   }
 
   /** @param {string} name account to scroll into view, if it is in the current list */
   reveal(name) {
     if (!this.shown.includes(name)) this.#filter.clear();
-    this.#lists[this.#openName].reveal(name);
+    this.#lists[this.#currentList].reveal(name);
   }
 
   /** Focus the selected row of the current list. */
   focus() {
-    this.#lists[this.#openName].focus();
+    this.#lists[this.#currentList].focus();
   }
 
   /** @returns {string[]} customers waiting for this agent or any agent, longest wait first */
@@ -184,7 +184,10 @@ export class Lists {
     return others.find(isFree) ?? null;
   }
 
-  /** @param {string} name @returns {import("../chat/typing.js").Hint[]} what they do there */
+  /**
+   * @param {string} name
+   * @returns {import("../chat/typing.js").Hint[]} the activity of colleagues in the conversation
+   */
   #colleaguesAt(name) {
     return this.#sources.hints.of(name).filter(({ user }) => user !== name);
   }
@@ -197,16 +200,16 @@ export class Lists {
   /** @param {string} name */
   #isMine(name) {
     const { roster, team } = this.#sources;
-    return team?.isMine(roster.marks(name).case) ?? false;
+    return team?.isMine(roster.summary(name).case) ?? false;
   }
 
   /** Return the waiting customers, and how many more wait for available colleagues. */
   #waiting() {
     const { roster, team } = this.#sources;
-    const since = (/** @type {string} */ name) => roster.marks(name).case?.waitingSince ?? "";
+    const since = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? "";
     const all = roster.names.filter((name) => since(name) !== "");
-    const waiting = all.filter((name) => !team?.colleagueOf(roster.marks(name).case));
-    const isUrgent = (/** @type {string} */ name) => roster.marks(name).case?.urgent ?? false;
+    const waiting = all.filter((name) => !team?.reservedFor(roster.summary(name).case));
+    const isUrgent = (/** @type {string} */ name) => roster.summary(name).case?.urgent ?? false;
     const rank = (/** @type {string} */ name) => `${isUrgent(name) ? 0 : 1}${since(name)}`;
     waiting.sort((left, right) => (rank(left) < rank(right) ? -1 : 1));
     return { waiting, others: all.length - waiting.length };
@@ -216,16 +219,16 @@ export class Lists {
    * @param {string[]} waiting
    * @returns {Record<ListName, string[]>}
    */
-  #everybody(waiting) {
+  #buildLists(waiting) {
     const { roster, presence, names, mentions } = this.#sources;
     const { compare } = new Intl.Collator(localeInUse());
     const silent = [...presence.people.keys()].filter((name) => !roster.has(name));
     silent.sort((left, right) => compare(names.of(left), names.of(right)));
-    const isDone = (/** @type {string} */ name) => roster.marks(name).case?.status === "done";
+    const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
-    const waits = (/** @type {string} */ name) => roster.marks(name).case?.waitingSince ?? null;
+    const waits = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? null;
     const mine = roster.names.filter((name) => isMine(name) && !isDone(name));
-    const mentioned = roster.names.filter((name) => mentions?.lists(name));
+    const mentioned = roster.names.filter((name) => mentions?.isListed(name));
     const online = roster.names.filter((name) => presence.people.has(name));
     return {
       waiting,
@@ -241,7 +244,7 @@ export class Lists {
     };
   }
 
-  get #openName() {
+  get #currentList() {
     return LISTS.find((name) => !byId(`${name}-panel`, HTMLElement).hidden) ?? "all";
   }
 
@@ -250,12 +253,12 @@ export class Lists {
     if (first !== undefined) this.#onSelect(first);
   }
 
-  /** @param {string[]} everybody */
-  #countNames(everybody) {
-    this.#namesakes.clear();
-    for (const name of everybody) {
+  /** @param {string[]} accounts */
+  #countNames(accounts) {
+    this.#nameCounts.clear();
+    for (const name of accounts) {
       const shownName = this.#sources.names.of(name);
-      this.#namesakes.set(shownName, (this.#namesakes.get(shownName) ?? 0) + 1);
+      this.#nameCounts.set(shownName, (this.#nameCounts.get(shownName) ?? 0) + 1);
     }
   }
 
@@ -267,35 +270,35 @@ export class Lists {
   #person(name, list) {
     const { roster, presence, names, hints, team, mentions } = this.#sources;
     const shownName = names.of(name);
-    const { newest, lastTime, case: known } = roster.marks(name);
+    const { newest, lastTime, case: known } = roster.summary(name);
     const mine = list === "waiting" ? say("case.is_mine") : ""; // as opposed to unassigned
-    const whose = this.#isMine(name) ? mine : (team?.holderOf(known) ?? "");
-    const looking = this.#colleaguesAt(name).filter((hint) => !hint.typing);
+    const assignee = this.#isMine(name) ? mine : (team?.assigneeName(known) ?? "");
+    const viewing = this.#colleaguesAt(name).filter((hint) => !hint.typing);
     const typing = hints.of(name).filter((hint) => hint.typing);
     return {
       name,
       shownName,
-      isShared: this.isShared(name),
+      hasDuplicateName: this.hasDuplicateName(name),
       presence: presence.people.get(name) ?? "offline",
       unread: roster.unread(name),
       selected: name === this.#selected,
-      line: newest ? this.#line(newest) : "",
+      line: newest ? this.#preview(newest) : "",
       isFile: Boolean(newest?.file),
       time: lastTime,
       waitingSince: known?.waitingSince ?? "",
       isDone: known?.status === "done",
       isUrgent: known?.urgent ?? false,
-      whose: whose || hintWords(looking, name),
-      from: mentions?.from(name) ?? "",
+      assignee: assignee || hintWords(viewing, name),
+      from: mentions?.authorOf(name) ?? "",
       hasDraft: this.#hasDraft(name),
-      doing: hintWords(typing, name),
+      typingLabel: hintWords(typing, name),
     };
   }
 
   /** @param {import("../net/protocol.js").Message} message */
-  #line({ sender, agent, msg }) {
-    const whole = msg.slice(0, MOST_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // split surrogate
-    const text = whole.replace(/\s+/g, " ");
+  #preview({ sender, agent, msg }) {
+    const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // split surrogate
+    const text = start.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;
     return say("people.by", { name: isNamed ? agent : say("people.desk"), text });

@@ -33,7 +33,7 @@ export class Mentions {
   #unopened = new Map();
   #last = ""; // the open conversation, if it had a mention
   #isCurrent = false;
-  #mark = byId("mentions", HTMLElement);
+  #badge = byId("mentions", HTMLElement);
   #reading = new Reading(() => this.#read());
 
   /**
@@ -54,7 +54,7 @@ export class Mentions {
     addEventListener("storage", ({ key }) => {
       if (key === this.#key) this.#drop(this.#opened()); // in another tab
     });
-    watchActs(() => this.#see());
+    watchActs(() => this.#openIfViewed());
   }
 
   /** Handle a new connection: events may have been missed. */
@@ -68,7 +68,7 @@ export class Mentions {
   }
 
   /** Reload after a missed entry. */
-  readAgain() {
+  reload() {
     return this.#reading.want();
   }
 
@@ -84,12 +84,12 @@ export class Mentions {
     const known = this.#unopened.get(conversation) ?? [];
     if (known.some(({ id }) => id === entry.id)) return true;
     this.#unopened.set(conversation, [...known, entry]);
-    this.#see();
+    this.#openIfViewed();
     return true;
   }
 
   /** Mark the visible conversation as opened if the agent is active. */
-  #see() {
+  #openIfViewed() {
     const shown = this.#shown();
     if (shown !== null && isInSight() && isAttended()) this.open(shown);
   }
@@ -100,7 +100,7 @@ export class Mentions {
     if (conversation !== this.#last) this.#last = entries ? conversation : "";
     if (entries === undefined) return;
     this.#unopened.delete(conversation);
-    this.#remember([...this.#opened(), ...entries.map(({ id }) => id)]);
+    this.#saveOpened([...this.#opened(), ...entries.map(({ id }) => id)]);
     this.#changed();
   }
 
@@ -108,7 +108,7 @@ export class Mentions {
    * @param {string} conversation
    * @returns {string} display name of the author of the latest unopened mention, or ""
    */
-  from(conversation) {
+  authorOf(conversation) {
     return this.#unopened.get(conversation)?.slice(-1)[0].agent ?? "";
   }
 
@@ -117,15 +117,16 @@ export class Mentions {
    * @returns {boolean} whether it belongs in "mine" regardless of its assignee, which lasts until
    *   the agent opens another conversation or it is closed
    */
-  lists(conversation) {
+  isListed(conversation) {
     return this.#unopened.has(conversation) || conversation === this.#last;
   }
 
   /** Show a badge on the "mine" tab while there are unopened mentions. */
   showCount() {
     const count = this.#unopened.size;
-    this.#mark.hidden = count === 0;
-    setText(/** @type {HTMLElement} */ (this.#mark.firstElementChild), say("desk.mentions", { count }));
+    this.#badge.hidden = count === 0;
+    const label = /** @type {HTMLElement} */ (this.#badge.firstElementChild);
+    setText(label, say("desk.mentions", { count }));
   }
 
   /** @param {string} conversation of an erased customer */
@@ -135,18 +136,18 @@ export class Mentions {
 
   async #read() {
     this.#isCurrent = true;
-    const found = await this.#listed();
+    const found = await this.#fetch();
     const oldest = found[0]?.entry.id ?? 0; // an older one is never listed again
     const opened = this.#opened();
     const kept = opened.filter((id) => id >= oldest);
-    if (kept.length < opened.length) this.#remember(kept);
+    if (kept.length < opened.length) this.#saveOpened(kept);
     for (const { conversation, entry } of found) {
       if (!opened.includes(entry.id)) this.add(conversation, entry);
     }
     this.#changed();
   }
 
-  async #listed() {
+  async #fetch() {
     try {
       return await this.#api.mentions();
     } catch (error) {
@@ -180,7 +181,7 @@ export class Mentions {
   }
 
   /** @param {number[]} ids */
-  #remember(ids) {
+  #saveOpened(ids) {
     ofBrowser.remember(this.#key, ids.join(" "));
   }
 }
@@ -191,6 +192,6 @@ export class Mentions {
  * @param {() => void} onOpen
  */
 export function showMention({ kind, agent }, name, onOpen) {
-  const words = say(kind === "give" ? "desk.assigned" : "desk.mentioned", { agent, name });
-  showToast(words, "good", onOpen);
+  const text = say(kind === "give" ? "desk.assigned" : "desk.mentioned", { agent, name });
+  showToast(text, "good", onOpen);
 }

@@ -6,7 +6,7 @@
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  *
- * @typedef {{name: string, fitting: string[]}} Unclear matches zero or several colleagues
+ * @typedef {{name: string, fitting: string[]}} Unresolved matches zero or several colleagues
  */
 
 import { Drafts, NOTES } from "../compose/drafts.js";
@@ -16,7 +16,7 @@ import { byId, setText } from "../ui/dom.js";
 import { isToSend } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { fold } from "../ui/search-text.js";
-import { showToast, tellFailure } from "../ui/toasts.js";
+import { showToast, showError } from "../ui/toasts.js";
 import { say } from "../i18n.js";
 
 const LETTER = /[^\P{L}\p{Script=Han}]|\p{N}/u; // Chinese has no spaces between words
@@ -30,7 +30,7 @@ export class NoteForm {
   #name = "";
   #drafts;
   /** @type {Set<string>} client ids of unacknowledged notes */
-  #unanswered = new Set();
+  #pending = new Set();
 
   /**
    * @param {string} user the signed-in agent's account
@@ -65,13 +65,13 @@ export class NoteForm {
   /** @param {string} name of the open conversation */
   open(name) {
     this.#name = name;
-    this.#field.value = this.#begun(name);
+    this.#field.value = this.#draftOf(name);
     this.#hint();
   }
 
   /** @param {string} name */
   hasDraft(name) {
-    return name !== this.#name && this.#begun(name).trim() !== "";
+    return name !== this.#name && this.#draftOf(name).trim() !== "";
   }
 
   /** @param {string} conversation of an erased customer */
@@ -85,15 +85,15 @@ export class NoteForm {
   }
 
   /** @param {string} name */
-  #begun(name) {
-    return this.#drafts.of(name, (clientId) => this.#unanswered.has(clientId));
+  #draftOf(name) {
+    return this.#drafts.of(name, (clientId) => this.#pending.has(clientId));
   }
 
   async #add() {
     const [conversation, msg] = [this.#name, this.#field.value.trim()];
     if (msg === "") return this.#field.focus();
     const clientId = newClientId();
-    this.#unanswered.add(clientId);
+    this.#pending.add(clientId);
     this.#drafts.sent(conversation, msg, clientId);
     this.#field.value = "";
     try {
@@ -102,10 +102,10 @@ export class NoteForm {
       this.#changed({ conversation, ...noted });
       this.#confirm(conversation, msg);
     } catch (error) {
-      tellFailure(failureWords(error));
-      this.#putBack(conversation, msg);
+      showError(failureWords(error));
+      this.#restoreDraft(conversation, msg);
     }
-    this.#unanswered.delete(clientId);
+    this.#pending.delete(clientId);
   }
 
   /**
@@ -113,8 +113,8 @@ export class NoteForm {
    * @param {string} conversation
    * @param {string} msg
    */
-  #putBack(conversation, msg) {
-    const text = [msg, this.#begun(conversation)].filter(Boolean).join("\n");
+  #restoreDraft(conversation, msg) {
+    const text = [msg, this.#draftOf(conversation)].filter(Boolean).join("\n");
     this.#drafts.keep(conversation, text);
     if (conversation === this.#name) this.#field.value = text;
   }
@@ -129,27 +129,28 @@ export class NoteForm {
     const here = told.filter((one) => one.here);
     const away = told.filter((one) => !one.here);
     /** @type {[string, "good" | "bad"][]} */
-    const results = unclear.map((one) => [problemOf(one), "bad"]);
+    const results = unclear.map((one) => [warningText(one), "bad"]);
     if (here.length > 0) results.push([say("note.told", { names: namesOf(here) }), "good"]);
     if (away.length > 0) results.push([say("note.away", { names: namesOf(away) }), "bad"]);
-    for (const [words, kind] of results) showToast(words, kind);
+    for (const [text, kind] of results) showToast(text, kind);
     if (conversation !== this.#name) return;
-    this.#hint(say("note.added"), ...results.map(([words]) => words));
+    this.#hint(say("note.added"), ...results.map(([text]) => text));
   }
 
   /** Warn about unknown or ambiguous mentions while the note can still be edited. */
   #check() {
     const text = this.#field.value;
     const finished = text.replace(/[^\s@＠]+$/, ""); // the last word is being typed
-    const [now, before] = [text, finished].map((one) => mentionsIn(one, this.#colleagues()).unclear);
+    const colleagues = this.#colleagues();
+    const [now, before] = [text, finished].map((one) => mentionsIn(one, colleagues).unclear);
     const names = before.map(({ name }) => name);
-    this.#hint(...now.filter(({ name }) => names.includes(name)).map(problemOf));
+    this.#hint(...now.filter(({ name }) => names.includes(name)).map(warningText));
   }
 
   /** @param {...string} sentences none for the usual hint */
   #hint(...sentences) {
-    const words = sentences.length > 0 ? sentences.join(" ") : say("note.hint");
-    setText(byId("note-hint", HTMLElement), words);
+    const text = sentences.length > 0 ? sentences.join(" ") : say("note.hint");
+    setText(byId("note-hint", HTMLElement), text);
   }
 }
 
@@ -158,20 +159,20 @@ export class NoteForm {
  * @template {{user: string, displayName: string}} Person
  * @param {string} msg
  * @param {Person[]} people the author's colleagues
- * @returns {{told: Person[], unclear: Unclear[]}}
+ * @returns {{told: Person[], unclear: Unresolved[]}}
  */
 export function mentionsIn(msg, people) {
   /** @type {Set<Person>} */
   const told = new Set();
-  /** @type {Unclear[]} */
+  /** @type {Unresolved[]} */
   const unclear = [];
   for (const { index = 0 } of msg.matchAll(/[@＠]/g)) {
     const text = msg.slice(index + 1);
     const [name] = /^[^\s@＠,.;:!?，。！？；：、]*/.exec(text) ?? [""];
     if (name === "" || ADDRESS.test(fold(msg.slice(0, index)).slice(-1))) continue;
-    const whole = called(text, people, ({ user, displayName }) => [user, displayName]);
-    const found = whole.length > 0 ? whole : called(text, people, firstName);
-    if (whole.length > 0 || found.length === 1) for (const one of found) told.add(one);
+    const exact = longestMatches(text, people, ({ user, displayName }) => [user, displayName]);
+    const found = exact.length > 0 ? exact : longestMatches(text, people, firstName);
+    if (exact.length > 0 || found.length === 1) for (const one of found) told.add(one);
     else unclear.push({ name, fitting: found.map(({ displayName }) => displayName) });
   }
   return { told: [...told], unclear };
@@ -181,18 +182,18 @@ export function mentionsIn(msg, people) {
  * @template {{user: string, displayName: string}} Person
  * @param {string} text
  * @param {Person[]} people
- * @param {(one: Person) => string[]} namesOfOne
+ * @param {(one: Person) => string[]} getNames
  * @returns {Person[]} those with the longest name that the text begins with
  */
-function called(text, people, namesOfOne) {
+function longestMatches(text, people, getNames) {
   const folded = fold(text);
   const begins = (/** @type {string} */ name) =>
     name !== "" && folded.startsWith(name) && !LETTER.test(folded.slice(name.length)[0] ?? "");
   const lengths = people.map((one) =>
-    Math.max(0, ...namesOfOne(one).map(fold).filter(begins).map(({ length }) => length)),
+    Math.max(0, ...getNames(one).map(fold).filter(begins).map(({ length }) => length)),
   );
   const longest = Math.max(1, ...lengths);
-  return people.filter((_one, place) => lengths[place] === longest);
+  return people.filter((_one, index) => lengths[index] === longest);
 }
 
 /** @param {{displayName: string}} colleague */
@@ -200,8 +201,8 @@ function firstName({ displayName }) {
   return displayName.trim().split(/\s+/).slice(0, 1);
 }
 
-/** @param {Unclear} unclear */
-function problemOf({ name, fitting }) {
+/** @param {Unresolved} unclear */
+function warningText({ name, fitting }) {
   if (fitting.length === 0) return say("note.nobody", { name: `@${name}` });
   return say("note.several", { name: `@${name}`, names: fitting.join(", ") });
 }

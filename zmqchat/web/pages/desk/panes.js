@@ -25,29 +25,31 @@ export class Panes {
     this.#buttons = buttons;
     this.#focusList = focusList;
     this.#changed = changed;
-    if (this.remembered !== null) desk.dataset.pane = history.state.pane;
+    if (this.savedConversation !== null) desk.dataset.pane = history.state.pane;
     buttons.back.addEventListener("click", () => this.showLists());
-    buttons.details.addEventListener("click", () => this.#go("customer", buttons.close));
-    buttons.close.addEventListener("click", () => this.#go("chat", buttons.details));
+    buttons.details.addEventListener("click", () => this.#switchTo("customer", buttons.close));
+    buttons.close.addEventListener("click", () => this.#switchTo("chat", buttons.details));
   }
 
   /** @returns {string | null} the conversation that was open before the page was reloaded */
-  get remembered() {
+  get savedConversation() {
     return history.state?.conversation ?? null;
   }
 
   /** @param {string | null} conversation the open one, to restore after a reload */
-  remember(conversation) {
+  saveConversation(conversation) {
     history.replaceState({ ...history.state, conversation, pane: this.#desk.dataset.pane }, "");
   }
 
   /** Show the selected conversation. */
   showChat() {
-    this.#go("chat", this.#buttons.back);
+    this.#switchTo("chat", this.#buttons.back);
   }
 
   showCustomer() {
-    if (this.#buttons.details.offsetParent !== null) this.#go("customer", this.#buttons.close);
+    if (this.#buttons.details.offsetParent !== null) {
+      this.#switchTo("customer", this.#buttons.close);
+    }
   }
 
   showLists() {
@@ -61,7 +63,7 @@ export class Panes {
    * @param {HTMLButtonElement} button gets the focus if visible, since the pressed button is now
    *   hidden
    */
-  #go(pane, button) {
+  #switchTo(pane, button) {
     this.#show(pane);
     if (button.offsetParent !== null) button.focus();
   }
@@ -69,7 +71,7 @@ export class Panes {
   /** @param {Pane} pane */
   #show(pane) {
     this.#desk.dataset.pane = pane;
-    this.remember(this.remembered);
+    this.saveConversation(this.savedConversation);
     this.#changed();
   }
 }

@@ -4,7 +4,7 @@
  * @typedef {object} Person
  * @property {string} name of the account
  * @property {string} shownName
- * @property {boolean} isShared whether another customer has the same display name
+ * @property {boolean} hasDuplicateName whether another customer has the same display name
  * @property {"online" | "unknown" | "offline"} presence
  * @property {number} unread
  * @property {boolean} selected
@@ -14,28 +14,28 @@
  * @property {string} waitingSince ISO 8601, "" if not waiting
  * @property {boolean} isDone
  * @property {boolean} isUrgent
- * @property {string} whose label for the assignee or the viewing colleagues, "" for none
+ * @property {string} assignee label for the assignee or the viewing colleagues, "" for none
  * @property {string} from name of the colleague who assigned it to this agent or mentioned them
  *   there, "" once the agent has opened it
  * @property {boolean} hasDraft whether a reply is drafted
- * @property {string} doing text of the typing indicator
+ * @property {string} typingLabel text of the typing indicator
  */
 
-import { showMoment, waited } from "./relative-time.js";
+import { showTime, waitingTime } from "./relative-time.js";
 import { makeFileSign, updateFileSign } from "../chat/attachment.js";
 import { make, setText } from "../ui/dom.js";
 import { makeFace, updateFace } from "../ui/avatar.js";
-import { RollingList } from "./virtual-list.js";
+import { VirtualList } from "./virtual-list.js";
 import { SteadyOrder } from "./stable-order.js";
 import { say } from "../i18n.js";
 
-const MOST_COUNTED = 99;
+const MAX_BADGE_COUNT = 99;
 const LONG_WAIT_MS = 10 * 60_000; // longer waits are highlighted
 
 export class PeopleList {
-  #rolling;
+  #list;
   #order;
-  #foot = make("p", "empty");
+  #footer = make("p", "empty");
   #more = make("button", "more");
 
   /**
@@ -44,14 +44,14 @@ export class PeopleList {
    * @param {(name: string) => Person} parts.personOf
    * @param {(name: string, byPointer: boolean) => void} parts.onSelect
    * @param {() => void} parts.onMore loads more rows
-   * @param {() => void} parts.onFree called when rows may be reordered again
+   * @param {() => void} parts.onRelease called when rows may be reordered again
    */
-  constructor(panel, { personOf, onSelect, onMore, onFree }) {
+  constructor(panel, { personOf, onSelect, onMore, onRelease }) {
     const list = make("ul", "people");
     this.#more.type = "button";
-    panel.append(list, this.#foot, this.#more);
-    this.#order = new SteadyOrder(panel, onFree);
-    this.#rolling = new RollingList(panel, list, {
+    panel.append(list, this.#footer, this.#more);
+    this.#order = new SteadyOrder(panel, onRelease);
+    this.#list = new VirtualList(panel, list, {
       make: makeRow,
       update: (item, name) => updateRow(item, personOf(name)),
     });
@@ -66,21 +66,21 @@ export class PeopleList {
    * @param {string[]} names in order
    * @param {object} how
    * @param {string | null} how.selected
-   * @param {string} how.foot text below the rows
+   * @param {string} how.footer text below the rows
    * @param {boolean} how.hasMore whether there are more than these
    */
-  show(names, { selected, foot, hasMore }) {
+  show(names, { selected, footer, hasMore }) {
     const shown = this.#order.of(names);
-    this.#rolling.show(shown, selected);
+    this.#list.show(shown, selected);
     const isEmptySoon = names.length === 0 && shown.length > 0; // frozen rows are still visible
-    setText(this.#foot, isEmptySoon ? "" : foot);
+    setText(this.#footer, isEmptySoon ? "" : footer);
     setText(this.#more, say("people.more"));
     this.#more.hidden = !hasMore;
   }
 
   /** @param {string} name account to scroll into view */
   reveal(name) {
-    this.#rolling.reveal(name);
+    this.#list.reveal(name);
   }
 
   /** Release the frozen row order, even under the pointer. */
@@ -89,7 +89,7 @@ export class PeopleList {
   }
 
   focus() {
-    this.#rolling.focus();
+    this.#list.focus();
   }
 }
 
@@ -108,7 +108,7 @@ function makeRow() {
 }
 
 /** @type {Readonly<Record<Person["presence"], import("../i18n.js").Key | null>>} */
-const PRESENCE_WORDS = Object.freeze({
+const PRESENCE_KEYS = Object.freeze({
   online: "presence.online",
   unknown: "presence.unknown",
   offline: null,
@@ -120,46 +120,46 @@ const PRESENCE_WORDS = Object.freeze({
  */
 function updateRow(item, person) {
   const row = /** @type {HTMLElement} */ (item.firstElementChild);
-  const [face, first, second] = /** @type {HTMLElement[]} */ ([...row.children]);
+  const [portrait, first, second] = /** @type {HTMLElement[]} */ ([...row.children]);
   row.dataset.name = person.name;
   row.dataset.presence = person.presence;
   row.dataset.unread = String(person.unread > 0 || Boolean(person.from));
   row.setAttribute("aria-current", String(person.selected));
-  updateMarks(face, person);
-  updateFirst(first, person);
-  updateSecond(second, person);
+  updatePresence(portrait, person);
+  updateFirstLine(first, person);
+  updateSecondLine(second, person);
 }
 
 /**
- * @param {HTMLElement} face
+ * @param {HTMLElement} portrait
  * @param {Person} person
  */
-function updateMarks(face, { name, shownName, presence }) {
-  const [avatar, mark] = /** @type {HTMLElement[]} */ ([...face.children]);
-  const words = PRESENCE_WORDS[presence];
+function updatePresence(portrait, { name, shownName, presence }) {
+  const [avatar, mark] = /** @type {HTMLElement[]} */ ([...portrait.children]);
+  const label = PRESENCE_KEYS[presence];
   updateFace(avatar, { account: name, shownName });
-  setText(mark, words === null ? "" : say(words));
+  setText(mark, label === null ? "" : say(label));
 }
 
 /**
  * @param {HTMLElement} line
  * @param {Person} person
  */
-function updateFirst(line, { name, shownName, isShared, time, waitingSince }) {
+function updateFirstLine(line, { name, shownName, hasDuplicateName, time, waitingSince }) {
   const [who, when] = /** @type {HTMLElement[]} */ ([...line.children]);
   const [shown, account] = /** @type {HTMLElement[]} */ ([...who.children]);
   setText(shown, shownName);
-  setText(account, isShared ? name : "");
+  setText(account, hasDuplicateName ? name : "");
   const waitsMs = waitingSince === "" ? 0 : Date.now() - new Date(waitingSince).getTime();
   when.dataset.waits = waitsMs > LONG_WAIT_MS ? "long" : waitingSince === "" ? "" : "yes";
   const shownTime = /** @type {HTMLTimeElement} */ (when);
-  if (waitingSince === "") showMoment(shownTime, time);
-  else showMoment(shownTime, waitingSince, waited);
+  if (waitingSince === "") showTime(shownTime, time);
+  else showTime(shownTime, waitingSince, waitingTime);
 }
 
 /** @param {Person} person */
-function tagWords({ isUrgent, from, hasDraft, isDone, whose }) {
-  const own = hasDraft ? say("people.draft") : isDone ? say("people.done") : whose;
+function tagText({ isUrgent, from, hasDraft, isDone, assignee }) {
+  const own = hasDraft ? say("people.draft") : isDone ? say("people.done") : assignee;
   const state = from ? say("people.from", { name: from }) : own;
   return [isUrgent ? say("case.urgent") : "", state].filter(Boolean).join(" · ");
 }
@@ -168,17 +168,17 @@ function tagWords({ isUrgent, from, hasDraft, isDone, whose }) {
  * @param {HTMLElement} line
  * @param {Person} person
  */
-function updateSecond(line, person) {
-  const { line: said, isFile, doing, unread } = person;
-  const [sign, text, tag, mark] = /** @type {HTMLElement[]} */ ([...line.children]);
-  const [number, words] = /** @type {HTMLElement[]} */ ([...mark.children]);
-  updateFileSign(sign, isFile && doing === "");
-  setText(text, doing || said);
-  setText(tag, tagWords(person));
+function updateSecondLine(line, person) {
+  const { line: preview, isFile, typingLabel, unread } = person;
+  const [fileIcon, text, tag, mark] = /** @type {HTMLElement[]} */ ([...line.children]);
+  const [number, label] = /** @type {HTMLElement[]} */ ([...mark.children]);
+  updateFileSign(fileIcon, isFile && typingLabel === "");
+  setText(text, typingLabel || preview);
+  setText(tag, tagText(person));
   tag.classList.toggle("urgent", person.isUrgent);
   tag.classList.toggle("from", Boolean(person.from));
-  text.classList.toggle("doing", doing !== "");
+  text.classList.toggle("doing", typingLabel !== "");
   mark.hidden = unread === 0;
-  setText(number, unread > MOST_COUNTED ? `${MOST_COUNTED}+` : String(unread));
-  setText(words, unread > 0 ? ` ${say("presence.unread")}` : "");
+  setText(number, unread > MAX_BADGE_COUNT ? `${MAX_BADGE_COUNT}+` : String(unread));
+  setText(label, unread > 0 ? ` ${say("presence.unread")}` : "");
 }

@@ -9,9 +9,9 @@ const PLACEHOLDER = /[{｛]+\s*(name|agent)\s*[}｝]+/giu;
 const GENERATED = /^\p{L}+ ?\d{4,6}$/u; // a generated name such as "Visitor 469315"
 
 /** At the start of a line, with the adjective before it, and the punctuation that follows. */
-const FIRST =
+const LEADING_NAME =
   /^([ \t]*)(?:dear|尊敬的|亲爱的)?[ \t]*[{｛]+\s*name\s*[}｝]+[ \t]*[,，、:：!！]?\s*(.?)/gimu;
-const LATER = /[,，]?[ \t]*[{｛]+\s*name\s*[}｝]+/giu;
+const INLINE_NAME = /[,，]?[ \t]*[{｛]+\s*name\s*[}｝]+/giu;
 
 /**
  * @param {string} text
@@ -20,14 +20,14 @@ const LATER = /[,，]?[ \t]*[{｛]+\s*name\s*[}｝]+/giu;
 export function filledIn(text, { name, agent }) {
   const isKnown = name !== "" && !GENERATED.test(name);
   const template = isKnown ? text : withoutName(text);
-  return template.replace(PLACEHOLDER, (_place, /** @type {string} */ wanted) =>
-    wanted.toLowerCase() === "name" ? name : agent,
+  return template.replace(PLACEHOLDER, (_match, /** @type {string} */ key) =>
+    key.toLowerCase() === "name" ? name : agent,
   );
 }
 
 /** @param {string} text */
 function withoutName(text) {
   return text
-    .replace(FIRST, (_place, indent, next) => indent + next.toUpperCase())
-    .replace(LATER, "");
+    .replace(LEADING_NAME, (_match, indent, next) => indent + next.toUpperCase())
+    .replace(INLINE_NAME, "");
 }

@@ -23,7 +23,7 @@ export class Presence {
   /** @type {number | null} the version of `people`, null while the list is read */
   #version = null;
   /** @type {PresenceChange[]} */
-  #early = [];
+  #buffered = [];
   #readList;
   #names;
   #changed;
@@ -46,24 +46,24 @@ export class Presence {
    */
   follow(node) {
     this.#node = node;
-    return this.#readAgain([]);
+    return this.#reload([]);
   }
 
   /** Reload the list, when a user may have been removed without an event. */
-  readAgain() {
-    return this.#readAgain([]);
+  reload() {
+    return this.#reload([]);
   }
 
   /** @param {PresenceChange} change */
   async onChange(change) {
     this.#names.learn(change.displayNames);
     if (this.#version === null) {
-      this.#early.push(change);
+      this.#buffered.push(change);
     } else if (change.listVersion === this.#version + 1) {
       this.#apply(change);
       this.#changed();
     } else if (change.listVersion > this.#version) {
-      await this.#readAgain([change]);
+      await this.#reload([change]);
     }
   }
 
@@ -72,10 +72,10 @@ export class Presence {
     this.people.delete(name);
   }
 
-  /** @param {PresenceChange[]} early */
-  #readAgain(early) {
+  /** @param {PresenceChange[]} buffered */
+  #reload(buffered) {
     this.#version = null;
-    this.#early = early;
+    this.#buffered = buffered;
     return this.#reading.want();
   }
 
@@ -88,10 +88,10 @@ export class Presence {
     for (const name of unknown) this.people.set(name, "unknown");
     this.known = true;
     this.#version = listVersion;
-    for (const change of this.#early) {
+    for (const change of this.#buffered) {
       if (change.listVersion > this.#version) this.#apply(change);
     }
-    this.#early = [];
+    this.#buffered = [];
     this.#changed();
   }
 

@@ -5,51 +5,51 @@ import { formatted, say } from "../i18n.js";
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-const UPDATED_MS = 30_000;
+const REFRESH_MS = 30_000;
 
 const day = formatted({ month: "short", day: "numeric" });
 const dayOfAnotherYear = formatted({ year: "numeric", month: "numeric", day: "numeric" });
 const dayAndTime = formatted({ dateStyle: "medium", timeStyle: "short" });
 
 /**
- * @param {Date} moment
+ * @param {Date} date
  * @param {number} [now] milliseconds since 1970
  */
-export function ago(moment, now = Date.now()) {
-  const passedMs = now - moment.getTime(); // negative with clock skew
-  if (passedMs < MINUTE_MS) return say("ago.now");
-  if (passedMs < HOUR_MS) return say("ago.minutes", { count: Math.floor(passedMs / MINUTE_MS) });
-  if (passedMs < DAY_MS) return say("ago.hours", { count: Math.floor(passedMs / HOUR_MS) });
-  const sameYear = moment.getFullYear() === new Date(now).getFullYear();
-  return sameYear ? day(moment) : dayOfAnotherYear(moment);
+export function relativeTime(date, now = Date.now()) {
+  const elapsedMs = now - date.getTime(); // negative with clock skew
+  if (elapsedMs < MINUTE_MS) return say("ago.now");
+  if (elapsedMs < HOUR_MS) return say("ago.minutes", { count: Math.floor(elapsedMs / MINUTE_MS) });
+  if (elapsedMs < DAY_MS) return say("ago.hours", { count: Math.floor(elapsedMs / HOUR_MS) });
+  const sameYear = date.getFullYear() === new Date(now).getFullYear();
+  return sameYear ? day(date) : dayOfAnotherYear(date);
 }
 
 /** @param {Date} since */
-export function waited(since) {
+export function waitingTime(since) {
   const isNow = Date.now() - since.getTime() < MINUTE_MS;
-  return isNow ? ago(since) : say("ago.waits", { time: ago(since) });
+  return isNow ? relativeTime(since) : say("ago.waits", { time: relativeTime(since) });
 }
 
 /**
  * @param {HTMLTimeElement} element
  * @param {string} time ISO 8601, "" for none
- * @param {(moment: Date) => string} words
+ * @param {(moment: Date) => string} format
  */
-export function showMoment(element, time, words = ago) {
-  const moment = new Date(time);
+export function showTime(element, time, format = relativeTime) {
+  const date = new Date(time);
   const isKnown = time !== "";
   element.dateTime = time;
-  element.title = isKnown ? dayAndTime(moment) : "";
-  const text = isKnown ? words(moment) : "";
+  element.title = isKnown ? dayAndTime(date) : "";
+  const text = isKnown ? format(date) : "";
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** @param {Date} moment */
-export function inFull(moment) {
-  return dayAndTime(moment);
+/** @param {Date} date */
+export function fullTime(date) {
+  return dayAndTime(date);
 }
 
 /** @param {() => void} update called periodically to refresh relative times */
 export function watchTime(update) {
-  setInterval(update, UPDATED_MS);
+  setInterval(update, REFRESH_MS);
 }

@@ -17,18 +17,18 @@ import { editReplies } from "./reply-editor.js";
 const CHINESE = /\p{Script=Han}/u;
 const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
 
-export class Replies {
+export class ReplyPicker {
   #api;
   #field;
   #put;
   #names;
-  #heard;
+  #lastMessage;
   #list = byId("replies", HTMLElement);
   /** @type {Reply[]} */
   #all = [];
   /** @type {Reply[]} */
   #found = [];
-  #at = 0;
+  #activeIndex = 0;
   #isReading = false;
   #isRead = false;
   #isComposing;
@@ -39,14 +39,14 @@ export class Replies {
    * @param {object} parts
    * @param {(text: string) => void} parts.put sets the composer's text
    * @param {() => {name: string, agent: string}} parts.names placeholder values
-   * @param {() => string} parts.heard returns the customer's latest message
+   * @param {() => string} parts.lastMessage returns the customer's latest message
    */
-  constructor(api, field, { put, names, heard }) {
+  constructor(api, field, { put, names, lastMessage }) {
     this.#api = api;
     this.#field = field;
     this.#put = put;
     this.#names = names;
-    this.#heard = heard;
+    this.#lastMessage = lastMessage;
     this.#isComposing = watchComposition(field);
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
@@ -76,13 +76,13 @@ export class Replies {
 
   #find() {
     if (!SLASH.test(this.#field.value)) return this.#hide();
-    const wanted = this.#field.value.slice(1).trim();
-    const matches = matcher(wanted);
+    const query = this.#field.value.slice(1).trim();
+    const matches = matcher(query);
     this.#found = this.#all.filter(({ name, en, zh }) => matches(name, en, zh));
-    const isCalled = (/** @type {Reply} */ { name }) => matches(name);
-    this.#found.sort((left, right) => Number(isCalled(right)) - Number(isCalled(left)));
-    this.#at = 0;
-    if (this.#found.length === 0 && wanted !== "") this.#hide(); // a text that begins with a slash
+    const matchesName = (/** @type {Reply} */ { name }) => matches(name);
+    this.#found.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
+    this.#activeIndex = 0;
+    if (this.#found.length === 0 && query !== "") this.#hide(); // a text that begins with a slash
     else this.#show();
   }
 
@@ -96,22 +96,22 @@ export class Replies {
   }
 
   #show() {
-    const options = this.#found.map(({ name, ...texts }, place) => {
+    const options = this.#found.map(({ name, ...texts }, index) => {
       const option = make("li", "", make("b", "", name), make("span", "", this.#textOf(texts)));
-      option.id = `reply-${place}`;
+      option.id = `reply-${index}`;
       option.setAttribute("role", "option");
-      option.setAttribute("aria-selected", String(place === this.#at));
+      option.setAttribute("aria-selected", String(index === this.#activeIndex));
       return option;
     });
     const isFirst = this.#isRead && this.#all.length === 0;
     const last = make("li", "edit", say(isFirst ? "replies.none" : "replies.edit"));
     last.id = `reply-${options.length}`;
     last.setAttribute("role", "option");
-    last.setAttribute("aria-selected", String(this.#at === options.length));
+    last.setAttribute("aria-selected", String(this.#activeIndex === options.length));
     this.#list.replaceChildren(...options, last);
     this.#list.hidden = false;
-    this.#field.setAttribute("aria-activedescendant", `reply-${this.#at}`);
-    this.#list.children[this.#at].scrollIntoView({ block: "nearest" });
+    this.#field.setAttribute("aria-activedescendant", `reply-${this.#activeIndex}`);
+    this.#list.children[this.#activeIndex].scrollIntoView({ block: "nearest" });
   }
 
   #hide() {
@@ -130,10 +130,10 @@ export class Replies {
     const count = this.#found.length + 1;
     /** @type {Readonly<Record<string, () => void>>} */
     const actions = {
-      ArrowDown: () => this.#move((this.#at + 1) % count),
-      ArrowUp: () => this.#move((this.#at + count - 1) % count),
-      Enter: () => this.#choose(this.#at),
-      Tab: () => this.#choose(this.#at),
+      ArrowDown: () => this.#move((this.#activeIndex + 1) % count),
+      ArrowUp: () => this.#move((this.#activeIndex + count - 1) % count),
+      Enter: () => this.#choose(this.#activeIndex),
+      Tab: () => this.#choose(this.#activeIndex),
       Escape: () => this.#hide(),
     };
     const action = actions[event.key];
@@ -145,14 +145,14 @@ export class Replies {
 
   /** @param {number} at */
   #move(at) {
-    this.#at = at;
+    this.#activeIndex = at;
     this.#show();
   }
 
-  /** @param {number} place */
-  #choose(place) {
+  /** @param {number} index */
+  #choose(index) {
     this.#hide();
-    const reply = this.#found[place];
+    const reply = this.#found[index];
     if (reply === undefined) {
       this.#put("");
       this.edit();
@@ -163,6 +163,6 @@ export class Replies {
 
   /** @param {{en: string, zh: string}} texts */
   #textOf({ en, zh }) {
-    return CHINESE.test(this.#heard()) ? zh || en : en || zh;
+    return CHINESE.test(this.#lastMessage()) ? zh || en : en || zh;
   }
 }

@@ -53,8 +53,8 @@ export async function editReplies(api) {
 
   /** Whether there are no unsaved changes, or the user agrees to discard them. */
   const mayLeave = async () => {
-    const written = [name.value, en.value, zh.value];
-    const isSaved = [shown.name, shown.en, shown.zh].every((text, at) => text === written[at]);
+    const values = [name.value, en.value, zh.value];
+    const isSaved = [shown.name, shown.en, shown.zh].every((text, at) => text === values[at]);
     const answers = { yes: say("replies.discard"), no: say("chat.stay") };
     return isSaved || (await isConfirmed(say("replies.unsaved"), answers));
   };
@@ -69,7 +69,7 @@ export async function editReplies(api) {
   const read = async () => {
     replies = await api.replies();
     const rows = [say("replies.new"), ...replies.map((reply) => reply.name)];
-    const options = rows.map((words, place) => new Option(words, String(place - 1)));
+    const options = rows.map((label, index) => new Option(label, String(index - 1)));
     choice.replaceChildren(...options);
     show();
   };
@@ -125,17 +125,17 @@ export async function editReplies(api) {
 }
 
 /**
- * @param {string} words
+ * @param {string} label
  * @param {HTMLElement} field
  */
-function labelled(words, field) {
-  return make("label", "", make("span", "", words), field);
+function labelled(label, field) {
+  return make("label", "", make("span", "", label), field);
 }
 
 /**
- * @param {string} words
+ * @param {string} label
  * @param {string} className
  */
-function button(words, className) {
-  return make("button", className, words);
+function button(label, className) {
+  return make("button", className, label);
 }

@@ -10,7 +10,7 @@
  * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead
  * @typedef {import("../net/protocol.js").Case} Case
  *
- * @typedef {object} Marks
+ * @typedef {object} Summary
  * @property {number} lastSeq
  * @property {number | null} deskReadSeq null until a list or a read marker provides it
  * @property {string} lastTime ISO 8601
@@ -19,8 +19,8 @@
  * @property {Case | null} case null until known
  */
 
-/** @type {Readonly<Marks>} */
-const NOTHING = Object.freeze({
+/** @type {Readonly<Summary>} */
+const EMPTY = Object.freeze({
   lastSeq: 0,
   deskReadSeq: null,
   lastTime: "",
@@ -30,21 +30,21 @@ const NOTHING = Object.freeze({
 });
 
 export class Roster {
-  /** @type {Map<string, Marks>} */
-  #marks = new Map();
-  /** @type {Map<string, Marks> | null} everything received since the full load began */
-  #heard = null;
-  #anew = false;
+  /** @type {Map<string, Summary>} */
+  #summaries = new Map();
+  /** @type {Map<string, Summary> | null} everything received since the full load began */
+  #received = null;
+  #discardOld = false;
   /** @type {string[] | null} */
   #sorted = null;
 
   /**
    * Start a full load.
-   * @param {boolean} [anew] discard the current data, which may be wrong rather than stale
+   * @param {boolean} [discardOld] discard the current data, which may be wrong rather than stale
    */
-  beginReading(anew = false) {
-    this.#heard = new Map();
-    this.#anew = anew;
+  beginReading(discardOld = false) {
+    this.#received = new Map();
+    this.#discardOld = discardOld;
   }
 
   /**
@@ -52,19 +52,21 @@ export class Roster {
    * @returns {string[]} the removed conversations
    */
   endReading() {
-    const [known, heard] = [this.#marks, this.#heard ?? this.#marks];
-    const gone = [...known.keys()].filter((name) => !heard.has(name));
-    this.#marks = heard;
-    this.#heard = null;
+    const [known, received] = [this.#summaries, this.#received ?? this.#summaries];
+    const removed = [...known.keys()].filter((name) => !received.has(name));
+    this.#summaries = received;
+    this.#received = null;
     this.#sorted = null;
-    if (!this.#anew) for (const name of heard.keys()) this.#raise(name, known.get(name) ?? NOTHING);
-    return gone;
+    if (!this.#discardOld) {
+      for (const name of received.keys()) this.#update(name, known.get(name) ?? EMPTY);
+    }
+    return removed;
   }
 
   /** @param {string} name of an erased customer */
   forget(name) {
-    this.#marks.delete(name);
-    this.#heard?.delete(name);
+    this.#summaries.delete(name);
+    this.#received?.delete(name);
     this.#sorted = null;
   }
 
@@ -75,21 +77,21 @@ export class Roster {
     const newest = { newest: lastMessage, newestOf: lastSeq };
     const isAnswer = lastMessage !== null && isByDesk(lastMessage);
     const read = { deskReadSeq: isAnswer ? lastSeq : deskReadSeq };
-    this.#raise(conversation, { lastSeq, ...read, lastTime, ...newest, case: head.case });
+    this.#update(conversation, { lastSeq, ...read, lastTime, ...newest, case: head.case });
   }
 
   /** @param {ChangedHead} head */
-  changed(head) {
+  onHeadChange(head) {
     const { conversation, seq, deskRead, updatedAt } = head;
     // Case actions also change `updatedAt`, but are not messages.
-    const lastTime = seq > this.marks(conversation).lastSeq ? updatedAt : "";
-    const marks = { lastSeq: seq, deskReadSeq: deskRead, lastTime, case: head.case };
-    this.#raise(conversation, marks);
+    const lastTime = seq > this.summary(conversation).lastSeq ? updatedAt : "";
+    const summary = { lastSeq: seq, deskReadSeq: deskRead, lastTime, case: head.case };
+    this.#update(conversation, summary);
   }
 
   /** @param {import("../net/protocol.js").CaseChange} change */
-  handled(change) {
-    this.#raise(change.conversation, { case: change.case });
+  onCaseChange(change) {
+    this.#update(change.conversation, { case: change.case });
   }
 
   /** @param {Message} message */
@@ -98,7 +100,7 @@ export class Roster {
     const before = seq === 1 ? 0 : null; // before the first one there is nothing to read
     const deskReadSeq = isByDesk(message) ? seq : before;
     const newest = { newest: message, newestOf: seq };
-    this.#raise(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
+    this.#update(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
   }
 
   /**
@@ -106,17 +108,17 @@ export class Roster {
    * @param {number} seq
    */
   readByDesk(conversation, seq) {
-    if (this.has(conversation)) this.#raise(conversation, { deskReadSeq: seq });
+    if (this.has(conversation)) this.#update(conversation, { deskReadSeq: seq });
   }
 
   /** @param {string} name */
   has(name) {
-    return this.#marks.has(name);
+    return this.#summaries.has(name);
   }
 
   /** @param {string} name */
-  marks(name) {
-    return this.#marks.get(name) ?? NOTHING;
+  summary(name) {
+    return this.#summaries.get(name) ?? EMPTY;
   }
 
   /** @param {string} name */
@@ -129,20 +131,20 @@ export class Roster {
    * @returns {number} how many messages the desk has not read; one until more is known
    */
   unread(name) {
-    const { lastSeq, deskReadSeq } = this.marks(name);
+    const { lastSeq, deskReadSeq } = this.summary(name);
     if (deskReadSeq === null) return Math.min(lastSeq, 1);
     return Math.max(0, lastSeq - deskReadSeq);
   }
 
   /** Whether any conversation lacks data that only the list provides. */
   get hasGaps() {
-    const marks = [...this.#marks.values()];
-    return marks.some((one) => one.deskReadSeq === null || one.newestOf < one.lastSeq);
+    const summaries = [...this.#summaries.values()];
+    return summaries.some((one) => one.deskReadSeq === null || one.newestOf < one.lastSeq);
   }
 
   /** @returns {string[]} sorted by latest message, newest first */
   get names() {
-    this.#sorted ??= [...this.#marks]
+    this.#sorted ??= [...this.#summaries]
       .sort(([, left], [, right]) => compare(right.lastTime, left.lastTime))
       .map(([name]) => name);
     return this.#sorted;
@@ -150,11 +152,13 @@ export class Roster {
 
   /**
    * @param {string} name
-   * @param {Partial<Marks>} marks
+   * @param {Partial<Summary>} summary
    */
-  #raise(name, marks) {
-    this.#marks.set(name, raised(this.marks(name), marks));
-    if (this.#heard) this.#heard.set(name, raised(this.#heard.get(name) ?? NOTHING, marks));
+  #update(name, summary) {
+    this.#summaries.set(name, merged(this.summary(name), summary));
+    if (this.#received) {
+      this.#received.set(name, merged(this.#received.get(name) ?? EMPTY, summary));
+    }
     this.#sorted = null;
   }
 }
@@ -168,16 +172,16 @@ function isByDesk({ receiver, conversation }) {
 }
 
 /**
- * @param {Marks} known
- * @param {Partial<Marks>} marks
- * @returns {Marks}
+ * @param {Summary} known
+ * @param {Partial<Summary>} summary
+ * @returns {Summary}
  */
-function raised(known, marks) {
-  const all = { ...NOTHING, ...marks };
+function merged(known, summary) {
+  const all = { ...EMPTY, ...summary };
   const { lastSeq, deskReadSeq, lastTime, newest, newestOf } = all;
   return {
     lastSeq: Math.max(known.lastSeq, lastSeq),
-    deskReadSeq: higher(known.deskReadSeq, deskReadSeq),
+    deskReadSeq: maxOrNull(known.deskReadSeq, deskReadSeq),
     lastTime: known.lastTime > lastTime ? known.lastTime : lastTime,
     newest: newestOf > known.newestOf ? newest : known.newest,
     newestOf: Math.max(known.newestOf, newestOf),
@@ -189,7 +193,7 @@ function raised(known, marks) {
  * @param {number | null} left
  * @param {number | null} right
  */
-function higher(left, right) {
+function maxOrNull(left, right) {
   return left === null || right === null ? (left ?? right) : Math.max(left, right);
 }
 

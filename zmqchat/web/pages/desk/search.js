@@ -7,7 +7,7 @@
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  */
 
-import { showMoment } from "./relative-time.js";
+import { showTime } from "./relative-time.js";
 import { makeFileSign, updateFileSign } from "../chat/attachment.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { failureWords } from "../net/failures.js";
@@ -28,14 +28,14 @@ export class Search {
   #api;
   #names;
   #onJump;
-  #named;
+  #findByName;
   #field = byId("search-text", HTMLInputElement);
   #result = byId("found", HTMLElement);
   #status = byId("found-status", HTMLElement);
   #list = byId("found-list", HTMLElement);
   #more = byId("found-more", HTMLButtonElement);
-  #asked = "";
-  #attempt = 0; // identifies the latest request
+  #query = "";
+  #requestId = 0; // identifies the latest request
   #count = 0;
   #isComplete = true;
   /** @type {string | null} */
@@ -48,28 +48,28 @@ export class Search {
    * @param {Api} parts.api
    * @param {DisplayNames} parts.names
    * @param {(conversation: string, seq: number) => void} parts.onJump
-   * @param {(text: string) => string[]} parts.named finds accounts by display name
+   * @param {(text: string) => string[]} parts.findByName finds accounts by display name
    */
-  constructor({ api, names, onJump, named }) {
+  constructor({ api, names, onJump, findByName }) {
     this.#api = api;
     this.#names = names;
     this.#onJump = onJump;
-    this.#named = named;
+    this.#findByName = findByName;
     const form = byId("search", HTMLFormElement);
     const isComposing = watchComposition(this.#field);
     form.addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#begin();
+      this.#start();
     });
-    for (const place of [form, this.#result]) {
-      place.addEventListener("keydown", (event) => {
+    for (const element of [form, this.#result]) {
+      element.addEventListener("keydown", (event) => {
         if (!isComposing(event)) this.#onKey(event);
       });
     }
     byId("found-close", HTMLButtonElement).addEventListener("click", () => this.#leave());
-    this.#more.addEventListener("click", () => this.#readOn());
+    this.#more.addEventListener("click", () => this.#loadMore());
     this.#list.addEventListener("click", ({ target }) => this.#jump(target));
-    watchLanguage(() => this.#say());
+    watchLanguage(() => this.#showStatus());
   }
 
   focus() {
@@ -85,14 +85,15 @@ export class Search {
     }
   }
 
-  #begin() {
-    this.#asked = this.#field.value.trim();
-    if (this.#asked === "") return this.#leave();
-    this.#list.replaceChildren(...this.#named(this.#asked).map((name) => this.#person(name, name)));
+  #start() {
+    this.#query = this.#field.value.trim();
+    if (this.#query === "") return this.#leave();
+    const matches = this.#findByName(this.#query);
+    this.#list.replaceChildren(...matches.map((name) => this.#person(name, name)));
     this.#count = 0;
     this.#next = null;
     this.#show(true);
-    return this.#readOn();
+    return this.#loadMore();
   }
 
   #leave() {
@@ -102,7 +103,7 @@ export class Search {
 
   /** Show the lists again. */
   close() {
-    this.#attempt += 1;
+    this.#requestId += 1;
     this.#field.value = "";
     this.#list.replaceChildren();
     this.#show(false);
@@ -114,15 +115,15 @@ export class Search {
     byId("people", HTMLElement).hidden = shown;
   }
 
-  async #readOn() {
-    this.#attempt += 1;
-    const attempt = this.#attempt;
+  async #loadMore() {
+    this.#requestId += 1;
+    const requestId = this.#requestId;
     this.#failure = null;
     this.#result.setAttribute("aria-busy", "true");
     setText(this.#status, say("search.running"));
     try {
-      const page = await this.#api.search(this.#asked, this.#next ?? undefined);
-      if (attempt !== this.#attempt) return;
+      const page = await this.#api.search(this.#query, this.#next ?? undefined);
+      if (requestId !== this.#requestId) return;
       this.#names.learn(page.displayNames);
       this.#showCustomers(page.customers);
       this.#list.append(...page.hits.map((hit) => this.#item(hit)));
@@ -130,24 +131,24 @@ export class Search {
       this.#next = page.next;
       this.#isComplete = page.complete;
     } catch (error) {
-      if (attempt !== this.#attempt) return;
+      if (requestId !== this.#requestId) return;
       failureWords(error); // rethrows anything but a request error
       this.#failure = error;
     }
     this.#result.setAttribute("aria-busy", "false");
-    this.#say();
+    this.#showStatus();
   }
 
   /** Show the result count or the error. */
-  #say() {
+  #showStatus() {
     if (this.#result.hidden || this.#result.ariaBusy === "true") return;
     const count = this.#count;
     const people = this.#list.childElementCount - count;
     const others = people > 0 ? say("search.customers", { count: people }) : say("search.nothing");
     const found = count > 0 ? say("search.found", { count }) : others;
     const soFar = this.#next === null ? found : say("search.found_so_far", { count });
-    const words = this.#isComplete ? soFar : `${soFar} ${say("search.incomplete")}`;
-    setText(this.#status, this.#failure ? failure(this.#failure) : words);
+    const text = this.#isComplete ? soFar : `${soFar} ${say("search.incomplete")}`;
+    setText(this.#status, this.#failure ? searchErrorText(this.#failure) : text);
     this.#status.classList.toggle("problem", this.#failure !== null);
     this.#more.hidden = this.#next === null && this.#failure === null;
     setText(this.#more, this.#failure ? say("message.retry") : say("people.more"));
@@ -175,17 +176,17 @@ export class Search {
   /** @param {Hit} hit */
   #item({ message, conversation }) {
     const { seq, createTime, msg, sender, agent, file } = message;
-    const sign = makeFileSign();
-    updateFileSign(sign, Boolean(file));
+    const fileIcon = makeFileSign();
+    updateFileSign(fileIcon, Boolean(file));
     const time = make("time", "when");
-    showMoment(time, createTime);
+    showTime(time, createTime);
     const by = sender === conversation ? "" : (agent ?? say("people.desk"));
     return makeHit(
       conversation,
       seq,
       make("span", "first", make("bdi", "name", this.#names.of(conversation)), time),
       make("bdi", "by", by),
-      make("bdi", "text", sign, ...excerpt(msg, this.#asked, EXCERPT_CHARS)),
+      make("bdi", "text", fileIcon, ...excerpt(msg, this.#query, EXCERPT_CHARS)),
     );
   }
 
@@ -228,7 +229,7 @@ function makeHit(conversation, seq, ...parts) {
 }
 
 /** @param {unknown} error */
-function failure(error) {
+function searchErrorText(error) {
   const isVague = error instanceof Refused && error.code === "bad_argument";
   return isVague ? say("search.too_vague") : failureWords(error);
 }

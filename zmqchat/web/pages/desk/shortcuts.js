@@ -47,7 +47,7 @@ export function activateShortcuts(actions) {
   /** @type {Record<Action, () => void>} */
   const all = { ...actions, help: showHelp };
   const isComposing = watchComposition(document.documentElement);
-  enabled.activate("shortcuts");
+  enabled.bind("shortcuts");
   byId("shortcuts-help", HTMLButtonElement).addEventListener("click", showHelp);
   document.addEventListener("keydown", (event) => {
     if (!enabled.isOn || isComposing(event) || document.querySelector("dialog[open]")) return;
@@ -73,7 +73,7 @@ function showHelp() {
   const title = make("h2", "", say("shortcuts.title"));
   title.id = "shortcuts-title";
   const state = make("p", "", enabled.isOn ? say("shortcuts.on") : say("shortcuts.off"));
-  const rows = HELP().map(([keys, words]) => row(keys, words));
+  const rows = HELP().map(([keys, label]) => row(keys, label));
   const form = make("form", "shortcuts", title, make("dl", "", ...rows), state, close);
   form.method = "dialog";
   const dialog = make("dialog", "", form);
@@ -85,9 +85,9 @@ function showHelp() {
 
 /**
  * @param {string[]} keys
- * @param {string} words
+ * @param {string} label
  */
-function row(keys, words) {
+function row(keys, label) {
   const term = make("dt", "");
   for (const [number, key] of keys.entries()) {
     if (number > 0) term.append(" + ");
@@ -95,5 +95,5 @@ function row(keys, words) {
     setText(cap, key);
     term.append(cap);
   }
-  return make("div", "", term, make("dd", "", words));
+  return make("div", "", term, make("dd", "", label));
 }

@@ -9,17 +9,17 @@ export class SteadyOrder {
   #heldUntil = -Infinity;
   /** @type {number | undefined} */
   #timer;
-  #onFree;
+  #onRelease;
   #isMouseOver = false;
   /** @type {string[]} */
   #order = [];
 
   /**
    * @param {HTMLElement} panel the element to watch
-   * @param {() => void} onFree called when rows may move again
+   * @param {() => void} onRelease called when rows may move again
    */
-  constructor(panel, onFree) {
-    this.#onFree = onFree;
+  constructor(panel, onRelease) {
+    this.#onRelease = onRelease;
     panel.addEventListener("pointermove", ({ pointerType }) => {
       this.#isMouseOver = pointerType === "mouse";
       if (this.#isMouseOver) this.#hold(HELD_MS);
@@ -65,6 +65,6 @@ export class SteadyOrder {
   #hold(forMs) {
     clearTimeout(this.#timer);
     this.#heldUntil = performance.now() + forMs;
-    if (forMs < Infinity) this.#timer = setTimeout(this.#onFree, forMs);
+    if (forMs < Infinity) this.#timer = setTimeout(this.#onRelease, forMs);
   }
 }

@@ -16,7 +16,7 @@ export class Team {
   /** @type {Set<string>} */
   #here = new Set();
   /** @type {Set<string>} agents who are available or left only recently */
-  #keeping = new Set();
+  #holders = new Set();
   #own;
   #names;
   #read;
@@ -47,16 +47,16 @@ export class Team {
    * @param {string[]} here accounts of the available agents
    * @param {string[]} gone agents who left recently and still hold their conversations
    */
-  async tell(here, gone) {
+  async onTeamEvent(here, gone) {
     this.#here = new Set(here);
-    this.#keeping = new Set([...here, ...gone]);
+    this.#holders = new Set([...here, ...gone]);
     this.#changed();
     const known = this.#colleagues;
     if (here.every((user) => known.has(user)) && known.size > 0) return;
-    await this.readAgain();
+    await this.reload();
   }
 
-  async readAgain() {
+  async reload() {
     for (const colleague of await this.#read()) this.#colleagues.set(colleague.user, colleague);
     const bots = [...this.#colleagues.values()].filter(({ role }) => role === "bot");
     this.#names.learnBots(bots.map(({ displayName }) => displayName));
@@ -77,19 +77,19 @@ export class Team {
    * @param {Case | null} known
    * @returns {string | null} the colleague it is reserved for, null if this agent may take it
    */
-  colleagueOf(known) {
+  reservedFor(known) {
     const assignee = known?.assignee ?? null;
-    return assignee === this.#own || !this.#keeping.has(assignee ?? "") ? null : assignee;
+    return assignee === this.#own || !this.#holders.has(assignee ?? "") ? null : assignee;
   }
 
   /**
    * @param {Case | null} known
    * @returns {string} the name of the assigned colleague, available or away; "" if there is none
    */
-  holderOf(known) {
+  assigneeName(known) {
     const assignee = known?.assignee ?? "";
     if (assignee === this.#own || !this.#colleagues.has(assignee)) return "";
     const name = this.nameOf(assignee);
-    return this.#keeping.has(assignee) ? name : say("case.away", { name });
+    return this.#holders.has(assignee) ? name : say("case.away", { name });
   }
 }

@@ -8,7 +8,7 @@
 import { KeyedChildren } from "../ui/keyed-list.js";
 
 const ROW_REM = 4.25; // row height, as in people.css
-const SPARE_ROWS = 6; // rendered beyond each edge for smooth scrolling
+const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
 
 /** @type {Readonly<Record<string, (at: number, page: number) => number>>} */
 const MOVES = Object.freeze({
@@ -20,14 +20,14 @@ const MOVES = Object.freeze({
   End: () => Infinity,
 });
 
-export class RollingList {
+export class VirtualList {
   #panel;
   #list;
   #rows;
   /** @type {string[]} */
   #keys = [];
   /** @type {Map<string, number>} */
-  #places = new Map();
+  #indexes = new Map();
   #current = ""; // key of the row that is in the tab order
   #range = ""; // the rendered index range
   /** @type {string[]} */
@@ -49,11 +49,11 @@ export class RollingList {
       make,
       update: (item, key) => {
         update(item, key);
-        this.#place(item, key);
+        this.#position(item, key);
       },
     });
-    panel.addEventListener("scroll", () => this.#roll());
-    new ResizeObserver(() => this.#roll()).observe(panel);
+    panel.addEventListener("scroll", () => this.#onViewportChange());
+    new ResizeObserver(() => this.#onViewportChange()).observe(panel);
     list.addEventListener("keydown", (event) => this.#onKey(event));
     list.addEventListener("focusin", ({ target }) => this.#onFocus(target));
   }
@@ -63,24 +63,26 @@ export class RollingList {
    * @param {string | null} chosen the row that gets the focus first
    */
   show(keys, chosen) {
-    const wasHere = this.#list.contains(document.activeElement);
+    const hadFocus = this.#list.contains(document.activeElement);
     const shift = this.#shiftTo(keys);
-    const at = this.#places.get(this.#current) ?? 0;
+    const at = this.#indexes.get(this.#current) ?? 0;
     this.#keys = keys;
-    this.#places = new Map(keys.map((key, place) => [key, place]));
-    if (!wasHere) this.#current = chosen ?? "";
-    if (!this.#places.has(this.#current)) this.#current = keys[Math.min(at, keys.length - 1)] ?? "";
+    this.#indexes = new Map(keys.map((key, index) => [key, index]));
+    if (!hadFocus) this.#current = chosen ?? "";
+    if (!this.#indexes.has(this.#current)) {
+      this.#current = keys[Math.min(at, keys.length - 1)] ?? "";
+    }
     this.#list.style.height = `${keys.length * ROW_REM}rem`;
     if (shift !== 0) this.#panel.scrollTop += shift * rowPx();
     this.#draw();
-    if (wasHere && !this.#list.contains(document.activeElement)) this.#focus();
+    if (hadFocus && !this.#list.contains(document.activeElement)) this.#focus();
   }
 
   /** @param {string} key of the row to scroll into view */
   reveal(key) {
-    const place = this.#places.get(key);
-    if (place === undefined || this.#panel.clientHeight === 0) return;
-    const [top, height] = [place * rowPx(), rowPx()];
+    const index = this.#indexes.get(key);
+    if (index === undefined || this.#panel.clientHeight === 0) return;
+    const [top, height] = [index * rowPx(), rowPx()];
     const { scrollTop, clientHeight } = this.#panel;
     if (top < scrollTop) this.#panel.scrollTop = top;
     else if (top + height > scrollTop + clientHeight) {
@@ -107,7 +109,7 @@ export class RollingList {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     const move = event.altKey || event.ctrlKey || event.metaKey ? undefined : MOVES[event.key];
-    const at = this.#places.get(this.#current);
+    const at = this.#indexes.get(this.#current);
     if (move === undefined || at === undefined) return;
     event.preventDefault();
     const page = Math.max(1, Math.floor(this.#panel.clientHeight / rowPx()) - 1);
@@ -125,25 +127,25 @@ export class RollingList {
     this.#draw();
   }
 
-  #roll() {
-    if (this.#range !== this.#placesInSight().join()) this.#draw();
+  #onViewportChange() {
+    if (this.#range !== this.#visibleRange().join()) this.#draw();
   }
 
   #draw() {
-    const [first, end] = this.#placesInSight();
+    const [first, end] = this.#visibleRange();
     this.#range = [first, end].join();
-    if (end === 0) return this.#keepOnly();
+    if (end === 0) return this.#prune();
     const keys = this.#keys.slice(first, end);
-    const current = this.#places.get(this.#current) ?? first;
+    const current = this.#indexes.get(this.#current) ?? first;
     if (current < first) keys.unshift(this.#current);
     if (current >= end) keys.push(this.#current);
-    this.#useAgain(keys);
+    this.#recycle(keys);
     this.#rows.show(keys);
   }
 
   /** While the list is hidden, only remove the rows that are no longer in it. */
-  #keepOnly() {
-    this.#drawn = this.#drawn.filter((key) => this.#places.has(key));
+  #prune() {
+    this.#drawn = this.#drawn.filter((key) => this.#indexes.has(key));
     this.#rows.show(this.#drawn);
   }
 
@@ -151,7 +153,7 @@ export class RollingList {
    * Reuse rows that left the viewport for those that enter it: creating a row is slow.
    * @param {string[]} keys
    */
-  #useAgain(keys) {
+  #recycle(keys) {
     const [drawn, wanted] = [new Set(this.#drawn), new Set(keys)];
     const focused = document.activeElement; // reusing its row would move the focus to another key
     const free = this.#drawn.filter(
@@ -165,12 +167,12 @@ export class RollingList {
   }
 
   /** @returns {[number, number]} the index range to render, end exclusive */
-  #placesInSight() {
+  #visibleRange() {
     const { scrollTop, clientHeight } = this.#panel;
     if (clientHeight === 0) return [0, 0];
     const height = rowPx();
-    const first = Math.max(0, Math.floor(scrollTop / height) - SPARE_ROWS);
-    const end = Math.ceil((scrollTop + clientHeight) / height) + SPARE_ROWS;
+    const first = Math.max(0, Math.floor(scrollTop / height) - OVERSCAN_ROWS);
+    const end = Math.ceil((scrollTop + clientHeight) / height) + OVERSCAN_ROWS;
     return [first, Math.min(this.#keys.length, end)];
   }
 
@@ -178,11 +180,11 @@ export class RollingList {
    * @param {HTMLElement} item
    * @param {string} key
    */
-  #place(item, key) {
-    const place = this.#places.get(key) ?? 0;
+  #position(item, key) {
+    const index = this.#indexes.get(key) ?? 0;
     item.dataset.key = key;
-    item.style.insetBlockStart = `${place * ROW_REM}rem`;
-    item.setAttribute("aria-posinset", String(place + 1));
+    item.style.insetBlockStart = `${index * ROW_REM}rem`;
+    item.setAttribute("aria-posinset", String(index + 1));
     item.setAttribute("aria-setsize", String(this.#keys.length));
     const button = item.querySelector("button");
     if (button) button.tabIndex = key === this.#current ? 0 : -1;
@@ -198,13 +200,13 @@ export class RollingList {
     if (scrollTop === 0 || clientHeight === 0) return 0;
     const height = rowPx();
     const first = Math.floor(scrollTop / height);
-    const inSight = this.#keys.slice(first, first + Math.ceil(clientHeight / height));
-    const wanted = new Set(inSight);
+    const visible = this.#keys.slice(first, first + Math.ceil(clientHeight / height));
+    const wanted = new Set(visible);
     /** @type {Map<number, number>} */
     const votes = new Map();
-    for (const [place, key] of keys.entries()) {
+    for (const [index, key] of keys.entries()) {
       if (!wanted.has(key)) continue;
-      const shift = place - (this.#places.get(key) ?? 0);
+      const shift = index - (this.#indexes.get(key) ?? 0);
       votes.set(shift, (votes.get(shift) ?? 0) + 1);
     }
     const [most] = [...votes].sort(([, left], [, right]) => right - left);

@@ -10,26 +10,26 @@ import { lineChart, network } from "../ui/charts.js";
 import { byId, make } from "../ui/dom.js";
 import { say } from "../i18n.js";
 
-const REMEMBERED = 120; // values per chart
+const MAX_SAMPLES = 120; // values per chart
 
-/** @type {{name: Key, values: number[], words: (value: number) => string}[]} */
+/** @type {{name: Key, values: number[], format: (value: number) => string}[]} */
 const charts = [
-  { name: "ops.messages", values: [], words: (value) => value.toFixed(1) },
-  { name: "ops.message_takes", values: [], words: milliseconds },
-  { name: "ops.lag", values: [], words: milliseconds },
+  { name: "ops.messages", values: [], format: (value) => value.toFixed(1) },
+  { name: "ops.message_takes", values: [], format: milliseconds },
+  { name: "ops.lag", values: [], format: milliseconds },
 ];
 
 /** @param {ClusterStatus} status */
 export function recordSamples({ nodes: reports }) {
-  const told = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
+  const statuses = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
   const newest = [
-    told.reduce((sum, one) => sum + one.messagesPerSecond, 0),
-    Math.max(0, ...told.map((one) => one.deliveryP95 ?? 0)),
-    Math.max(0, ...told.map((one) => one.loopLag)),
+    statuses.reduce((sum, one) => sum + one.messagesPerSecond, 0),
+    Math.max(0, ...statuses.map((one) => one.deliveryP95 ?? 0)),
+    Math.max(0, ...statuses.map((one) => one.loopLag)),
   ];
   for (const [index, { values }] of charts.entries()) {
     values.push(newest[index]);
-    if (values.length > REMEMBERED) values.shift();
+    if (values.length > MAX_SAMPLES) values.shift();
   }
 }
 
@@ -40,9 +40,9 @@ export function showCharts(reports) {
 }
 
 /** @param {typeof charts[number]} chart */
-function chart({ name, values, words }) {
-  const newest = words(values[values.length - 1] ?? 0);
-  const drawing = make("div", "line", lineChart(values, REMEMBERED));
+function chart({ name, values, format }) {
+  const newest = format(values[values.length - 1] ?? 0);
+  const drawing = make("div", "line", lineChart(values, MAX_SAMPLES));
   drawing.setAttribute("aria-hidden", "true");
   return make("div", "chart", make("p", "", say(name), make("strong", "", newest)), drawing);
 }
@@ -54,17 +54,17 @@ function showMap(reports) {
   for (const { name, status: one } of reports) {
     for (const [forwarder, isUp] of Object.entries(one?.forwarders ?? {})) {
       forwarders.set(forwarder, forwarders.get(forwarder) || isUp);
-      lines.push({ from: name, to: forwarder, isGood: isUp });
+      lines.push({ from: name, to: forwarder, isHealthy: isUp });
     }
   }
   for (const { name, status: one } of reports) {
     for (const [other, how] of Object.entries(one?.hears ?? {})) {
-      const isGood = how === "alive";
-      if (forwarders.size === 0 || !isGood) lines.push({ from: name, to: other, isGood });
+      const isHealthy = how === "alive";
+      if (forwarders.size === 0 || !isHealthy) lines.push({ from: name, to: other, isHealthy });
     }
   }
-  const outer = reports.map(({ name, status: one }) => ({ name, isGood: one !== null }));
-  const inner = [...forwarders].map(([name, isGood]) => ({ name, isGood }));
+  const outer = reports.map(({ name, status: one }) => ({ name, isHealthy: one !== null }));
+  const inner = [...forwarders].map(([name, isHealthy]) => ({ name, isHealthy }));
   byId("map", HTMLElement).replaceChildren(network(outer, inner, lines));
 }
 

@@ -4,12 +4,12 @@ import { byId, make } from "./dom.js";
 import { say } from "../i18n.js";
 
 /** @type {Set<number>} one may arrive again after a failover to another node */
-const told = new Set();
+const shownIds = new Set();
 
 /** @param {import("../net/protocol.js").Announcement} announcement */
 export function showAnnouncement({ id, msg }) {
-  if (told.has(id)) return;
-  told.add(id);
+  if (shownIds.has(id)) return;
+  shownIds.add(id);
   const close = make("button", "quiet", "×");
   close.type = "button";
   close.dataset.wordsLabel = "announcement.close"; // follows later language changes

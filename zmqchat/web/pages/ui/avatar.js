@@ -5,18 +5,18 @@ import { make, setText } from "./dom.js";
 const HUES = 6;
 
 export function makeFace() {
-  const face = make("span", "avatar");
-  face.setAttribute("aria-hidden", "true"); // the name is shown next to it
-  return face;
+  const avatar = make("span", "avatar");
+  avatar.setAttribute("aria-hidden", "true"); // the name is shown next to it
+  return avatar;
 }
 
 /**
- * @param {HTMLElement} face
- * @param {{account: string, shownName: string} | null} somebody null for the desk
+ * @param {HTMLElement} avatar
+ * @param {{account: string, shownName: string} | null} person null for the desk
  */
-export function updateFace(face, somebody) {
-  face.dataset.hue = somebody === null ? "desk" : String(hueOf(somebody.account));
-  setText(face, somebody === null ? "" : firstLetter(somebody.shownName));
+export function updateFace(avatar, person) {
+  avatar.dataset.hue = person === null ? "desk" : String(hueOf(person.account));
+  setText(avatar, person === null ? "" : firstLetter(person.shownName));
 }
 
 /** @param {string} name */

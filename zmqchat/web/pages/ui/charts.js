@@ -3,17 +3,17 @@
 const SVG = "http://www.w3.org/2000/svg";
 const WIDTH = 300;
 const HEIGHT = 60;
-const MIDDLE = { x: 200, y: 130 };
+const CENTRE = { x: 200, y: 130 };
 
 /**
  * @typedef {object} Point
  * @property {string} name
- * @property {boolean} isGood
+ * @property {boolean} isHealthy
  *
  * @typedef {object} Line
  * @property {string} from
  * @property {string} to
- * @property {boolean} isGood
+ * @property {boolean} isHealthy
  */
 
 /**
@@ -31,12 +31,12 @@ function shape(tag, attributes, ...children) {
 /**
  * Draw a time series, with the newest value on the right.
  * @param {number[]} values
- * @param {number} most number of values that fit
+ * @param {number} capacity number of values that fit
  */
-export function lineChart(values, most) {
+export function lineChart(values, capacity) {
   const highest = Math.max(...values, 0) || 1;
   const points = values.map((value, index) => {
-    const x = WIDTH - ((values.length - 1 - index) * WIDTH) / (most - 1);
+    const x = WIDTH - ((values.length - 1 - index) * WIDTH) / (capacity - 1);
     return `${x.toFixed(1)},${(HEIGHT - 2 - ((HEIGHT - 4) * value) / highest).toFixed(1)}`;
   });
   const box = { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" };
@@ -50,19 +50,19 @@ export function lineChart(values, most) {
  * @param {Line[]} lines
  */
 export function network(outer, inner, lines) {
-  const places = new Map([...around(outer, 150, 95), ...around(inner, 45, 0)]);
-  const drawn = lines.flatMap(({ from, to, isGood }) => {
-    const [a, b] = [places.get(from), places.get(to)];
+  const positions = new Map([...onEllipse(outer, 150, 95), ...onEllipse(inner, 45, 0)]);
+  const edges = lines.flatMap(({ from, to, isHealthy }) => {
+    const [a, b] = [positions.get(from), positions.get(to)];
     if (a === undefined || b === undefined) return [];
     const ends = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
-    return [shape("line", { ...ends, class: isGood ? "good" : "bad" })];
+    return [shape("line", { ...ends, class: isHealthy ? "good" : "bad" })];
   });
-  const named = [...outer, ...inner].map(({ name, isGood }) => {
-    const { x, y } = places.get(name) ?? MIDDLE;
-    const circle = shape("circle", { cx: x, cy: y, r: 22, class: isGood ? "good" : "bad" });
+  const vertices = [...outer, ...inner].map(({ name, isHealthy }) => {
+    const { x, y } = positions.get(name) ?? CENTRE;
+    const circle = shape("circle", { cx: x, cy: y, r: 22, class: isHealthy ? "good" : "bad" });
     return shape("g", {}, circle, shape("text", { x, y: y + 5 }, name));
   });
-  return shape("svg", { viewBox: "0 0 400 260" }, ...drawn, ...named);
+  return shape("svg", { viewBox: "0 0 400 260" }, ...edges, ...vertices);
 }
 
 /**
@@ -71,13 +71,13 @@ export function network(outer, inner, lines) {
  * @param {number} height
  * @returns {[string, {x: number, y: number}][]}
  */
-function around(points, width, height) {
-  if (points.length === 1 && height === 0) return [[points[0].name, MIDDLE]];
+function onEllipse(points, width, height) {
+  if (points.length === 1 && height === 0) return [[points[0].name, CENTRE]];
   return points.map(({ name }, index) => {
     const angle = (2 * Math.PI * index) / points.length - Math.PI / 2 - (height ? 0 : Math.PI / 2);
     return [
       name,
-      { x: MIDDLE.x + width * Math.cos(angle), y: MIDDLE.y + height * Math.sin(angle) },
+      { x: CENTRE.x + width * Math.cos(angle), y: CENTRE.y + height * Math.sin(angle) },
     ];
   });
 }

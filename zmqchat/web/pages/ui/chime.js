@@ -2,13 +2,13 @@
 
 const NOTES_HZ = [880, 1174.7];
 const NOTE_S = 0.12;
-const LOUDNESS = 0.12;
+const VOLUME = 0.12;
 
 /** @type {AudioContext | null} */
 let context = null;
 
 for (const name of ["pointerdown", "pointerup", "keydown"]) {
-  addEventListener(name, wake, { capture: true });
+  addEventListener(name, unlockAudio, { capture: true });
 }
 
 export function canChime() {
@@ -19,18 +19,18 @@ export function chime() {
   if (context === null) return;
   const { currentTime, destination } = context;
   for (const [number, frequency] of NOTES_HZ.entries()) {
-    const begin = currentTime + number * NOTE_S;
+    const start = currentTime + number * NOTE_S;
     const oscillator = new OscillatorNode(context, { frequency });
     const gain = new GainNode(context, { gain: 0 });
-    gain.gain.setValueAtTime(LOUDNESS, begin);
-    gain.gain.exponentialRampToValueAtTime(0.001, begin + NOTE_S);
+    gain.gain.setValueAtTime(VOLUME, start);
+    gain.gain.exponentialRampToValueAtTime(0.001, start + NOTE_S);
     oscillator.connect(gain).connect(destination);
-    oscillator.start(begin);
-    oscillator.stop(begin + NOTE_S);
+    oscillator.start(start);
+    oscillator.stop(start + NOTE_S);
   }
 }
 
-function wake() {
+function unlockAudio() {
   const { userActivation } = /** @type {any} */ (navigator); // missing in some browsers
   if (userActivation?.isActive === false) return; // Escape and the like do not count
   context ??= new AudioContext();

@@ -12,7 +12,7 @@ export function isConfirmed(text, { yes, no }) {
     "form",
     "question",
     make("p", "", text),
-    make("div", "answers", answer(no, "no", "light"), answer(yes, "yes", "")),
+    make("div", "answers", makeButton(no, "no", "light"), makeButton(yes, "yes", "")),
   );
   form.method = "dialog";
   const dialog = make("dialog", "", form);
@@ -32,7 +32,7 @@ export function isConfirmed(text, { yes, no }) {
  * @param {string} value
  * @param {string} className
  */
-function answer(label, value, className) {
+function makeButton(label, value, className) {
   const button = make("button", className, label);
   button.value = value;
   return button;

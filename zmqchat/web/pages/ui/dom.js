@@ -33,9 +33,9 @@ export function make(tag, className = "", ...children) {
  * @param {string} name as defined in base.css
  */
 export function icon(name) {
-  const sign = make("span");
-  sign.classList.add("icon", `icon-${name}`);
-  return sign;
+  const element = make("span");
+  element.classList.add("icon", `icon-${name}`);
+  return element;
 }
 
 /**
@@ -48,25 +48,25 @@ export function setText(element, text) {
 }
 
 /** @type {(text: string) => Iterable<string | {segment: string}>} splits into graphemes */
-const charactersOf = Intl.Segmenter
+const graphemes = Intl.Segmenter
   ? (text) => new Intl.Segmenter().segment(text)
   : (text) => text; // old browsers fall back to code points
 
 /**
  * Truncate a text without splitting an emoji.
  * @param {string} text
- * @param {number} most in code points, as the server counts them
+ * @param {number} maxLength in code points, as the server counts them
  */
-export function shortened(text, most) {
-  if (text.length <= most) return text;
-  let [kept, left] = ["", most];
-  for (const next of charactersOf(text)) {
+export function shortened(text, maxLength) {
+  if (text.length <= maxLength) return text;
+  let [result, left] = ["", maxLength];
+  for (const next of graphemes(text)) {
     const character = typeof next === "string" ? next : next.segment;
     left -= [...character].length;
     if (left < 0) break;
-    kept += character;
+    result += character;
   }
-  return kept;
+  return result;
 }
 
 /**

@@ -4,36 +4,36 @@
  * On-screen keyboards have no usable Shift+Enter, so there the default is a new line. Ctrl+Enter
  * and Cmd+Enter always send.
  *
- * @typedef {"send" | "line"} Meaning
+ * @typedef {"send" | "line"} EnterAction
  */
 
 import { ofBrowser } from "./storage.js";
 
-const CHOICE = "zmqchat-enter";
+const STORAGE_KEY = "zmqchat-enter";
 
 const touch = matchMedia("(pointer: coarse)");
 
 /** @type {(() => void)[]} */
 const watchers = [];
 
-touch.addEventListener("change", tellAll);
+touch.addEventListener("change", notifyWatchers);
 
 /** Whether the device probably has an on-screen keyboard. */
 export function hasTouchKeyboard() {
   return touch.matches;
 }
 
-/** @returns {Meaning} */
+/** @returns {EnterAction} */
 export function meaningOfEnter() {
-  const choice = ofBrowser.recall(CHOICE);
+  const choice = ofBrowser.recall(STORAGE_KEY);
   if (choice === "send" || choice === "line") return choice;
   return hasTouchKeyboard() ? "line" : "send";
 }
 
-/** @param {string} meaning "send" or "line" */
-export function chooseEnter(meaning) {
-  ofBrowser.remember(CHOICE, meaning);
-  tellAll();
+/** @param {string} action "send" or "line" */
+export function setEnterAction(action) {
+  ofBrowser.remember(STORAGE_KEY, action);
+  notifyWatchers();
 }
 
 /** @param {() => void} changed called after each change */
@@ -51,6 +51,6 @@ export function isToSend(event) {
   return !event.shiftKey && !event.altKey && meaningOfEnter() === "send";
 }
 
-function tellAll() {
+function notifyWatchers() {
   for (const changed of watchers) changed();
 }

@@ -11,18 +11,18 @@
 import { canChime, chime } from "./chime.js";
 import { byId, setText, shortened } from "./dom.js";
 import { notify } from "./notifications.js";
-import { claimed } from "./one-tab.js";
+import { tryClaim } from "./tab-lock.js";
 import { isInSight } from "./visibility.js";
 import { Switch } from "./switches.js";
 import { say, watchLanguage } from "../i18n.js";
 
 const BURST_MS = 3000;
-const SETTLED_MS = 10_000; // long enough for every tab to receive and handle a message
-const LOOKER_FIRST_MS = 200; // lets the focused tab claim a message before the others
-const MOST_CHARS = 120;
+const CLAIM_MS = 10_000; // long enough for every tab to receive and handle a message
+const BACKGROUND_DELAY_MS = 200; // lets the focused tab claim a message before the others
+const MAX_CHARS = 120;
 
 const sound = new Switch("sound", true);
-const shown = new Switch("notifications", false);
+const notifications = new Switch("notifications", false);
 
 export class Notices {
   #isOther;
@@ -46,7 +46,7 @@ export class Notices {
     this.#isOpen = isOpen;
     this.#authorOf = authorOf;
     this.#onOpen = onOpen;
-    sound.activate("sound");
+    sound.bind("sound");
     activateNotifications();
   }
 
@@ -61,8 +61,8 @@ export class Notices {
     if (seq <= (this.#newest.get(conversation) ?? 0)) return; // duplicate
     this.#newest.set(conversation, seq);
     if (!this.#isOther(message) || Date.parse(createTime) < this.#since) return;
-    if (this.#isLookedAt(conversation)) this.#keepQuiet(message);
-    else setTimeout(() => this.#speak(message), LOOKER_FIRST_MS);
+    if (this.#isViewing(conversation)) this.#suppress(message);
+    else setTimeout(() => this.#alert(message), BACKGROUND_DELAY_MS);
   }
 
   /**
@@ -70,35 +70,35 @@ export class Notices {
    * @param {string} conversation
    * @param {import("../net/protocol.js").CaseEntry} entry
    */
-  named(conversation, { id, author, agent, msg, createTime }) {
-    if (Date.parse(createTime) < this.#since || this.#isLookedAt(conversation)) return;
+  onMention(conversation, { id, author, agent, msg, createTime }) {
+    if (Date.parse(createTime) < this.#since || this.#isViewing(conversation)) return;
     const who = { sender: author, receiver: conversation, agent, clientId: null, kind: "text" };
-    this.#speak({ id: `entry-${id}`, seq: 0, conversation, msg, createTime, ...who });
+    this.#alert({ id: `entry-${id}`, seq: 0, conversation, msg, createTime, ...who });
   }
 
   /** @param {string} conversation */
-  #isLookedAt(conversation) {
+  #isViewing(conversation) {
     return this.#isOpen(conversation) && isInSight() && document.hasFocus();
   }
 
   /** @param {Message} message already seen, so no other tab should alert */
-  #keepQuiet({ id }) {
-    claimed(`${id}/sound`, SETTLED_MS);
-    claimed(`${id}/notification`, SETTLED_MS);
+  #suppress({ id }) {
+    tryClaim(`${id}/sound`, CLAIM_MS);
+    tryClaim(`${id}/notification`, CLAIM_MS);
   }
 
   /** @param {Message} message */
-  #speak(message) {
-    if (this.#isLookedAt(message.conversation)) return; // opened in the meantime
+  #alert(message) {
+    if (this.#isViewing(message.conversation)) return; // opened in the meantime
     if (sound.isOn && canChime()) this.#chime(message);
-    if (shown.isOn && mayNotify()) this.#notify(message);
+    if (notifications.isOn && mayNotify()) this.#notify(message);
   }
 
   /** @param {Message} message */
   async #chime({ id }) {
     if (performance.now() - this.#chimedAt < BURST_MS) return;
-    if (!(await claimed(`${id}/sound`, SETTLED_MS))) return;
-    if (!(await claimed("sound", BURST_MS))) return;
+    if (!(await tryClaim(`${id}/sound`, CLAIM_MS))) return;
+    if (!(await tryClaim("sound", BURST_MS))) return;
     this.#chimedAt = performance.now();
     chime();
   }
@@ -106,8 +106,8 @@ export class Notices {
   /** @param {Message} message */
   async #notify(message) {
     const { id, conversation, msg } = message;
-    if (!(await claimed(`${id}/notification`, SETTLED_MS))) return;
-    const options = { body: shortened(msg, MOST_CHARS), tag: conversation, icon: "/pages/icon.svg" };
+    if (!(await tryClaim(`${id}/notification`, CLAIM_MS))) return;
+    const options = { body: shortened(msg, MAX_CHARS), tag: conversation, icon: "/pages/icon.svg" };
     await notify(this.#authorOf(message), options, () => this.#onOpen(conversation));
   }
 }
@@ -120,15 +120,15 @@ function mayNotify() {
 function activateNotifications() {
   const problem = byId("notifications-problem", HTMLElement);
   let isBlocked = false;
-  const sayWhy = () => setText(problem, isBlocked ? say("settings.notifications_blocked") : "");
-  const box = shown.activate("notifications", async (isOn) => {
+  const showProblem = () => setText(problem, isBlocked ? say("settings.notifications_blocked") : "");
+  const checkbox = notifications.bind("notifications", async (isOn) => {
     isBlocked = isOn && (await Notification.requestPermission()) !== "granted";
-    if (isBlocked) box.checked = shown.isOn = false;
-    sayWhy();
+    if (isBlocked) checkbox.checked = notifications.isOn = false;
+    showProblem();
   });
-  const label = box.closest("label");
+  const label = checkbox.closest("label");
   // A cross-origin frame cannot request permission.
   if (label) label.hidden = !("Notification" in window) || !isSecureContext || window !== top;
-  if (box.checked && !mayNotify()) box.checked = shown.isOn = false;
-  watchLanguage(sayWhy);
+  if (checkbox.checked && !mayNotify()) checkbox.checked = notifications.isOn = false;
+  watchLanguage(showProblem);
 }

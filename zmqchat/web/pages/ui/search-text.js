@@ -29,7 +29,7 @@ const PHONE_DIGITS = 7;
  * @returns {string} the normalized form in which a text is searched
  */
 export function fold(text) {
-  return foldLetters(text).replace(NUMBER, joined);
+  return foldLetters(text).replace(NUMBER, compactPhoneNumber);
 }
 
 /** @param {string} text */
@@ -40,7 +40,7 @@ function foldLetters(text) {
 }
 
 /** @param {string} number */
-function joined(number) {
+function compactPhoneNumber(number) {
   const digits = number.replace(/[^0-9]/g, "");
   return digits.length >= PHONE_DIGITS ? digits : number;
 }
@@ -67,7 +67,7 @@ export function matcher(query) {
  * @param {string} query
  * @returns {[number, number][]} where each word of the query begins and ends, in any order
  */
-export function placesOf(text, query) {
+export function matchRanges(text, query) {
   /** @type {{unit: string, begin: number, end: number}[]} */
   const units = [];
   let begin = 0;
@@ -79,7 +79,7 @@ export function placesOf(text, query) {
   const letters = units.map(({ unit }) => unit).join("");
   const separators = new Set();
   for (const { 0: number, index = 0 } of letters.matchAll(NUMBER)) {
-    if (joined(number) === number) continue;
+    if (compactPhoneNumber(number) === number) continue;
     for (const { index: at = 0 } of number.matchAll(/[^0-9]/g)) separators.add(index + at);
   }
   const kept = units.filter((_, at) => !separators.has(at));

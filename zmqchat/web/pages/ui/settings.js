@@ -3,7 +3,7 @@
  */
 
 import { byId, make } from "./dom.js";
-import { chooseEnter, meaningOfEnter } from "./enter-key.js";
+import { setEnterAction, meaningOfEnter } from "./enter-key.js";
 import "./ime.js";
 import { chooseTheme, chosenTheme } from "./theme.js";
 import { chooseLanguage, languages, say, spoken, watchLanguage } from "../i18n.js";
@@ -40,8 +40,8 @@ function addTranslated() {
 }
 
 function addEnter() {
-  const meanings = { send: say("settings.enter_send"), line: say("settings.enter_line") };
-  addChoices("enter-key", meanings, meaningOfEnter(), chooseEnter);
+  const actions = { send: say("settings.enter_send"), line: say("settings.enter_line") };
+  addChoices("enter-key", actions, meaningOfEnter(), setEnterAction);
 }
 
 function addThemes() {

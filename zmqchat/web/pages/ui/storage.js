@@ -5,12 +5,12 @@
  * reload. A frame can delegate storage to its host page.
  */
 
-class Memory {
+class SafeStorage {
   #open;
   /** @type {Map<string, string>} values that are not in the browser's storage */
-  #here = new Map();
+  #memory = new Map();
   /** @type {((key: string, text: string) => void) | null} replaces the browser's storage */
-  #keeper = null;
+  #delegate = null;
 
   /** @param {() => Storage} open may throw */
   constructor(open) {
@@ -19,17 +19,17 @@ class Memory {
 
   /**
    * Stop using the browser's storage and pass all writes to a delegate.
-   * @param {Record<string, string>} kept the delegate's current values
-   * @param {(key: string, text: string) => void} keeper called on each change; "" deletes
+   * @param {Record<string, string>} stored the delegate's current values
+   * @param {(key: string, text: string) => void} delegate called on each change; "" deletes
    */
-  handTo(kept, keeper) {
-    this.#here = new Map(Object.entries(kept));
-    this.#keeper = keeper;
+  handTo(stored, delegate) {
+    this.#memory = new Map(Object.entries(stored));
+    this.#delegate = delegate;
   }
 
   /** Whether storage is delegated. An unloading page can no longer reach the delegate. */
   get isElsewhere() {
-    return this.#keeper !== null;
+    return this.#delegate !== null;
   }
 
   /**
@@ -38,8 +38,8 @@ class Memory {
    * @param {string} text "" if it was deleted
    */
   learn(key, text) {
-    this.#here.delete(key);
-    if (text !== "") this.#here.set(key, text);
+    this.#memory.delete(key);
+    if (text !== "") this.#memory.set(key, text);
   }
 
   /**
@@ -47,7 +47,7 @@ class Memory {
    * @returns {string} "" if nothing is stored
    */
   recall(key) {
-    return this.#here.get(key) ?? this.#tried((storage) => storage.getItem(key)) ?? "";
+    return this.#memory.get(key) ?? this.#tryStorage((storage) => storage.getItem(key)) ?? "";
   }
 
   /**
@@ -55,16 +55,16 @@ class Memory {
    * @param {string} text "" deletes the key
    */
   remember(key, text) {
-    if (this.#keeper !== null) {
+    if (this.#delegate !== null) {
       this.learn(key, text);
-      this.#keeper(key, text);
+      this.#delegate(key, text);
       return;
     }
-    this.#here.delete(key);
+    this.#memory.delete(key);
     // Overwrite without removing first: other tabs would see a deletion.
-    if (text && this.#tried((storage) => (storage.setItem(key, text), true))) return;
-    this.#tried((storage) => storage.removeItem(key)); // also if the new value did not fit
-    if (text) this.#here.set(key, text);
+    if (text && this.#tryStorage((storage) => (storage.setItem(key, text), true))) return;
+    this.#tryStorage((storage) => storage.removeItem(key)); // also if the new value did not fit
+    if (text) this.#memory.set(key, text);
   }
 
   /**
@@ -72,8 +72,9 @@ class Memory {
    * @returns {string[]} the keys with that prefix
    */
   keys(prefix) {
-    const kept = this.#tried((storage) => Object.keys(storage)) ?? [];
-    return [...new Set([...kept, ...this.#here.keys()])].filter((key) => key.startsWith(prefix));
+    const stored = this.#tryStorage((storage) => Object.keys(storage)) ?? [];
+    const keys = new Set([...stored, ...this.#memory.keys()]);
+    return [...keys].filter((key) => key.startsWith(prefix));
   }
 
   /** @param {string} prefix of the keys to delete */
@@ -86,8 +87,8 @@ class Memory {
    * @param {(storage: Storage) => T} action
    * @returns {T | null} null if storage is unavailable
    */
-  #tried(action) {
-    if (this.#keeper !== null) return null;
+  #tryStorage(action) {
+    if (this.#delegate !== null) return null;
     try {
       return action(this.#open());
     } catch (error) {
@@ -97,5 +98,5 @@ class Memory {
   }
 }
 
-export const ofTab = new Memory(() => sessionStorage);
-export const ofBrowser = new Memory(() => localStorage);
+export const ofTab = new SafeStorage(() => sessionStorage);
+export const ofBrowser = new SafeStorage(() => localStorage);

@@ -17,8 +17,8 @@ export class Switch {
   }
 
   get isOn() {
-    const kept = ofBrowser.recall(this.#key);
-    return kept === "" ? this.#default : kept === "on";
+    const stored = ofBrowser.recall(this.#key);
+    return stored === "" ? this.#default : stored === "on";
   }
 
   set isOn(isOn) {
@@ -30,13 +30,13 @@ export class Switch {
    * @param {string} id
    * @param {(isOn: boolean) => void} [onChange]
    */
-  activate(id, onChange = () => {}) {
-    const box = byId(id, HTMLInputElement);
-    box.checked = this.isOn;
-    box.addEventListener("change", () => {
-      this.isOn = box.checked;
-      onChange(box.checked);
+  bind(id, onChange = () => {}) {
+    const checkbox = byId(id, HTMLInputElement);
+    checkbox.checked = this.isOn;
+    checkbox.addEventListener("change", () => {
+      this.isOn = checkbox.checked;
+      onChange(checkbox.checked);
     });
-    return box;
+    return checkbox;
   }
 }

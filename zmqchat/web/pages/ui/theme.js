@@ -2,7 +2,7 @@
 
 import { ofBrowser } from "./storage.js";
 
-const CHOICE = "zmqchat-theme";
+const STORAGE_KEY = "zmqchat-theme";
 
 /** @type {Readonly<Record<string, string>>} media query of the dark stylesheet */
 const MEDIA = Object.freeze({
@@ -11,24 +11,24 @@ const MEDIA = Object.freeze({
   dark: "all",
 });
 
-let preferred = "system"; // the site may change the default
+let defaultTheme = "system"; // the site may change the default
 
 apply(chosenTheme());
 
 export function chosenTheme() {
-  const choice = ofBrowser.recall(CHOICE);
-  return choice in MEDIA ? choice : preferred;
+  const choice = ofBrowser.recall(STORAGE_KEY);
+  return choice in MEDIA ? choice : defaultTheme;
 }
 
 /** @param {string} theme "system", "light" or "dark" */
 export function chooseTheme(theme) {
-  ofBrowser.remember(CHOICE, theme === preferred ? "" : theme);
+  ofBrowser.remember(STORAGE_KEY, theme === defaultTheme ? "" : theme);
   apply(theme);
 }
 
 /** @param {string} theme the default for users without a saved choice */
 export function preferTheme(theme) {
-  preferred = theme;
+  defaultTheme = theme;
   apply(chosenTheme());
 }
 

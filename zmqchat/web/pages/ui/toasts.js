@@ -6,8 +6,8 @@
 import { byId, make } from "./dom.js";
 
 const SHOWN_MS = 3000;
-const OFFER_MS = 8000; // for clickable toasts
-const MOST_SHOWN = 3;
+const CLICKABLE_MS = 8000; // for clickable toasts
+const MAX_SHOWN = 3;
 
 /**
  * @param {string} text
@@ -15,12 +15,12 @@ const MOST_SHOWN = 3;
  * @param {() => void} [onClick] opens the subject of the toast
  */
 export function showToast(text, kind, onClick) {
-  const place = byId("toasts", HTMLElement);
+  const container = byId("toasts", HTMLElement);
   const toast = make("p", "toast", text);
   toast.dataset.kind = kind;
-  while (place.childElementCount >= MOST_SHOWN) place.firstElementChild?.remove();
-  place.append(toast);
-  setTimeout(() => toast.remove(), onClick ? OFFER_MS : SHOWN_MS);
+  while (container.childElementCount >= MAX_SHOWN) container.firstElementChild?.remove();
+  container.append(toast);
+  setTimeout(() => toast.remove(), onClick ? CLICKABLE_MS : SHOWN_MS);
   if (onClick === undefined) return;
   toast.classList.add("offer");
   toast.addEventListener("click", () => {
@@ -33,9 +33,9 @@ export function showToast(text, kind, onClick) {
  * Report an error that is shown nowhere else, to screen readers as well.
  * @param {string} text
  */
-export function tellFailure(text) {
+export function showError(text) {
   showToast(text, "bad");
-  const spoken = byId("failure", HTMLElement);
-  spoken.textContent = "";
-  setTimeout(() => (spoken.textContent = text)); // announces a repeated text too
+  const liveRegion = byId("failure", HTMLElement);
+  liveRegion.textContent = "";
+  setTimeout(() => (liveRegion.textContent = text)); // announces a repeated text too
 }

@@ -3,12 +3,12 @@
  * active.
  */
 
-const ATTENDED_MS = 60_000; // since the last input
-const ACTS = ["click", "keydown", "touchmove", "wheel"];
+const ACTIVE_MS = 60_000; // since the last input
+const INPUT_EVENTS = ["click", "keydown", "touchmove", "wheel"];
 
 let shown = true;
-let actedAt = -Infinity;
-let isBack = true; // not away from the desk
+let lastInputAt = -Infinity;
+let isAvailable = true; // not away from the desk
 
 export function isInSight() {
   return shown && document.visibilityState === "visible";
@@ -26,32 +26,32 @@ export function setShown(visible) {
 
 /** Whether the page has the focus and recent user input. */
 export function isAttended() {
-  return isBack && document.hasFocus() && performance.now() - actedAt < ATTENDED_MS;
+  return isAvailable && document.hasFocus() && performance.now() - lastInputAt < ACTIVE_MS;
 }
 
 /** @param {boolean} isAway an agent who is away is inactive, regardless of input */
 export function setAway(isAway) {
-  isBack = !isAway;
+  isAvailable = !isAway;
 }
 
 /** Record user activity. */
-export function attend() {
-  actedAt = performance.now();
+export function recordActivity() {
+  lastInputAt = performance.now();
 }
 
-/** @param {() => void} onAct */
-export function watchActs(onAct) {
-  for (const act of ACTS) {
+/** @param {() => void} onInput */
+export function watchActs(onInput) {
+  for (const type of INPUT_EVENTS) {
     document.addEventListener(
-      act,
+      type,
       () => {
-        attend();
-        onAct();
+        recordActivity();
+        onInput();
       },
       { passive: true },
     );
   }
   addEventListener("blur", () => {
-    actedAt = -Infinity;
+    lastInputAt = -Infinity;
   });
 }

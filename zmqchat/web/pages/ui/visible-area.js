@@ -12,24 +12,24 @@ const COVERED = "covered";
 const HEIGHT = "--visible-height";
 const KEYBOARD_PX = 120; // anything smaller is a browser toolbar
 
-const visible = window.visualViewport;
+const viewport = window.visualViewport;
 
 /** Start tracking the visual viewport. */
 export function fitVisibleArea() {
-  visible?.addEventListener("resize", fit);
-  visible?.addEventListener("scroll", fit);
+  viewport?.addEventListener("resize", fit);
+  viewport?.addEventListener("scroll", fit);
   addEventListener("resize", fit);
   fit();
 }
 
 function fit() {
-  const { scale, height, offsetTop } = visible ?? { scale: 1, height: innerHeight, offsetTop: 0 };
+  const { scale, height, offsetTop } = viewport ?? { scale: 1, height: innerHeight, offsetTop: 0 };
   const { classList, style } = document.documentElement;
   // Zooming in also shrinks the viewport, but on purpose.
   const isCovered = scale < 1.1 && innerHeight - height > KEYBOARD_PX;
   classList.toggle(COVERED, isCovered);
   style.setProperty(HEIGHT, `${height}px`);
-  markRoom(innerWidth, isCovered ? height : innerHeight);
+  setSizeClasses(innerWidth, isCovered ? height : innerHeight);
   if (isCovered && offsetTop > 0) scrollTo(0, 0);
 }
 
@@ -37,10 +37,10 @@ function fit() {
  * @param {number} width in px
  * @param {number} height
  */
-function markRoom(width, height) {
+function setSizeClasses(width, height) {
   const { classList } = document.documentElement;
-  const letter = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-  const [columns, rows] = [width / letter, height / letter]; // in em: large text has less room
+  const fontSize = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
+  const [columns, rows] = [width / fontSize, height / fontSize]; // in em: large text has less room
   const [isNarrow, isLow, isLowest] = [columns < 22, rows < 30, rows < 12];
   classList.toggle("narrow", isNarrow);
   classList.toggle("cramped", isNarrow || isLow);

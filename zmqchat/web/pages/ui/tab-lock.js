@@ -10,7 +10,7 @@
  * @param {number} holdMs how long to hold the lock
  * @returns {Promise<boolean>} whether this tab got the lock
  */
-export function claimed(name, holdMs) {
+export function tryClaim(name, holdMs) {
   if (!navigator.locks) return Promise.resolve(true);
   return new Promise((resolve) => {
     const request = navigator.locks.request(`zmqchat/${name}`, { ifAvailable: true }, (lock) => {
