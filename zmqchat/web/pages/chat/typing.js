@@ -1,9 +1,9 @@
 /**
  * Typing and viewing indicators (key 7).
  *
- * `Telling` sends this page's activity on every change and repeats it every few seconds. `Hints`
- * tracks the activity of other users and expires it unless it is repeated, since their node or
- * network may have failed.
+ * `Telling` sends this page's activity on every change and repeats it every few seconds.
+ * `Hints` tracks the activity of other users and expires it unless it is repeated, since
+ * their node or network may have failed.
  *
  * @typedef {object} Hint A user's activity in a conversation.
  * @property {string} user
@@ -113,7 +113,7 @@ export class Telling {
 export class Hints {
   #ownUser;
   #changed;
-  /** @type {Map<string, Map<string, Hint & {timer: number}>>} by conversation, and by user */
+  /** @type {Map<string, Map<string, Hint & {timer: number}>>} by conversation, user */
   #hints = new Map();
 
   /**
