@@ -18,7 +18,5 @@ _values = {**dict.fromkeys(_names, "any"), "language": "en", "sites": []}
 _loader = Loader(str(PAGES))
 
 HTML = {
-    name: _loader.load(name).generate(**_values).decode()
-    for name in _texts
-    if name not in PARTIALS
+    name: _loader.load(name).generate(**_values).decode() for name in _texts if name not in PARTIALS
 }
