@@ -8,7 +8,7 @@ from typing import Any, Literal
 
 import pytest
 
-import zmqchat.chat.feeds
+import zmqchat.chat.heads
 from tests.chat.two_nodes import two_nodes
 from tests.support.client import DESK, until
 from tests.support.memory_bus import first
@@ -145,8 +145,8 @@ async def test_a_database_that_is_away_while_somebody_opens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The customer is turned away; the desk, and whoever comes back, miss nothing afterwards."""
-    monkeypatch.setattr(zmqchat.chat.feeds, "OPEN_TIMEOUT_S", 0.05)
-    monkeypatch.setattr(zmqchat.chat.feeds, "RETRY_READ_S", 0.2)
+    monkeypatch.setattr(zmqchat.chat.heads, "OPEN_TIMEOUT_S", 0.05)
+    monkeypatch.setattr(zmqchat.chat.heads, "RETRY_READ_S", 0.2)
     async with two_nodes(tmp_path) as (here, there, _):
         writer = await here.enter("u1")
         desk = await there.enter(DESK)

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from zmqchat.chat.feeds import Heads
+from zmqchat.chat.heads import HeadReader
 from zmqchat.chat.hub import Hub, Session
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
@@ -46,7 +46,7 @@ _decode = msgspec.json.Decoder(_CaseEvent).decode
 class Cases:
     """Handles acts of agents, notes and ratings, and notifies agents of changed cases."""
 
-    def __init__(self, store: Store, bus: Bus, hub: Hub, heads: Heads) -> None:
+    def __init__(self, store: Store, bus: Bus, hub: Hub, heads: HeadReader) -> None:
         self._store = store
         self._bus = bus
         self._hub = hub

@@ -1,0 +1,58 @@
+"""Reads the messages that are missing in a feed from the store, without overloading it."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from typing import NamedTuple
+
+from zmqchat.chat.hub import page_of
+from zmqchat.chat.reorder import Gap
+from zmqchat.cluster.cluster import Cluster
+from zmqchat.store import conversations
+from zmqchat.store.database import Store
+
+MAX_CONCURRENT_READS = 8  # a lost link leaves gaps in every conversation ...
+READ_JITTER_PER_NODE_S = 0.002  # ... and on many nodes at once
+MAX_READ_JITTER_S = 0.5
+
+
+class GapPage(NamedTuple):
+    """The messages of a gap, as many as fit in one page of an outbox."""
+
+    events: dict[int, bytes]  # encoded messages by seq
+    head: int | None  # the conversation's head, if the store has less than was reported
+    last: int | None  # the last seq of the page, if more messages remain
+
+
+class GapReader:
+    """Reads gaps after a random delay; ``reads`` limits the number of concurrent queries."""
+
+    def __init__(
+        self, store: Store, reads: asyncio.Semaphore, cluster: Cluster, rng: random.Random
+    ) -> None:
+        self.count = 0  # reads started
+        self._store = store
+        self._reads = reads
+        self._cluster = cluster
+        self._rng = rng
+
+    async def read(self, gap: Gap) -> GapPage:
+        """Return the first page of a gap; raise `StoreUnavailable`."""
+        jitter_s = min(MAX_READ_JITTER_S, READ_JITTER_PER_NODE_S * self._cluster.alive)
+        await asyncio.sleep(self._rng.uniform(0, jitter_s))
+        self.count += 1
+        async with self._reads:
+            # Read the head first: messages committed between the two reads are above it and
+            # will be read later. In the other order they would be skipped.
+            head = await self._store.read(conversations.last_seq, gap.conversation)
+            messages = await self._store.read(
+                conversations.between, gap.conversation, gap.first, min(gap.last, head)
+            )
+        page = page_of(messages)
+        seqs = [message.seq for message in messages[: len(page)]]
+        return GapPage(
+            events=dict(zip(seqs, page, strict=True)),
+            head=head if head < gap.last else None,
+            last=seqs[-1] if len(page) < len(messages) else None,
+        )
