@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zmqchat.mesh.zeromq import is_parcel, packed, unpacked
+from zmqchat.mesh.parcel import is_parcel, pack, unpack
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Codec
 
 frames = st.lists(st.binary(max_size=300).map(b"m/\1".__add__), min_size=1, max_size=20)
@@ -14,13 +14,13 @@ frames = st.lists(st.binary(max_size=300).map(b"m/\1".__add__), min_size=1, max_
 @given(frames)
 def test_what_was_packed_comes_out_in_its_order(given_frames: list[bytes]) -> None:
     """One alone travels as it is."""
-    part = packed(given_frames)
+    part = pack(given_frames)
     if len(given_frames) == 1:
         assert not is_parcel(part)
         assert part == given_frames[0]
     else:
         assert is_parcel(part)
-        assert list(unpacked(part)) == given_frames
+        assert list(unpack(part)) == given_frames
 
 
 @given(frames, st.integers(0), st.binary(max_size=40))
@@ -28,9 +28,9 @@ def test_a_damaged_one_gives_pieces_and_ends(
     given_frames: list[bytes], cut: int, rest: bytes
 ) -> None:
     """However long a frame says it is, no more is taken than there is."""
-    part = packed([*given_frames, b"m/\1last"])
+    part = pack([*given_frames, b"m/\1last"])
     damaged = part[: 3 + cut % (len(part) - 3)] + rest
-    assert sum(map(len, unpacked(damaged))) <= len(damaged)
+    assert sum(map(len, unpack(damaged))) <= len(damaged)
 
 
 def test_a_frame_is_never_taken_for_a_parcel() -> None:

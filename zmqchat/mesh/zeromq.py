@@ -5,20 +5,15 @@ and so their own connection and queues: a burst of chat neither drops nor delays
 sending, one socket is enough where peers connect to this node, since it has a queue for each
 connection. To a forwarder the node connects itself, so it needs two.
 
-Chat frames published in one event-loop iteration, such as those of one commit, are sent as one
-parcel: each send wakes a ZeroMQ thread, which costs more than encoding the frame.
-
 A PUB is never read. It processes new subscriptions at its next send, before the frame is sent.
 """
 
 from __future__ import annotations
 
 import asyncio
-import collections
 import contextlib
-import functools
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
 
 import zmq
@@ -29,11 +24,11 @@ from zmqchat.mesh.bus import BusCounts, Peer, Sink
 from zmqchat.mesh.host_names import HostNames, LookUp, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import Link, Links, Monitor
+from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
 from zmqchat.mesh.receiving import Receiver, SocketReader, chat_topics, control_topics
 from zmqchat.mesh.socket_options import LINGER_MS, bind, open_socket
 from zmqchat.protocol.mesh_frames import (
     MAX_NODE,
-    TOPIC_CHAT,
     ChatFrame,
     Codec,
     Control,
@@ -41,10 +36,6 @@ from zmqchat.protocol.mesh_frames import (
     goes_with_chat,
     node_topic,
 )
-
-PARCEL_BYTES = 4096  # queues count parcels: larger ones would use too much memory for a frozen peer
-_PARCEL = TOPIC_CHAT + b"\0"  # prefix of a parcel; a frame has its version in place of the 0
-_LENGTH = 4  # bytes
 
 _NODE_OF_TOPIC = {node_topic(node): node for node in range(1, MAX_NODE + 1)}
 
@@ -58,45 +49,6 @@ class _Subscriber(NamedTuple):
 
     links: Links
     reader: SocketReader[bytes]
-
-
-def packed(frames: Sequence[bytes]) -> bytes:
-    """Join chat frames to a parcel, each after its length; return a single frame unchanged."""
-    if len(frames) == 1:
-        return frames[0]
-    pieces = [_PARCEL]
-    for frame in frames:
-        pieces += (len(frame).to_bytes(_LENGTH, "big"), frame)
-    return b"".join(pieces)
-
-
-def is_parcel(part: bytes) -> bool:
-    return part.startswith(_PARCEL)
-
-
-def unpacked(parcel: bytes) -> Iterator[bytes]:
-    """Yield the frames of a parcel; if the parcel is truncated, the last one is incomplete."""
-    start = len(_PARCEL)
-    while start < len(parcel):
-        end = start + _LENGTH + int.from_bytes(parcel[start : start + _LENGTH], "big")
-        yield parcel[start + _LENGTH : end]
-        start = end
-
-
-class _Unpacking:
-    """Receives parcels, and returns one frame at a time."""
-
-    def __init__(self, socket: zmq.SyncSocket) -> None:
-        self._receive = functools.partial(socket.recv, zmq.DONTWAIT)
-        self._frames: collections.deque[bytes] = collections.deque()
-
-    def __call__(self) -> bytes:
-        while not self._frames:
-            part = self._receive()
-            if not is_parcel(part):
-                return part
-            self._frames.extend(unpacked(part))
-        return self._frames.popleft()
 
 
 class _ZeroMqBus:
@@ -163,7 +115,7 @@ class _ZeroMqBus:
     def _send_parcel(self) -> None:
         if self._parcel and not self._context.closed:
             # A PUB never waits, with or without DONTWAIT: it drops frames if a queue is full.
-            self._send_chat(packed(self._parcel), zmq.DONTWAIT)
+            self._send_chat(pack(self._parcel), zmq.DONTWAIT)
             self._parcel.clear()
             self._parcel_bytes = 0
 
@@ -188,7 +140,7 @@ class _ZeroMqBus:
         socket = open_socket(self._context, zmq.SUB)
         for topic in topics:
             socket.setsockopt(zmq.SUBSCRIBE, topic)
-        reader = SocketReader(socket, _Unpacking(socket), self._receiver.take)
+        reader = SocketReader(socket, Unpacker(socket), self._receiver.take)
         return _Subscriber(self._watch(socket, reader.schedule, changed), reader)
 
     def _watch(

@@ -1,0 +1,58 @@
+"""Parcels: batches of chat frames in one ZeroMQ message.
+
+Chat frames published in one event-loop iteration, such as those of one commit, are sent as one
+parcel: each send wakes a ZeroMQ thread, which costs more than encoding the frame.
+"""
+
+from __future__ import annotations
+
+import collections
+import functools
+from collections.abc import Iterator, Sequence
+
+import zmq
+
+from zmqchat.protocol.mesh_frames import TOPIC_CHAT
+
+PARCEL_BYTES = 4096  # queues count parcels: larger ones would use too much memory for a frozen peer
+_PARCEL = TOPIC_CHAT + b"\0"  # prefix of a parcel; a frame has its version in place of the 0
+_LENGTH = 4  # bytes
+
+
+def pack(frames: Sequence[bytes]) -> bytes:
+    """Join chat frames to a parcel, each after its length; return a single frame unchanged."""
+    if len(frames) == 1:
+        return frames[0]
+    pieces = [_PARCEL]
+    for frame in frames:
+        pieces += (len(frame).to_bytes(_LENGTH, "big"), frame)
+    return b"".join(pieces)
+
+
+def is_parcel(part: bytes) -> bool:
+    return part.startswith(_PARCEL)
+
+
+def unpack(parcel: bytes) -> Iterator[bytes]:
+    """Yield the frames of a parcel; if the parcel is truncated, the last one is incomplete."""
+    start = len(_PARCEL)
+    while start < len(parcel):
+        end = start + _LENGTH + int.from_bytes(parcel[start : start + _LENGTH], "big")
+        yield parcel[start + _LENGTH : end]
+        start = end
+
+
+class Unpacker:
+    """Receives parcels, and returns one frame at a time."""
+
+    def __init__(self, socket: zmq.SyncSocket) -> None:
+        self._receive = functools.partial(socket.recv, zmq.DONTWAIT)
+        self._frames: collections.deque[bytes] = collections.deque()
+
+    def __call__(self) -> bytes:
+        while not self._frames:
+            part = self._receive()
+            if not is_parcel(part):
+                return part
+            self._frames.extend(unpack(part))
+        return self._frames.popleft()
