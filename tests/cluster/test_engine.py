@@ -14,8 +14,8 @@ from zmqchat.cluster.engine import (
     Effect,
     Engine,
     Publish,
-    beat_interval_s,
 )
+from zmqchat.cluster.heartbeats import beat_interval_s
 from zmqchat.cluster.members import Health, MemberEvent, Transition
 from zmqchat.cluster.online import (
     LINGER_S,

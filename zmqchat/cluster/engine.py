@@ -20,18 +20,19 @@ from __future__ import annotations
 
 import math
 import random
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
+from zmqchat.cluster.heartbeats import BeatSchedule, beat_interval_s
 from zmqchat.cluster.members import RELAYS, Health, MemberEvent, Members, Transition
 from zmqchat.cluster.online import (
     LINGER_S,
     LONG_LINGER_S,
     RETURN_LINGER_S,
     Certainty,
-    Online,
     OnlineChange,
 )
+from zmqchat.cluster.presence import ClusterPresence
 from zmqchat.cluster.session_log import PeerLogs, SessionLog
 from zmqchat.cluster.sync import LogSync
 from zmqchat.protocol.mesh_frames import (
@@ -48,13 +49,8 @@ from zmqchat.protocol.mesh_frames import (
     SyncRequest,
 )
 
-JITTER = 0.1  # of the interval, so that nodes do not beat in step
-FIRST_BEATS_S = 0.1  # between the first two
-FIRST_BEATS_FACTOR = 4  # growth of their interval, up to the regular one
 YOUNG_S = 3.0  # after its start a node is announced by its own first beats
-EXTRA_BEATS = 2  # after a change of state, since one may be lost
-EXTRA_BEAT_S = 0.1
-LEAVING_BEATS = 3  # for the same reason
+LEAVING_BEATS = 3  # since one may be lost
 PUBLISH_AFTER_S = 0.1  # changes are collected this long before they are sent to peers
 NOTIFY_AFTER_S = 0.2  # and this long before they are sent to agents
 TICKS_PER_INTERVAL = 5  # maximum number of checks for silent nodes
@@ -92,19 +88,11 @@ class TeamChange(NamedTuple):
 Effect = Publish | OnlineChange | TeamChange | MemberEvent
 
 
-def beat_interval_s(nodes: int) -> float:
-    """Return the seconds between two beats in a cluster of this size."""
-    if nodes <= 50:
-        return 0.5
-    return 1.0 if nodes <= 250 else min(4.0, nodes / 250)
-
-
 class Engine:
     """Applies the rules above for one node.
 
-    Its first beats have short intervals, so that other nodes notice it soon. Only simulations set
-    ``settled``, the number of nodes of a cluster that is already running, and turn off ``relays``
-    and ``guards_pauses`` to show their effect.
+    Only simulations set ``settled``, the size of a cluster that is already running, and turn off
+    ``relays`` and ``guards_pauses`` to show their effect.
     """
 
     def __init__(
@@ -125,29 +113,21 @@ class Engine:
         self.own_log = SessionLog()
         self.peer_logs = PeerLogs()
         self.members = Members(relays=relays)
-        self.online = Online()
-        self.team = Online()
         self.sync = LogSync(incarnation, self.own_log, self.peer_logs, self.members, rng.uniform)
+        self._presence = ClusterPresence(self.members, self.sync)
+        self.online = self._presence.customers
         self.state = state
-        self.interval_s = beat_interval_s(1)
         self.next_wakeup = now
         self._rng = rng
         self._chat_oseq = chat_oseq
         self._guards_pauses = guards_pauses
         self._effects: list[Effect] = []
         self._started_at = now
-        self._beats = 0
-        self._beat_at = now + (rng.uniform(0, beat_interval_s(settled)) if settled else 0)
-        self._beaten_at = -math.inf
-        self._first_beats_s = math.inf if settled else FIRST_BEATS_S
-        self._extra_beats = 0
+        self._beats = BeatSchedule(rng, now, settled)
         self._publish_at = math.inf
         self._notify_at = math.inf
         self._judged_at = now
-        self._held = False  # no user goes offline
-        self._quiet_until = -math.inf
         self._frozen_at = -math.inf
-        self._returned = False  # reconnected after so long that users may have left long ago
         self._handlers: dict[type, Callable[[Header, Any, float], None]] = {
             Delta: self._on_log,
             Snapshot: self._on_log,
@@ -161,30 +141,14 @@ class Engine:
 
     def open(self, entry: SessionEntry, now: float) -> Sequence[Effect]:
         self.own_log.open(entry)
-        self._move([entry], now, None, Certainty.SURE)
+        self._presence.move([entry], now, None, Certainty.SURE)
         return self._own_change(now)
 
     def close(self, session: int, now: float) -> Sequence[Effect]:
         entry = self.own_log.close(session)
         linger_s = _linger_s(self.state)
-        self._move([entry], now, Certainty.SURE, None, linger_s)
+        self._presence.move([entry], now, Certainty.SURE, None, linger_s)
         return self._own_change(now)
-
-    def _move(
-        self,
-        sessions: Iterable[SessionEntry],
-        now: float,
-        was: Certainty | None,
-        becomes: Certainty | None,
-        linger_s: float = LINGER_S,
-    ) -> None:
-        """Change the certainty of sessions; None: they are not open."""
-        customers: list[str] = []
-        agents: list[str] = []
-        for session in sessions:
-            (agents if session.agent else customers).append(session.user)
-        self.online.move(customers, now, was, becomes, linger_s)
-        self.team.move(agents, now, was, becomes, linger_s)
 
     def _own_change(self, now: float) -> Sequence[Effect]:
         self._publish_at = min(self._publish_at, now + PUBLISH_AFTER_S)
@@ -216,11 +180,11 @@ class Engine:
         member = self.members.get(header.node)
         if member is None or (certainty := _CERTAINTY[member.health]) is None:
             return
-        self._move(changes.opened, now, None, certainty)
+        self._presence.move(changes.opened, now, None, certainty)
         linger_s = _linger_s(member.beat.state)
-        if self._returned and linger_s == LINGER_S:
+        if self._presence.after_outage and linger_s == LINGER_S:
             linger_s = RETURN_LINGER_S
-        self._move(changes.closed, now, certainty, None, linger_s)
+        self._presence.move(changes.closed, now, certainty, None, linger_s)
 
     def _on_probe(self, header: Header, probe: Probe, now: float) -> None:
         self._effects.append(Publish(ProbeAck(probe.number, probe.with_chat), header.node))
@@ -231,7 +195,7 @@ class Engine:
         if suspicion.node != self.node:
             self.members.on_suspicion(header.node, suspicion, now)
         elif suspicion.incarnation == self.incarnation:
-            self._beat_at = min(self._beat_at, max(now, self._beaten_at + EXTRA_BEAT_S))
+            self._beats.on_suspected(now)
 
     # Links.
 
@@ -247,9 +211,9 @@ class Engine:
         if up == self.members.frozen:
             if up:
                 self.members.thaw(now)
-                self._returned = now - self._frozen_at > LINGER_S
-                self._beat_at = min(self._beat_at, now + self._rng.uniform(0, EXTRA_BEAT_S))
-                self._hold_until(now + max(MIN_QUIET_S, self.interval_s))
+                self._presence.after_outage = now - self._frozen_at > LINGER_S
+                self._beats.on_reconnected(now)
+                self._presence.hold_until(now + max(MIN_QUIET_S, self._beats.interval_s))
             else:
                 self.members.freeze(now)
                 self._frozen_at = now
@@ -257,8 +221,7 @@ class Engine:
 
     def change_state(self, state: State, now: float) -> Sequence[Effect]:
         self.state = state
-        self._extra_beats = EXTRA_BEATS
-        self._beat_at = now
+        self._beats.on_state_change(now)
         return self.on_tick(now)
 
     def leave(self, now: float) -> Sequence[Effect]:
@@ -275,13 +238,13 @@ class Engine:
         self._guard_against_pause(now)
         if now >= self._publish_at:
             self._publish()
-        if now >= self._beat_at:
+        if now >= self._beats.next:
             self._beat(now)
         if now >= self._judges_at():
             self._judged_at = now
             self.members.on_tick(now)
         self._effects += [Publish(frame, node) for frame, node in self.sync.due(now)]
-        self._expire(now)
+        self._presence.expire(now)
         self._handle_member_events(now)
         if now >= self._notify_at:
             self._notify()
@@ -297,47 +260,34 @@ class Engine:
         self._notify_at = math.inf
         if (change := self.online.take()) is not None:
             self._effects.append(change)
-        if self.team.take() is not None:
-            self._effects.append(TeamChange(sorted(self.team.users)))
+        if self._presence.agents.take() is not None:
+            self._effects.append(TeamChange(sorted(self._presence.agents.users)))
 
     def _guard_against_pause(self, now: float) -> None:
         lost_s = now - self.next_wakeup
-        if lost_s <= max(MIN_PAUSE_S, self.interval_s / 2) or not self._guards_pauses:
+        if lost_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._guards_pauses:
             return
-        quiet_until = now + max(MIN_QUIET_S, self.interval_s)
+        quiet_until = now + max(MIN_QUIET_S, self._beats.interval_s)
         self.members.pause(lost_s, quiet_until, now)
-        self._hold_until(quiet_until)
-
-    def _hold_until(self, until: float) -> None:
-        self._quiet_until = max(self._quiet_until, until)
-        self._held = True
+        self._presence.hold_until(quiet_until)
 
     def _publish(self) -> None:
         self._publish_at = math.inf
         self._effects += [Publish(delta) for delta in self.own_log.take_deltas()]
 
     def _beat(self, now: float) -> None:
-        self._beats += 1
-        self._beaten_at = now
-        self.interval_s = beat_interval_s(len(self.members.alive) + 1)
+        self._beats.interval_s = beat_interval_s(len(self.members.alive) + 1)
         self._effects.append(Publish(self._make_beat(now)))
-        pause_s = self.interval_s * self._rng.uniform(1 - JITTER, 1 + JITTER)
-        if self._extra_beats:
-            self._extra_beats -= 1
-            pause_s = EXTRA_BEAT_S
-        if self._first_beats_s < pause_s:
-            pause_s = self._first_beats_s
-            self._first_beats_s *= FIRST_BEATS_FACTOR
-        self._beat_at = now + pause_s
+        self._beats.schedule_next(now)
 
     def _beat_to(self, node: int, now: float) -> None:
-        self._beats += 1
         self._effects.append(Publish(self._make_beat(now), node))
 
     def _make_beat(self, now: float) -> Beat:
+        self._beats.number += 1
         return Beat(
-            interval_ms=int(self.interval_s * 1000),
-            number=self._beats,
+            interval_ms=int(self._beats.interval_s * 1000),
+            number=self._beats.number,
             version=self.own_log.version,
             sessions=len(self.own_log),
             state=self.state,
@@ -346,43 +296,21 @@ class Engine:
             relays=self.members.relays(now, self._rng.sample),
         )
 
-    def _expire(self, now: float) -> None:
-        if self.members.frozen:
-            self._held = True
-        elif self._held and now >= self._hold_ends():
-            self._held = False
-            for users in (self.online, self.team):
-                users.release(now, RETURN_LINGER_S if self._returned else LINGER_S)
-            self._returned = False
-        self.online.expire(now, hold=self._held)
-        self.team.expire(now, hold=self._held)
-
-    def _hold_ends(self) -> float:
-        """When users may go offline again; after a long disconnect, once all logs are in sync.
-
-        A user in none of the logs is then offline, and needs no long linger.
-        """
-        if not self._returned or self.sync.knows_all():
-            return self._quiet_until
-        return self._quiet_until + LINGER_S
-
     def _judges_at(self) -> float:
-        return max(self.members.next, self._judged_at + self.interval_s / TICKS_PER_INTERVAL)
+        return max(self.members.next, self._judged_at + self._beats.interval_s / TICKS_PER_INTERVAL)
 
     def _finish(self, now: float) -> Sequence[Effect]:
         """Return the effects, and set `next_wakeup`."""
         self._handle_member_events(now)
-        if (self.online.changed or self.team.changed) and self._notify_at == math.inf:
+        if self._presence.changed and self._notify_at == math.inf:
             self._notify_at = now + NOTIFY_AFTER_S
         self.next_wakeup = min(
             self._publish_at,
-            self._beat_at,
+            self._beats.next,
             self._notify_at,
             self._judges_at(),
             self.sync.next,
-            self.online.next,
-            self.team.next,
-            self._hold_ends() if self._held and not self.members.frozen else math.inf,
+            self._presence.next,
         )
         effects, self._effects = self._effects, []
         return effects
@@ -402,7 +330,7 @@ class Engine:
             ]
             members.suspicions = []
         if members.probes:
-            self._effects += [Publish(Probe(self._beats), node) for node in members.probes]
+            self._effects += [Publish(Probe(self._beats.number), node) for node in members.probes]
             members.probes = []
 
     def _on_member_event(self, event: MemberEvent, now: float) -> None:
@@ -411,10 +339,10 @@ class Engine:
         if transition in _HEALTH_AFTER:
             sessions = list(self.peer_logs.sessions(node))
             linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RETURNS_PER_S)
-            self._move(sessions, now, was, _CERTAINTY[_HEALTH_AFTER[transition]], linger_s)
+            self._presence.move(sessions, now, was, _CERTAINTY[_HEALTH_AFTER[transition]], linger_s)
         else:  # this incarnation has ended, so its log is dropped
             linger_s = LONG_LINGER_S if transition is Transition.LEFT else LINGER_S
-            self._move(self.peer_logs.drop(node), now, was, None, linger_s)
+            self._presence.move(self.peer_logs.drop(node), now, was, None, linger_s)
         if transition in (Transition.DOWN, Transition.LEFT, Transition.APPEARED):
             self.sync.requester.close(node, now)
         is_known = now > self._started_at + YOUNG_S and self.state not in _LEAVING

@@ -1,0 +1,59 @@
+"""The schedule of this node's heartbeats (beats)."""
+
+from __future__ import annotations
+
+import math
+import random
+
+JITTER = 0.1  # of the interval, so that nodes do not beat in step
+FIRST_BEATS_S = 0.1  # between the first two
+FIRST_BEATS_FACTOR = 4  # growth of their interval, up to the regular one
+EXTRA_BEATS = 2  # after a change of state, since one may be lost
+EXTRA_BEAT_S = 0.1
+
+
+def beat_interval_s(nodes: int) -> float:
+    """Return the seconds between two beats in a cluster of this size."""
+    if nodes <= 50:
+        return 0.5
+    return 1.0 if nodes <= 250 else min(4.0, nodes / 250)
+
+
+class BeatSchedule:
+    """Decides when the next beat is due.
+
+    The first beats have short intervals, so that other nodes notice this one soon. Simulations skip
+    that phase with ``settled``, the size of a cluster that is already running.
+    """
+
+    def __init__(self, rng: random.Random, now: float, settled: int) -> None:
+        self.number = 0  # of the last beat
+        self.interval_s = beat_interval_s(1)
+        self.next = now + (rng.uniform(0, beat_interval_s(settled)) if settled else 0)
+        self._rng = rng
+        self._sent_at = -math.inf
+        self._first_beats_s = math.inf if settled else FIRST_BEATS_S
+        self._extra_beats = 0
+
+    def schedule_next(self, now: float) -> None:
+        """Set `next` after a beat was sent to all nodes."""
+        self._sent_at = now
+        delay_s = self.interval_s * self._rng.uniform(1 - JITTER, 1 + JITTER)
+        if self._extra_beats:
+            self._extra_beats -= 1
+            delay_s = EXTRA_BEAT_S
+        if self._first_beats_s < delay_s:
+            delay_s = self._first_beats_s
+            self._first_beats_s *= FIRST_BEATS_FACTOR
+        self.next = now + delay_s
+
+    def on_state_change(self, now: float) -> None:
+        self._extra_beats = EXTRA_BEATS
+        self.next = now
+
+    def on_suspected(self, now: float) -> None:
+        """Refute a suspicion at once, but at most every `EXTRA_BEAT_S`."""
+        self.next = min(self.next, max(now, self._sent_at + EXTRA_BEAT_S))
+
+    def on_reconnected(self, now: float) -> None:
+        self.next = min(self.next, now + self._rng.uniform(0, EXTRA_BEAT_S))

@@ -1,0 +1,80 @@
+"""The online customers and agents of the whole cluster.
+
+While this node's view may be outdated, after a pause of the process or without any link, presence
+is on hold: no user goes offline.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+
+from zmqchat.cluster.members import Members
+from zmqchat.cluster.online import LINGER_S, RETURN_LINGER_S, Certainty, Online
+from zmqchat.cluster.sync import LogSync
+from zmqchat.protocol.mesh_frames import SessionEntry
+
+
+class ClusterPresence:
+    """Tracks customers and agents by their sessions, and decides when they may go offline."""
+
+    def __init__(self, members: Members, sync: LogSync) -> None:
+        self.customers = Online()
+        self.agents = Online()
+        self.after_outage = False  # reconnected after so long that users may have left long ago
+        self._members = members
+        self._sync = sync
+        self._held = False
+        self._quiet_until = -math.inf
+
+    @property
+    def changed(self) -> bool:
+        return self.customers.changed or self.agents.changed
+
+    @property
+    def next(self) -> float:
+        """When to call `expire`."""
+        hold_ends = self._hold_ends() if self._held and not self._members.frozen else math.inf
+        return min(self.customers.next, self.agents.next, hold_ends)
+
+    def move(
+        self,
+        sessions: Iterable[SessionEntry],
+        now: float,
+        was: Certainty | None,
+        becomes: Certainty | None,
+        linger_s: float = LINGER_S,
+    ) -> None:
+        """Change the certainty of sessions; None: they are not open."""
+        customers: list[str] = []
+        agents: list[str] = []
+        for session in sessions:
+            (agents if session.agent else customers).append(session.user)
+        self.customers.move(customers, now, was, becomes, linger_s)
+        self.agents.move(agents, now, was, becomes, linger_s)
+
+    def hold_until(self, until: float) -> None:
+        """Let no user go offline before this time."""
+        self._quiet_until = max(self._quiet_until, until)
+        self._held = True
+
+    def expire(self, now: float) -> None:
+        """End the hold and the lingers that are due."""
+        if self._members.frozen:
+            self._held = True
+        elif self._held and now >= self._hold_ends():
+            self._held = False
+            for users in (self.customers, self.agents):
+                users.release(now, RETURN_LINGER_S if self.after_outage else LINGER_S)
+            self.after_outage = False
+        self.customers.expire(now, hold=self._held)
+        self.agents.expire(now, hold=self._held)
+
+    def _hold_ends(self) -> float:
+        """When users may go offline again; after a long disconnect, once all logs are in sync.
+
+        A user in none of the logs is then offline, and needs no long linger.
+        """
+        if not self.after_outage or self._sync.knows_all():
+            return self._quiet_until
+        return self._quiet_until + LINGER_S
