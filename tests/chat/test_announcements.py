@@ -13,7 +13,7 @@ from zmqchat.protocol.client_events import Key, To
 from zmqchat.store import announcements
 
 
-def heard(client: Client) -> list[str]:
+def received(client: Client) -> list[str]:
     """What a session was told."""
     return [one["data"]["msg"] for one in client.events if one["key"] == Key.ANNOUNCEMENT]
 
@@ -37,10 +37,10 @@ async def test_everybody_who_is_meant_is_told_once(
         await until(
             "all to be told",
             lambda: (
-                [heard(one) for one in (*customers, desk)]
+                [received(one) for one in (*customers, desk)]
                 == [["one", "three"]] * 3 + [["two", "three"]]
             ),
-            lambda: [heard(one) for one in (*customers, desk)],
+            lambda: [received(one) for one in (*customers, desk)],
         )
         await original.shows(["one", "three"])
         assert {one["data"]["sender"] for one in original.events} == {DESK}

@@ -12,7 +12,7 @@ from zmqchat.chat.recovery import WINDOW_S, FrameTracker
 LATER = WINDOW_S + 0.001
 
 
-def heard(*oseqs: int) -> FrameTracker:
+def tracker_after(*oseqs: int) -> FrameTracker:
     """What is known after these frames of node 1, whose first was looked up already."""
     tracker = FrameTracker()
     tracker.on_beat(1, 7, 0, now=-10.0)
@@ -39,7 +39,7 @@ def test_what_is_missing_for_longer_than_the_window(
     oseqs: tuple[int, ...], told: int, missed: bool
 ) -> None:
     """A frame that was passed over, or told of, and does not come, is missed; once."""
-    tracker = heard(*oseqs)
+    tracker = tracker_after(*oseqs)
     tracker.on_beat(1, 7, told, now=0.0)
     assert not tracker.missed(WINDOW_S / 2)
     assert tracker.missed(LATER) is missed
@@ -49,7 +49,7 @@ def test_what_is_missing_for_longer_than_the_window(
 
 def test_what_was_given_up_and_what_follows_it_are_not_missed_again() -> None:
     """After a loss the count goes on behind it."""
-    tracker = heard(1, 4)
+    tracker = tracker_after(1, 4)
     assert tracker.missed(LATER)
     tracker.on_frame(1, 7, 3, now=LATER)  # late
     tracker.on_frame(1, 7, 5, now=LATER)
@@ -61,7 +61,7 @@ def test_what_was_given_up_and_what_follows_it_are_not_missed_again() -> None:
 
 def test_a_hole_that_closes_in_time_leaves_the_next_its_own_window() -> None:
     """A second hole is not judged by the age of the first."""
-    tracker = heard(2)
+    tracker = tracker_after(2)
     tracker.on_frame(1, 7, 1, now=WINDOW_S / 2)
     tracker.on_frame(1, 7, 4, now=WINDOW_S / 2)
     assert not tracker.missed(LATER)
@@ -71,7 +71,7 @@ def test_a_hole_that_closes_in_time_leaves_the_next_its_own_window() -> None:
 
 def test_a_newcomer_may_have_spoken_before() -> None:
     """The first word of a node, or of a new life of one, asks for a look; an old life does not."""
-    tracker = heard(1)
+    tracker = tracker_after(1)
     tracker.on_frame(2, 1, 50, now=0.0)
     tracker.on_frame(2, 1, 51, now=0.0)
     assert tracker.missed(LATER)
@@ -84,7 +84,7 @@ def test_a_newcomer_may_have_spoken_before() -> None:
 
 def test_a_forgotten_node_is_a_newcomer_again() -> None:
     """Nothing is left of a node that is gone."""
-    tracker = heard(1)
+    tracker = tracker_after(1)
     tracker.forget(1)
     tracker.forget(5)
     tracker.on_frame(1, 7, 2, now=0.0)
@@ -99,6 +99,6 @@ def test_any_mixture_of_order_loss_and_copies_is_told_rightly() -> None:
         lost = set(rng.sample(range(1, told + 1), rng.choice([0, 0, 1, 2])) if told > 1 else [])
         frames = [oseq for oseq in range(1, told + 1) if oseq not in lost] * rng.randint(1, 2)
         rng.shuffle(frames)
-        tracker = heard(*frames)
+        tracker = tracker_after(*frames)
         tracker.on_beat(1, 7, told, now=0.0)
         assert tracker.missed(LATER) is bool(lost), seed

@@ -13,15 +13,17 @@ from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.client_events import Key, Rate
 
 
-def of(client: Client, key: Key) -> list[Event]:
+def events_with_key(client: Client, key: Key) -> list[Event]:
     """What a client was told by events of a key."""
     return [event["data"] for event in client.events if event["key"] == key]
 
 
-async def is_told(client: Client, **expected: object) -> None:
+async def wait_for_rate_event(client: Client, **expected: object) -> None:
     """Wait until this is the last thing that a customer knows of rating."""
     expected = {"mayRate": True, "rating": None, "msg": ""} | expected
-    await until(f"{expected}", lambda: of(client, Key.RATE)[-1:] == [expected], lambda: client)
+    await until(
+        f"{expected}", lambda: events_with_key(client, Key.RATE)[-1:] == [expected], lambda: client
+    )
 
 
 async def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
@@ -32,23 +34,25 @@ async def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
         agent = desk.session.identity
         await here.say(phone, "help")
         await there.cases.act(agent, "u1", Act.DONE, None, None)
-        await is_told(phone)
+        await wait_for_rate_event(phone)
         here.on_event(phone.session, Rate(Rating.BAD, "slow"))
-        await is_told(phone, rating="bad", msg="slow")
-        entry = [case["entry"] for case in of(desk, Key.CASE) if case["entry"]][-1]
+        await wait_for_rate_event(phone, rating="bad", msg="slow")
+        entry = [case["entry"] for case in events_with_key(desk, Key.CASE) if case["entry"]][-1]
         assert (entry["kind"], entry["author"], entry["msg"]) == ("bad", "u1", "slow")
         laptop = await there.enter("u1")
         await there.announce(laptop.session)
-        await is_told(laptop, rating="bad", msg="slow")
+        await wait_for_rate_event(laptop, rating="bad", msg="slow")
         with pytest.raises(Refused, match="only customers"):
             there.on_event(desk.session, Rate(Rating.GOOD))
 
         await there.cases.act(agent, "u1", Act.REOPEN, None, None)
         for client in (phone, laptop):
-            await is_told(client, mayRate=False)
+            await wait_for_rate_event(client, mayRate=False)
         here.on_event(phone.session, Rate(Rating.GOOD))  # which was under way
-        await until("an answer", lambda: len(of(phone, Key.RATE)) == 4, lambda: phone.events)
-        await is_told(phone, mayRate=False)
+        await until(
+            "an answer", lambda: len(events_with_key(phone, Key.RATE)) == 4, lambda: phone.events
+        )
+        await wait_for_rate_event(phone, mayRate=False)
         assert {event["key"] for event in original.events} == {Key.MESSAGE}
 
 
@@ -58,9 +62,9 @@ async def test_what_is_added_at_once_is_kept(tmp_path: Path) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "help")
         await there.cases.act(desk.session.identity, "u1", Act.DONE, None, None)
-        await is_told(customer)
+        await wait_for_rate_event(customer)
         for text in ("", "quick", "quick & kind"):
             here.on_event(customer.session, Rate(Rating.GOOD, text))
-        await is_told(customer, rating="good", msg="quick & kind")
+        await wait_for_rate_event(customer, rating="good", msg="quick & kind")
         here.on_event(customer.session, Rate(Rating.BAD))
-        await is_told(customer, rating="bad")
+        await wait_for_rate_event(customer, rating="bad")

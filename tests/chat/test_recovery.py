@@ -23,18 +23,20 @@ NEVER_S = 3600.0
 
 
 @pytest.fixture
-def rarely(monkeypatch: pytest.MonkeyPatch) -> None:
+def no_periodic_recheck(monkeypatch: pytest.MonkeyPatch) -> None:
     """No recheck comes by itself, so that what asks for one must do its work."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", NEVER_S)
 
 
-def audited(folder: Path, story: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]) -> None:
+def run_scenario(
+    folder: Path, scenario: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]
+) -> None:
     """Run a story of two nodes, the second of which rechecks."""
 
     async def main() -> None:
         async with two_nodes(folder) as (here, there, network):
             there.repeat(there.recovery.recheck)
-            await story(here, there, network)
+            await scenario(here, there, network)
 
     asyncio.run(main())
 
@@ -45,7 +47,7 @@ def run_sql(folder: Path, sql: str) -> None:
         database.execute(sql)
 
 
-async def known(here: Node, there: Node) -> None:
+async def introduce(here: Node, there: Node) -> None:
     """Let the second node get over the first word of the first one, which asks for a recheck."""
     there.take_beat(here)
     tracker = there.recovery.tracker
@@ -56,53 +58,53 @@ async def known(here: Node, there: Node) -> None:
 def test_a_lost_last_message_is_found_by_the_beat(tmp_path: Path) -> None:
     """Nothing follows it in the conversation, but its origin tells how many frames there are."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         await desk.shows(["one"])
-        await known(here, there)
+        await introduce(here, there)
         network.drop(1, 2, first(1))
         await here.say(customer, "two")
         there.take_beat(here)
         await desk.shows(["one", "two"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
 def test_a_lost_message_is_found_by_that_of_another_conversation(tmp_path: Path) -> None:
     """The next frame of the same origin is enough, whoever it is for."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         phone, other = await here.enter("u1"), await here.enter("u2")
         laptop = await there.enter("u1")
         await here.say(phone, "one")
         await laptop.shows(["one"])
-        await known(here, there)
+        await introduce(here, there)
         network.drop(1, 2, first(1))
         await here.say(phone, "two")
         await here.say(other, "not for the laptop")
         await laptop.shows(["one", "two"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
 def test_a_conversation_that_was_never_heard_of_is_found(tmp_path: Path) -> None:
     """An agent is given a customer's first message though its frame was lost, and no older ones."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         old, new = await here.enter("old"), await here.enter("new")
         await here.say(old, "before the agent came")
         await asyncio.sleep(0.005)  # the clock of createTime counts milliseconds
         desk = await there.enter(DESK)
-        await known(here, there)
+        await introduce(here, there)
         network.drop(1, 2, first(1))
         await here.say(new, "first")
         there.take_beat(here)
         await desk.shows(["first"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_what_nobody_tells_of_is_found_by_the_audit(
@@ -111,20 +113,20 @@ def test_what_nobody_tells_of_is_found_by_the_audit(
     """A node that stored a message and died says no more; the database is asked all the same."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.2)
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         await here.say(customer, "one")
         await desk.shows(["one"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
 def test_with_no_link_at_all_messages_come_through_the_database(tmp_path: Path) -> None:
     """A node that hears nobody asks twice a second, and stops when it hears again."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         there.quiet.partitioned = True
@@ -138,14 +140,14 @@ def test_with_no_link_at_all_messages_come_through_the_database(tmp_path: Path) 
         await here.say(customer, "three")
         await desk.shows(["one", "two", "three"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
 def test_a_recheck_that_found_something_comes_again_soon(tmp_path: Path) -> None:
     """A link that loses without anybody's knowledge costs half a second, not five."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         await here.say(customer, "one")
@@ -154,7 +156,7 @@ def test_a_recheck_that_found_something_comes_again_soon(tmp_path: Path) -> None
         await here.say(customer, "two")
         await desk.shows(["one", "two"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
@@ -163,7 +165,7 @@ def test_a_database_that_is_away_is_asked_again(
 ) -> None:
     """What was written while no recheck could be made is found by the first one that can."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         asked = 0
@@ -182,7 +184,7 @@ def test_a_database_that_is_away_is_asked_again(
         monkeypatch.setattr(there.store, "read", read)
         await desk.shows(["one"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
@@ -208,7 +210,7 @@ async def test_rows_that_are_gone_stop_no_conversation(tmp_path: Path) -> None:
 def test_long_messages_that_were_missed_come_in_pieces(tmp_path: Path) -> None:
     """Three times what an outbox holds reaches a client that reads, all of it and in order."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "0")
         await desk.shows(["0"])
@@ -221,15 +223,15 @@ def test_long_messages_that_were_missed_come_in_pieces(tmp_path: Path) -> None:
         assert desk.texts() == ["0", *texts]
         assert desk.ended_with is None
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
 def test_more_than_one_page_has_changed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Pages follow each other by their stamps, also where one stamp fills more than a page."""
-    monkeypatch.setattr(zmqchat.chat.recovery, "ROWS_AT_ONCE", 2)
+    monkeypatch.setattr(zmqchat.chat.recovery, "BATCH_ROWS", 2)
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         desk = await there.enter(DESK)
         network.cut(1, 2)
         customers = [await here.enter(f"u{n}") for n in range(12)]
@@ -240,7 +242,7 @@ def test_more_than_one_page_has_changed(tmp_path: Path, monkeypatch: pytest.Monk
         await until("all came", lambda: len(desk.texts()) == 12, desk.texts)
         assert sorted(desk.texts()) == sorted(each.session.user for each in customers)
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_a_conversation_that_is_followed_is_looked_up_whatever_its_stamp(
@@ -250,7 +252,7 @@ def test_a_conversation_that_is_followed_is_looked_up_whatever_its_stamp(
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.1)
     monkeypatch.setattr(zmqchat.chat.recovery, "STATES_PER_RECHECK", 1)
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         phone = await here.enter("u3")
         sessions = [await there.enter(user) for user in ("u1", "u2", "u3", "u4")]
         network.cut(1, 2)
@@ -258,14 +260,14 @@ def test_a_conversation_that_is_followed_is_looked_up_whatever_its_stamp(
         run_sql(tmp_path, "UPDATE conversation SET updated_at = 5")
         await sessions[2].shows(["late"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
 def test_a_node_without_sessions_asks_nothing(tmp_path: Path) -> None:
     """Nobody here wants anything, so the database is left alone; who comes begins at the head."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer = await here.enter("u1")
         there.quiet.partitioned = True
         there.recovery.recheck.soon()
@@ -276,7 +278,7 @@ def test_a_node_without_sessions_asks_nothing(tmp_path: Path) -> None:
         await here.say(customer, "two")
         await laptop.shows(["two"])
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("rarely")
@@ -285,7 +287,7 @@ def test_an_agent_who_left_long_ago_makes_no_audit_longer(
 ) -> None:
     """Who comes to an idle node wants what is written from then on, not since that agent came."""
 
-    async def story(_: Node, there: Node, __: MemoryNetwork) -> None:
+    async def scenario(_: Node, there: Node, __: MemoryNetwork) -> None:
         there.close((await there.enter(DESK)).session)
         there.feeds._agents_since_ms -= 3_600_000
         asked: list[int] = []
@@ -302,4 +304,4 @@ def test_an_agent_who_left_long_ago_makes_no_audit_longer(
         await until("a recheck", lambda: bool(asked), lambda: asked)
         assert await there.store.time_ms() - asked[0] < 60_000
 
-    audited(tmp_path, story)
+    run_scenario(tmp_path, scenario)

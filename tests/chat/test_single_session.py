@@ -40,12 +40,12 @@ async def log_in(
     return await node.enter(user, agent=agent, proof=proof)
 
 
-async def ends(client: Client, code: CloseCode) -> None:
+async def wait_closed(client: Client, code: CloseCode) -> None:
     """Wait until it was closed with this code."""
     await until(f"{code}", lambda: client.ended_with is code, lambda: client.ended_with)
 
 
-def news_of(node: Node) -> list[Takeover]:
+def record_takeovers(node: Node) -> list[Takeover]:
     """The logins that a node is told of from now on."""
     heard: list[Takeover] = []
     take = node.on_control
@@ -62,10 +62,10 @@ def news_of(node: Node) -> list[Takeover]:
 async def test_an_older_session_elsewhere_is_told_once_and_closed(tmp_path: Path) -> None:
     """Where the user logged in stands in the event; the repeated news changes nothing."""
     async with single_sessions(tmp_path) as (here, there, _):
-        heard_here, heard_there = news_of(here), news_of(there)
+        heard_here, heard_there = record_takeovers(here), record_takeovers(there)
         old = await log_in(here)
         new = await log_in(there)
-        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
         await until("all news", lambda: len(heard_here) == TOLD, lambda: heard_here)
         (told,) = old.events
         assert (told["key"], told["data"]["node"]) == (4, "n2")
@@ -77,10 +77,10 @@ async def test_an_older_session_elsewhere_is_told_once_and_closed(tmp_path: Path
 async def test_lost_news_is_repeated(tmp_path: Path) -> None:
     """The first two frames of a login may be lost."""
     async with single_sessions(tmp_path) as (here, there, network):
-        old, heard = await log_in(here), news_of(here)
+        old, heard = await log_in(here), record_takeovers(here)
         network.drop(2, 1, first(2))
         await log_in(there)
-        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
         assert len(heard) == 1
 
 
@@ -90,11 +90,11 @@ async def test_what_no_frame_told_is_found_in_the_database(
     """A node that hears nothing looks for newer logins again and again, and when it is asked to."""
     monkeypatch.setattr(zmqchat.chat.single_session, "LOGIN_RECHECK_S", 0.05)
     async with single_sessions(tmp_path) as (here, there, network):
-        heard = news_of(here)
+        heard = record_takeovers(here)
         network.drop(2, 1, lambda _frame: True)
         old, other = await log_in(here), await log_in(here, "Bob")
         await log_in(there)
-        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
         assert old.events[0]["data"]["node"] == "n2"
         assert (other.ended_with, heard) == (None, [])
     monkeypatch.undo()
@@ -103,7 +103,7 @@ async def test_what_no_frame_told_is_found_in_the_database(
         old = await log_in(here)
         await log_in(there)
         here.single_session.recheck.soon()
-        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
 async def test_a_page_that_comes_back_takes_nothing_over(tmp_path: Path) -> None:
@@ -111,11 +111,11 @@ async def test_a_page_that_comes_back_takes_nothing_over(tmp_path: Path) -> None
     async with single_sessions(tmp_path) as (here, there, _):
         one = await log_in(here)
         two = await log_in(there, proof=one.proof)
-        await ends(one, CloseCode.NORMAL)
+        await wait_closed(one, CloseCode.NORMAL)
         three = await log_in(there, proof=two.proof)
-        await ends(two, CloseCode.NORMAL)
+        await wait_closed(two, CloseCode.NORMAL)
         four = await log_in(here, proof=one.proof)  # the answer with the newer one was lost
-        await ends(three, CloseCode.NORMAL)
+        await wait_closed(three, CloseCode.NORMAL)
         assert (four.ended_with, four.session.login_epoch) == (None, 4)
         assert [client.events for client in (one, two, three, four)] == [[]] * 4
 
@@ -132,7 +132,7 @@ async def test_a_page_that_was_replaced_while_it_was_away_stays_out(tmp_path: Pa
         assert back.proof is None
         assert newer.ended_with is None
         used_here = await log_in(here)
-        await ends(newer, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(newer, CloseCode.LOGGED_IN_ELSEWHERE)
         assert used_here.ended_with is None
 
 
@@ -141,7 +141,7 @@ async def test_a_proof_of_somebody_else_proves_nothing(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         ann, bob = await log_in(here), await log_in(here, "Bob")
         await log_in(there, "Bob", ann.proof)
-        await ends(bob, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(bob, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
 async def test_who_may_have_many_sessions_keeps_them_all(tmp_path: Path) -> None:
@@ -158,7 +158,7 @@ async def test_customers_may_be_limited_to_one(tmp_path: Path) -> None:
     async with single_sessions(tmp_path, customer="one") as (here, there, _):
         old = await log_in(here, "u1", agent=False)
         await log_in(there, "u1", agent=False)
-        await ends(old, CloseCode.LOGGED_IN_ELSEWHERE)
+        await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
 async def test_logins_of_the_same_moment_leave_one(tmp_path: Path) -> None:
@@ -168,6 +168,6 @@ async def test_logins_of_the_same_moment_leave_one(tmp_path: Path) -> None:
         newest = max(clients, key=lambda client: client.session.login_epoch or 0)
         for client in clients:
             if client is not newest:
-                await ends(client, CloseCode.LOGGED_IN_ELSEWHERE)
+                await wait_closed(client, CloseCode.LOGGED_IN_ELSEWHERE)
                 assert [event["key"] for event in client.events] == [4]
         assert newest.ended_with is None

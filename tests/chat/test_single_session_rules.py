@@ -12,7 +12,7 @@ from zmqchat.errors import CloseCode
 from zmqchat.store.records import Login
 
 
-def a_session(number: int, user: str = "Ann") -> Session:
+def make_session(number: int, user: str = "Ann") -> Session:
     """A session whose connection nobody looks at."""
     return Session(
         number,
@@ -32,7 +32,7 @@ def login(epoch: int, session: str, user: str = "Ann") -> Login:
 def test_a_newer_login_sends_the_older_session_away_once() -> None:
     """The news may come again, and old news after it: nobody is told twice, and not the newest."""
     held = ExclusiveSessions()
-    old = a_session(1)
+    old = make_session(1)
     assert held.add(old, login(4, "old")) == []
     for news in (login(3, "older"), login(4, "old")):
         assert held.on_login(news) == []
@@ -44,10 +44,10 @@ def test_a_newer_login_sends_the_older_session_away_once() -> None:
 def test_the_same_rule_next_door() -> None:
     """Two sessions of this node: the older goes, even if it is noted last."""
     held = ExclusiveSessions()
-    old, new = a_session(1), a_session(2)
+    old, new = make_session(1), make_session(2)
     held.add(new, login(6, "new"))
     assert held.add(old, login(5, "old")) == [(old, CloseCode.LOGGED_IN_ELSEWHERE)]
-    newest = a_session(3)
+    newest = make_session(3)
     assert held.add(newest, login(7, "newest")) == [(new, CloseCode.LOGGED_IN_ELSEWHERE)]
     assert held.users == ["Ann"]
 
@@ -55,7 +55,7 @@ def test_the_same_rule_next_door() -> None:
 def test_a_page_that_comes_back_is_not_told_of_itself() -> None:
     """Its own older session closes quietly, somebody else's is told."""
     held = ExclusiveSessions()
-    own, other = a_session(1), a_session(2)
+    own, other = make_session(1), make_session(2)
     held.add(own, login(5, "page"))
     assert held.on_login(login(7, "page")) == [(own, CloseCode.NORMAL)]
     held.add(other, login(8, "other"))
@@ -65,7 +65,7 @@ def test_a_page_that_comes_back_is_not_told_of_itself() -> None:
 def test_other_users_stay() -> None:
     """A login is about one user; who has closed already is not told."""
     held = ExclusiveSessions()
-    ann, bob = a_session(1), a_session(2, "Bob")
+    ann, bob = make_session(1), make_session(2, "Bob")
     held.add(ann, login(1, "a"))
     held.add(bob, login(1, "b", "Bob"))
     held.remove(ann)
@@ -88,7 +88,7 @@ def test_in_whatever_order_the_news_comes_the_highest_epoch_stays(
         news = login(epoch, f"s{epoch}")
         if epoch in local and epoch not in added:
             added.add(epoch)
-            leaving = held.add(a_session(epoch), news)
+            leaving = held.add(make_session(epoch), news)
         else:
             leaving = held.on_login(news)
         gone += [session.number for session, _ in leaving]

@@ -38,12 +38,14 @@ USERS = {"customer": "u1", "agent": "anna", "desk": DESK, "stranger": "u2"}
 AGENTS = ("agent", "desk")
 
 
-def told(folder: Path, story: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]) -> None:
+def run_scenario(
+    folder: Path, scenario: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]
+) -> None:
     """Run a story of two nodes."""
 
     async def main() -> None:
         async with two_nodes(folder) as (here, there, network):
-            await story(here, there, network)
+            await scenario(here, there, network)
 
     asyncio.run(main())
 
@@ -56,7 +58,7 @@ async def settle(here: Node, there: Node) -> None:
         await watcher.shows(["mark"])
 
 
-def of(client: Client) -> list[Event]:
+def typing_events(client: Client) -> list[Event]:
     """What a client was told of typing."""
     return [event["data"] for event in client.events if event["key"] == 7]
 
@@ -79,7 +81,7 @@ def test_everybody_sees_what_is_theirs_and_nothing_else(
     """Every role on both nodes, the sender's among them; clients of the original get nothing."""
     sees = {"agent": by_agents, "desk": by_agents, "customer": by_customer, "stranger": None}
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         by = await here.enter(USERS[sender], agent=sender in AGENTS)
         others = [
             (role, v1, await node.enter(user, agent=role in AGENTS, v1=v1))
@@ -89,18 +91,18 @@ def test_everybody_sees_what_is_theirs_and_nothing_else(
         ]
         here.typing.on_typing(by.session, typing)
         await settle(here, there)
-        assert of(by) == []
+        assert typing_events(by) == []
         for role, v1, client in others:
             seen = sees[role] if v1 else None
-            assert of(client) == ([seen] if seen is not None else []), (role, v1)
+            assert typing_events(client) == ([seen] if seen is not None else []), (role, v1)
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_a_customer_never_learns_of_agents_but_that_the_desk_types(tmp_path: Path) -> None:
     """Through a whole story, with closing, the bytes hold no agent's name and no viewing."""
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customers = [await here.enter("u1"), await there.enter("u1")]
         anna = await here.enter("anna", agent=True)
         for typing in (LOOKS, TYPES, LOOKS, NOTHING, TYPES):
@@ -110,17 +112,25 @@ def test_a_customer_never_learns_of_agents_but_that_the_desk_types(tmp_path: Pat
         here.typing.close(anna.session)
         await settle(here, there)
         for customer in customers:
-            assert [event["typing"] for event in of(customer)] == [True, False, True, False]
-            assert all(set(event) == {"conversation", "user", "typing"} for event in of(customer))
+            assert [event["typing"] for event in typing_events(customer)] == [
+                True,
+                False,
+                True,
+                False,
+            ]
+            assert all(
+                set(event) == {"conversation", "user", "typing"}
+                for event in typing_events(customer)
+            )
             assert "anna" not in str(customer.events)
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_a_customer_types_in_the_own_conversation_only(tmp_path: Path) -> None:
     """It need not be named; another one is forbidden, and nobody hears of it."""
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         with pytest.raises(Refused) as refused:
             here.typing.on_typing(
@@ -129,9 +139,9 @@ def test_a_customer_types_in_the_own_conversation_only(tmp_path: Path) -> None:
         assert refused.value.code is ErrorCode.FORBIDDEN
         here.typing.on_typing(customer.session, Typing(typing=True))
         await settle(here, there)
-        assert [event["conversation"] for event in of(desk)] == ["u1"]
+        assert [event["conversation"] for event in typing_events(desk)] == ["u1"]
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 # -- when ----------------------------------------------------------------------------------------
@@ -141,22 +151,22 @@ def test_a_flood_is_one_frame(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     """What is repeated within a second goes nowhere, here or elsewhere."""
     monkeypatch.setattr(zmqchat.chat.typing_status, "REPEAT_AFTER_S", 60.0)
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, mates = await here.enter("u1"), [await here.enter(DESK), await there.enter(DESK)]
         sent = here.bus.counts.sent
         for _repeat in range(100):
             here.typing.on_typing(customer.session, TYPES)
         assert here.bus.counts.sent == sent + 1
         await settle(here, there)
-        assert [len(of(mate)) for mate in mates] == [1, 1]
+        assert [len(typing_events(mate)) for mate in mates] == [1, 1]
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_who_goes_while_typing_has_ended_to_type(tmp_path: Path) -> None:
     """Others are told at once; of who did nothing there is nothing to tell."""
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, mate = await there.enter("u1"), await there.enter("bob", agent=True)
         anna, carl = await here.enter("anna", agent=True), await here.enter("carl", agent=True)
         here.typing.on_typing(anna.session, TYPES)
@@ -164,19 +174,19 @@ def test_who_goes_while_typing_has_ended_to_type(tmp_path: Path) -> None:
             here.typing.close(client.session)
             here.close(client.session)
         await settle(here, there)
-        assert [event["typing"] for event in of(customer)] == [True, False]
-        assert [(event["typing"], event["viewing"]) for event in of(mate)] == [
+        assert [event["typing"] for event in typing_events(customer)] == [True, False]
+        assert [(event["typing"], event["viewing"]) for event in typing_events(mate)] == [
             (True, True),
             (False, False),
         ]
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_nothing_is_published_that_nobody_can_want(tmp_path: Path) -> None:
     """Neither for agents nor for a customer that other nodes do not have."""
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         anna, mate = await here.enter("anna", agent=True), await there.enter(DESK)
         customer = await here.enter("u1")
         here.quiet.nowhere = {("u1", Audience.CUSTOMER)}
@@ -187,10 +197,10 @@ def test_nothing_is_published_that_nobody_can_want(tmp_path: Path) -> None:
         here.typing.on_typing(anna.session, NOTHING)
         assert here.bus.counts.sent == sent + 1
         await settle(here, there)
-        assert [event["typing"] for event in of(customer)] == [True, False]
-        assert [event["typing"] for event in of(mate)] == [True]
+        assert [event["typing"] for event in typing_events(customer)] == [True, False]
+        assert [event["typing"] for event in typing_events(mate)] == [True]
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 # -- the mesh ------------------------------------------------------------------------------------
@@ -199,7 +209,7 @@ def test_nothing_is_published_that_nobody_can_want(tmp_path: Path) -> None:
 def test_a_lost_frame_is_nothing_to_recover(tmp_path: Path) -> None:
     """Neither what follows nor a beat sends anybody to the database; a lost message still does."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         await desk.shows(["one"])
@@ -217,20 +227,20 @@ def test_a_lost_frame_is_nothing_to_recover(tmp_path: Path) -> None:
         await here.say(customer, "two")
         there.take_beat(here)
         await desk.shows(["one", "two"])
-        assert [event["typing"] for event in of(desk)] == [True]
+        assert [event["typing"] for event in typing_events(desk)] == [True]
         assert tracker.next_due == math.inf
         network.drop(1, 2, first(1))
         await here.say(customer, "three")
         there.take_beat(here)
         assert tracker.next_due < math.inf
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
     """It goes the way of messages: who writes and goes on to type is shown in that order."""
 
-    async def story(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         here.typing.on_typing(customer.session, TYPES)
@@ -239,13 +249,13 @@ def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
         keys = [(event["key"], event["data"]["conversation"]) for event in events]
         assert keys[:2] == [(3, "u1"), (7, "u1")]
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 def test_copies_and_what_was_overtaken_are_dropped(tmp_path: Path) -> None:
     """Two forwarders bring each frame twice; a node that starts again counts from one again."""
 
-    async def story(_here: Node, there: Node, __: MemoryNetwork) -> None:
+    async def scenario(_here: Node, there: Node, __: MemoryNetwork) -> None:
         desk = await there.enter(DESK)
 
         def come(life: int, number: int) -> None:
@@ -256,16 +266,16 @@ def test_copies_and_what_was_overtaken_are_dropped(tmp_path: Path) -> None:
         for life, number in ((5, 1), (5, 1), (5, 3), (5, 2), (5, 3), (4, 9), (6, 1), (5, 4)):
             come(life, number)
         await asyncio.sleep(0)
-        assert [event["number"] for event in of(desk)] == [1, 3, 1]
+        assert [event["number"] for event in typing_events(desk)] == [1, 3, 1]
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.parametrize("place", [0, 1], ids=["kind", "audience"])
 def test_what_a_newer_node_may_send_is_counted_and_dropped(tmp_path: Path, place: int) -> None:
     """A kind or an audience that is not known reaches nobody, and chat goes on."""
 
-    async def story(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         desk = await there.enter(DESK)
         chat = ChatFrame(ChatKind.TYPING, Audience.DESK, "u1", 1, b'{"key":7,"data":{}}')
         frame = bytearray(Codec("test", 9, 1).encode_chat(chat))
@@ -274,6 +284,6 @@ def test_what_a_newer_node_may_send_is_counted_and_dropped(tmp_path: Path, place
         here.typing.on_typing((await here.enter("u1")).session, TYPES)
         await settle(here, there)
         assert there.bus.counts.dropped == {"type": 1}
-        assert len(of(desk)) == 1
+        assert len(typing_events(desk)) == 1
 
-    told(tmp_path, story)
+    run_scenario(tmp_path, scenario)

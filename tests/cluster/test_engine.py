@@ -42,7 +42,7 @@ PEER = Header(7, 100, 0)
 AGENT = SessionEntry(1, "super_admin", agent=True)
 
 
-def an_engine(now: float = 0.0) -> Engine:
+def make_engine(now: float = 0.0) -> Engine:
     """Node 1 in incarnation 50."""
     return Engine(1, 50, random.Random(1), now)
 
@@ -95,7 +95,7 @@ def test_the_interval_grows_with_the_cluster() -> None:
 
 def test_beats_come_fast_at_first_and_then_at_the_interval() -> None:
     """So that a newcomer is soon known."""
-    one = an_engine()
+    one = make_engine()
     times = []
     while one.next_wakeup < 3.0:
         now = one.next_wakeup
@@ -108,7 +108,7 @@ def test_beats_come_fast_at_first_and_then_at_the_interval() -> None:
 
 def test_changes_are_told_to_peers_together_and_then_to_agents() -> None:
     """Two sessions of one moment are one delta, and the beat tells its version."""
-    one = an_engine()
+    one = make_engine()
     run(one, 0.0)
     one.open(entry(1, "u1"), 0.0)
     one.open(entry(2, "u2"), 0.05)
@@ -122,7 +122,7 @@ def test_changes_are_told_to_peers_together_and_then_to_agents() -> None:
 
 def test_agents_are_in_no_list() -> None:
     """They are sessions of the log, but nobody's news."""
-    one = an_engine()
+    one = make_engine()
     one.open(AGENT, 0.0)
     assert changes(run(one, 1.0)) == []
     assert one.own_log.version == 1
@@ -130,7 +130,7 @@ def test_agents_are_in_no_list() -> None:
 
 def test_a_hole_is_asked_for_after_a_moment_and_filled() -> None:
     """A beat tells of a version that was missed; the answer is applied, and agents are told."""
-    one, origin = an_engine(), Engine(7, 100, random.Random(2), 0.0)
+    one, origin = make_engine(), Engine(7, 100, random.Random(2), 0.0)
     origin.open(entry(1, "u1"), 0.0)
     run(origin, PUBLISH_AFTER_S)
     version, log_hash = origin.own_log.version, origin.own_log.hash
@@ -151,7 +151,7 @@ def test_a_hole_is_asked_for_after_a_moment_and_filled() -> None:
 
 def test_a_question_about_an_older_life_is_not_answered() -> None:
     """Whoever asks will hear of the new one."""
-    one = an_engine()
+    one = make_engine()
     one.open(entry(1, "u1"), 0.0)
     run(one, 1.0)
     one.on_frame(PEER, beat(1), 1.0)
@@ -161,13 +161,13 @@ def test_a_question_about_an_older_life_is_not_answered() -> None:
 
 def test_a_probe_is_answered_to_whoever_sent_it() -> None:
     """With its own number."""
-    assert published(an_engine().on_frame(PEER, Probe(9), 0.0)) == [(ProbeAck(9), 7)]
+    assert published(make_engine().on_frame(PEER, Probe(9), 0.0)) == [(ProbeAck(9), 7)]
 
 
 def test_a_newcomers_probe_is_answered_the_way_it_came_and_with_a_beat() -> None:
     """Who probes the way of chat joins, and learns at once how things stand here."""
     (ack, to), (news, also_to) = published(
-        an_engine().on_frame(PEER, Probe(9, with_chat=True), 0.0)
+        make_engine().on_frame(PEER, Probe(9, with_chat=True), 0.0)
     )
     assert (ack, to, also_to) == (ProbeAck(9, with_chat=True), 7, 7)
     assert isinstance(news, Beat)
@@ -189,7 +189,7 @@ def test_a_node_says_that_it_joins_until_it_is_opened() -> None:
 
 def test_who_is_suspected_beats_at_once() -> None:
     """But however many suspect it, not more than ten times a second."""
-    one = an_engine()
+    one = make_engine()
     run(one, 2.0)
     beats = 0
     for step in range(100):
@@ -201,7 +201,7 @@ def test_who_is_suspected_beats_at_once() -> None:
 
 def test_a_suspicion_of_an_older_life_moves_nobody() -> None:
     """That one is over."""
-    one = an_engine()
+    one = make_engine()
     run(one, 2.2)
     one.on_frame(PEER, beat(1), 2.2)
     one.on_frame(PEER, Suspicion(1, 49, 3), 2.2)
@@ -212,7 +212,7 @@ def test_a_suspicion_of_an_older_life_moves_nobody() -> None:
 
 def test_a_newcomer_is_answered_with_a_beat_of_its_own() -> None:
     """A node that has been up for a while does not let it wait for the next."""
-    one = an_engine()
+    one = make_engine()
     run(one, 10.0)
     answers = [
         item for item in published(one.on_frame(PEER, beat(1), 10.0)) if isinstance(item[0], Beat)
@@ -222,7 +222,7 @@ def test_a_newcomer_is_answered_with_a_beat_of_its_own() -> None:
 
 def test_the_sessions_of_a_dead_node_are_unknown_then_gone_and_come_back_with_it() -> None:
     """Suspect, down, and 5 s later offline; kept meanwhile, so that a beat is enough."""
-    one = an_engine()
+    one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)
     run(one, 2.9)
@@ -240,7 +240,7 @@ def test_the_sessions_of_a_dead_node_are_unknown_then_gone_and_come_back_with_it
 
 def test_users_of_a_draining_node_have_longer() -> None:
     """Its peers let them linger for 30 s, and so does the node itself."""
-    one = an_engine()
+    one = make_engine()
     one.on_frame(PEER, beat(1, state=State.DRAINING), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)
     one.on_frame(PEER, Delta(1, 2, [], [1], 0), 0.1)
@@ -252,7 +252,7 @@ def test_users_of_a_draining_node_have_longer() -> None:
 
 def test_draining_is_said_three_times_and_leaving_is_the_last_word() -> None:
     """A beat may be lost; what was not published yet goes out before the goodbye."""
-    one = an_engine()
+    one = make_engine()
     run(one, 2.0)
     effects = [*one.change_state(State.DRAINING, 2.0), *run(one, 2.3)]
     states = [control.state for control, _ in published(effects) if isinstance(control, Beat)]
@@ -267,7 +267,7 @@ def test_draining_is_said_three_times_and_leaving_is_the_last_word() -> None:
 
 def test_without_links_all_others_are_unknown_and_nobody_goes_offline() -> None:
     """Our own users stay; who lingered is unknown; afterwards all are as they were."""
-    one = an_engine()
+    one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "there")], [], 0), 0.0)
     one.open(entry(1, "here"), 0.0)
@@ -288,9 +288,9 @@ def test_without_links_all_others_are_unknown_and_nobody_goes_offline() -> None:
     assert [user for change in changes(effects) for user in change.closed] == ["moving"]
 
 
-def absent(until: float) -> Engine:
+def after_outage(until: float) -> Engine:
     """Somebody with a user of their own, and two on a peer, who was without links for a while."""
-    one = an_engine()
+    one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     opened = [entry(1, "stays"), entry(2, "goes")]
     one.on_frame(PEER, Delta(0, 1, opened, [], 0), 0.0)
@@ -303,7 +303,7 @@ def absent(until: float) -> Engine:
 
 def test_after_a_long_absence_who_is_gone_is_offline_soon() -> None:
     """Once every log is in step, nobody can have come back anywhere else."""
-    one = absent(40.0)
+    one = after_outage(40.0)
     one.on_frame(PEER, beat(80, version=2), 40.3)
     run(one, 41.5)
     assert one.online.users == {"stays": ONLINE, "goes": ONLINE}, "not in step yet"
@@ -317,7 +317,7 @@ def test_after_a_long_absence_who_is_gone_is_offline_soon() -> None:
 
 def test_after_a_short_absence_users_linger_as_ever() -> None:
     """A page may have been reloaded in it."""
-    one = absent(4.0)
+    one = after_outage(4.0)
     one.on_frame(PEER, beat(8, version=2), 4.3)
     one.on_frame(PEER, Delta(1, 2, [], [2], 0), 4.4)
     run(one, 4.4 + LINGER_S - 0.1, peer_beats=True)
@@ -326,7 +326,7 @@ def test_after_a_short_absence_users_linger_as_ever() -> None:
 
 def test_after_a_pause_nobody_is_judged_before_what_waits_was_taken() -> None:
     """A tick that comes a minute late is our own fault."""
-    one = an_engine()
+    one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)
     run(one, 1.0)

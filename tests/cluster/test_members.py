@@ -5,7 +5,7 @@ from __future__ import annotations
 from zmqchat.cluster.members import (
     CONFIRM_AFTER_S,
     FORGET_AFTER_S,
-    MAX_DOUBT_S,
+    ISOLATION_GRACE_S,
     PROBES,
     REFUSED_FOR_S,
     Health,
@@ -90,7 +90,7 @@ def test_a_suspect_is_probed_three_times_half_a_second_apart() -> None:
         members.on_tick(now)
     assert members.probes == [7] * PROBES
     events_of(members)
-    assert members.hear(7, 100, 4.6)
+    assert members.on_frame(7, 100, 4.6)
     assert events_of(members) == [(Transition.RECOVERED, 7)]
     members.on_tick(7.5)
     assert health(members, 7) is Health.ALIVE
@@ -142,7 +142,7 @@ def test_a_new_life_replaces_the_old_one_for_good() -> None:
     assert members.on_beat(7, 200, beat(1), 1.0)
     assert events_of(members) == [(Transition.APPEARED, 7)]
     assert not members.on_beat(7, 100, beat(10), 1.1)
-    assert not members.hear(7, 100, 1.1)
+    assert not members.on_frame(7, 100, 1.1)
     assert members.alive[7].incarnation == 200
 
 
@@ -164,7 +164,7 @@ def test_a_forgotten_life_comes_back_only_if_it_beats_on() -> None:
         members.on_tick(now)
     assert (Transition.FORGOTTEN, 7) in events_of(members)
     assert not members.on_beat(7, 100, beat(1), 701.0)
-    assert not members.hear(7, 100, 701.0)
+    assert not members.on_frame(7, 100, 701.0)
     assert members.on_beat(7, 100, beat(1300), 702.0)
 
 
@@ -318,10 +318,10 @@ def test_without_any_link_nobody_is_judged() -> None:
 def test_who_suspects_nearly_all_doubts_itself_first() -> None:
     """With eight nodes or more, and nobody who confirms, verdicts wait for up to ten seconds."""
     members = cluster(*range(1, 9))
-    for now in (3.0, D, D + 1.0, D + MAX_DOUBT_S - 0.1):
+    for now in (3.0, D, D + 1.0, D + ISOLATION_GRACE_S - 0.1):
         members.on_tick(now)
     assert {health(members, node) for node in range(1, 9)} == {Health.SUSPECT}
-    members.on_tick(D + MAX_DOUBT_S)
+    members.on_tick(D + ISOLATION_GRACE_S)
     assert {health(members, node) for node in range(1, 9)} == {Health.DOWN}
 
 

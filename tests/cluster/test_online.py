@@ -17,12 +17,12 @@ from zmqchat.cluster.online import (
 ONLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.UNKNOWN
 
 
-def come(online: Online, *users: str, now: float = 0.0) -> None:
+def connect(online: Online, *users: str, now: float = 0.0) -> None:
     """Open a session of each."""
     online.move(users, now, None, Certainty.SURE)
 
 
-def go(online: Online, *users: str, now: float = 0.0, linger_s: float = LINGER_S) -> None:
+def disconnect(online: Online, *users: str, now: float = 0.0, linger_s: float = LINGER_S) -> None:
     """Close a session of each."""
     online.move(users, now, Certainty.SURE, None, linger_s)
 
@@ -30,10 +30,10 @@ def go(online: Online, *users: str, now: float = 0.0, linger_s: float = LINGER_S
 def test_changes_are_gathered_into_one() -> None:
     """Two who came and one who went are one change with the next version."""
     online = Online()
-    come(online, "u3")
+    connect(online, "u3")
     online.take()
-    go(online, "u3")
-    come(online, "u1", "u2")
+    disconnect(online, "u3")
+    connect(online, "u1", "u2")
     online.expire(LINGER_S, hold=False)
     assert online.take() == OnlineChange(["u1", "u2"], ["u3"], [], 2, list_changed=True)
     assert online.take() is None
@@ -43,8 +43,8 @@ def test_changes_are_gathered_into_one() -> None:
 def test_who_came_and_went_is_not_told() -> None:
     """A change that came to nothing costs no version."""
     online = Online()
-    come(online, "u1")
-    go(online, "u1")
+    connect(online, "u1")
+    disconnect(online, "u1")
     online.expire(LINGER_S, hold=False)
     assert online.changed
     assert online.take() is None
@@ -54,13 +54,13 @@ def test_who_came_and_went_is_not_told() -> None:
 def test_a_user_is_online_from_the_first_session_to_the_last() -> None:
     """Two tabs of one user are one coming and one going."""
     online = Online()
-    come(online, "u1")
-    come(online, "u1")
+    connect(online, "u1")
+    connect(online, "u1")
     assert online.take() == OnlineChange(["u1"], [], [], 1, list_changed=True)
-    go(online, "u1")
+    disconnect(online, "u1")
     online.expire(99.0, hold=False)
     assert online.take() is None
-    go(online, "u1", now=99.0)
+    disconnect(online, "u1", now=99.0)
     online.expire(99.0 + LINGER_S, hold=False)
     assert online.take() == OnlineChange([], ["u1"], [], 2, list_changed=True)
 
@@ -68,12 +68,12 @@ def test_a_user_is_online_from_the_first_session_to_the_last() -> None:
 def test_two_hundred_reloads_make_no_noise() -> None:
     """A session that closes and comes again within the linger is no news, on whatever node."""
     online = Online()
-    come(online, "u1")
+    connect(online, "u1")
     online.take()
     for reload in range(200):
-        go(online, "u1", now=reload * 4.0)
+        disconnect(online, "u1", now=reload * 4.0)
         online.expire(reload * 4.0 + 3.9, hold=False)
-        come(online, "u1", now=reload * 4.0 + 3.9)
+        connect(online, "u1", now=reload * 4.0 + 3.9)
         assert online.take() is None
     online.expire(9999.0, hold=False)
     assert online.take() is None
@@ -82,10 +82,10 @@ def test_two_hundred_reloads_make_no_noise() -> None:
 def test_a_linger_ends_on_time() -> None:
     """Not before 5 s, or 30 s where its node was draining."""
     online = Online()
-    come(online, "short", "long")
+    connect(online, "short", "long")
     online.take()
-    go(online, "short")
-    go(online, "long", linger_s=LONG_LINGER_S)
+    disconnect(online, "short")
+    disconnect(online, "long", linger_s=LONG_LINGER_S)
     assert online.next == LINGER_S
     online.expire(LINGER_S - 0.1, hold=False)
     assert online.take() is None
@@ -98,8 +98,8 @@ def test_a_linger_ends_on_time() -> None:
 def test_a_user_of_a_suspect_node_is_unknown_and_still_listed() -> None:
     """Doubt and its end change what a user is shown as, not whether it is in the list."""
     online = Online()
-    come(online, "u1", "both")
-    come(online, "both")
+    connect(online, "u1", "both")
+    connect(online, "both")
     online.take()
     online.move(["u1", "both"], 1.0, Certainty.SURE, Certainty.UNSURE)
     assert online.take() == OnlineChange([], [], ["u1"], 2, list_changed=False)
@@ -111,12 +111,12 @@ def test_a_user_of_a_suspect_node_is_unknown_and_still_listed() -> None:
 def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
     """Then it is offline, unless it came back elsewhere."""
     online = Online()
-    come(online, "gone", "moved")
+    connect(online, "gone", "moved")
     online.move(["gone", "moved"], 1.0, Certainty.SURE, Certainty.UNSURE)
     online.take()
     online.move(["gone", "moved"], 5.0, Certainty.UNSURE, None)
     assert online.users["gone"] is UNKNOWN
-    come(online, "moved", now=6.0)
+    connect(online, "moved", now=6.0)
     online.expire(10.0, hold=False)
     assert online.take() == OnlineChange(["moved"], ["gone"], [], 2, list_changed=True)
 
@@ -124,9 +124,9 @@ def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
 def test_nobody_goes_offline_while_lingers_are_held() -> None:
     """Who would have is unknown, and its linger begins anew when they are released."""
     online = Online()
-    come(online, "u1")
+    connect(online, "u1")
     online.take()
-    go(online, "u1")
+    disconnect(online, "u1")
     online.expire(LINGER_S, hold=True)
     assert online.take() == OnlineChange([], [], ["u1"], 2, list_changed=False)
     online.release(30.0)

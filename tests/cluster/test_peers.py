@@ -28,7 +28,7 @@ class FollowingBus(MemoryBus):
         self.names = frozenset(peer.name for peer in peers)
 
 
-class Place:
+class Registry:
     """A store with the nodes n1, whose list is looked at, and n2; time stands still."""
 
     def __init__(self, store: Store, own: NodeRecord, other: NodeRecord) -> None:
@@ -67,14 +67,14 @@ class Place:
 
 
 @contextlib.asynccontextmanager
-async def place(folder: Path) -> AsyncIterator[Place]:
+async def open_registry(folder: Path) -> AsyncIterator[Registry]:
     """Open a database with two nodes."""
     url = f"sqlite:///{folder}/chat.db"
     store = await asyncio.to_thread(Store.open, url, asyncio.get_running_loop())
     try:
         other = await store.register("n2", http="h:2", url="http://h:2", mesh="memory://n2")
         own = await store.register("n1", http="h:1", url="http://h:1", mesh="")
-        yield Place(store, own, other)
+        yield Registry(store, own, other)
     finally:
         await store.close()
 
@@ -83,7 +83,7 @@ async def test_who_left_is_neither_expected_nor_followed_once_it_said_goodbye(
     tmp_path: Path,
 ) -> None:
     """Its last frames are still heard; a node that comes later does not know it at all."""
-    async with place(tmp_path) as one:
+    async with open_registry(tmp_path) as one:
         await one.peers.refresh()
         assert one.peers.expected() == [one.other.number]
         one.hear(State.DRAINING, 1)
@@ -98,7 +98,7 @@ async def test_who_left_is_neither_expected_nor_followed_once_it_said_goodbye(
 
 async def test_who_is_not_heard_of_for_long_is_marked_as_gone(tmp_path: Path) -> None:
     """Ten minutes after it was first missed; who is heard in between is not."""
-    async with place(tmp_path) as one:
+    async with open_registry(tmp_path) as one:
         await one.peers.refresh()
         one.now = FORGET_AFTER_S - 1
         await one.peers.refresh()
@@ -116,7 +116,7 @@ async def test_who_is_not_heard_of_for_long_is_marked_as_gone(tmp_path: Path) ->
 
 async def test_who_is_marked_as_gone_and_lives_takes_the_mark_away(tmp_path: Path) -> None:
     """Others may have taken it for dead, behind a net that was cut; but not when it leaves."""
-    async with place(tmp_path) as one:
+    async with open_registry(tmp_path) as one:
         await one.store.write(nodes.leave, one.own.number, one.own.incarnation)
         await one.peers.refresh()
         assert await one.http_of(one.own.number) == "h:1"
@@ -128,7 +128,7 @@ async def test_who_is_marked_as_gone_and_lives_takes_the_mark_away(tmp_path: Pat
 
 async def test_an_instance_that_was_replaced_notices(tmp_path: Path) -> None:
     """It leaves the row of the newer one alone. One that stops anyway reports nothing."""
-    async with place(tmp_path) as one:
+    async with open_registry(tmp_path) as one:
         await one.peers.refresh()
         newer = await one.store.register("n1", http="h:9", url="http://h:9", mesh="")
         one.state = State.DRAINING

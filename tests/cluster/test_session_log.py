@@ -28,7 +28,7 @@ def users(peer_logs: PeerLogs) -> list[str]:
     return sorted(one.user for one in peer_logs.sessions(7))
 
 
-def told(peer: PeerLogs, frame: Delta | Snapshot) -> SessionChanges:
+def apply(peer: PeerLogs, frame: Delta | Snapshot) -> SessionChanges:
     """Let a peer take a frame of node 7's life 100."""
     if isinstance(frame, Delta):
         return peer.on_delta(7, 100, frame)
@@ -50,8 +50,8 @@ def test_a_delta_is_applied_once() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     (delta,) = origin.take_deltas()
-    assert told(peer, delta) == SessionChanges([entry(1, "u1")], [])
-    assert told(peer, delta) == NO_CHANGES
+    assert apply(peer, delta) == SessionChanges([entry(1, "u1")], [])
+    assert apply(peer, delta) == NO_CHANGES
     assert knows(peer, origin)
     assert peer.version(7) == (1, origin.hash)
 
@@ -61,17 +61,17 @@ def test_whether_there_are_agents() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     for delta in origin.take_deltas():
-        told(peer, delta)
+        apply(peer, delta)
     assert not peer.has_agents()
     origin.open(entry(2, "anna", agent=True))
     origin.open(entry(3, "bob", agent=True))
     origin.take_deltas()
     for chunk in origin.snapshot():
-        told(peer, chunk)
+        apply(peer, chunk)
     assert peer.has_agents()
     origin.close(2)
     for delta in origin.take_deltas():
-        told(peer, delta)
+        apply(peer, delta)
     assert peer.has_agents()
     peer.drop(7)
     assert not peer.has_agents()
@@ -83,13 +83,13 @@ def test_a_delta_that_does_not_fit_is_a_gap() -> None:
     for number in range(3):
         origin.open(entry(number, f"u{number}"))
         lost = origin.take_deltas()
-    assert told(peer, lost[-1]) == NO_CHANGES
+    assert apply(peer, lost[-1]) == NO_CHANGES
     assert not knows(peer, origin)
-    told(peer, Delta(0, 1, [entry(0, "u0")], []))
+    apply(peer, Delta(0, 1, [entry(0, "u0")], []))
     (answer,) = origin.answer(request(peer))
     assert isinstance(answer, Delta)
     assert (answer.from_version, answer.to_version) == (1, 3)
-    assert told(peer, answer).opened == [entry(1, "u1"), entry(2, "u2")]
+    assert apply(peer, answer).opened == [entry(1, "u1"), entry(2, "u2")]
     assert knows(peer, origin)
     assert origin.answer(request(peer)) == ()
 
@@ -108,7 +108,7 @@ def test_who_came_and_went_between_two_deltas_is_in_none() -> None:
     (answer,) = origin.answer(request(peer))
     assert isinstance(answer, Delta)
     assert (answer.opened, answer.closed) == ([], [])
-    assert told(peer, answer) == NO_CHANGES
+    assert apply(peer, answer) == NO_CHANGES
     assert knows(peer, origin)
     assert peer.version(7) == (4, 0)
 
@@ -119,7 +119,7 @@ def test_what_the_ring_no_longer_holds_is_a_snapshot() -> None:
     origin.open(entry(1, "stays"))
     origin.open(entry(2, "goes"))
     for delta in origin.take_deltas():
-        told(peer, delta)
+        apply(peer, delta)
     origin.close(2)
     for number in range(RING_OPS // 2):
         origin.open(entry(1000 + number, "short"))
@@ -128,8 +128,8 @@ def test_what_the_ring_no_longer_holds_is_a_snapshot() -> None:
     origin.take_deltas()  # lost
     (chunk,) = origin.answer(request(peer))
     assert isinstance(chunk, Snapshot)
-    assert told(peer, chunk) == SessionChanges([entry(3, "comes")], [entry(2, "goes")])
-    assert told(peer, chunk) == NO_CHANGES
+    assert apply(peer, chunk) == SessionChanges([entry(3, "comes")], [entry(2, "goes")])
+    assert apply(peer, chunk) == NO_CHANGES
     assert users(peer) == ["comes", "stays"]
 
 
@@ -138,11 +138,11 @@ def test_another_log_at_the_same_version_is_mended() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     (delta,) = origin.take_deltas()
-    told(peer, Delta(0, 1, [entry(1, "somebody else")], [], delta.hash))
+    apply(peer, Delta(0, 1, [entry(1, "somebody else")], [], delta.hash))
     assert not knows(peer, origin)
     (chunk,) = origin.answer(request(peer))
     assert isinstance(chunk, Snapshot)
-    told(peer, chunk)
+    apply(peer, chunk)
     assert users(peer) == ["u1"]
     assert knows(peer, origin)
 
@@ -157,16 +157,16 @@ def test_a_snapshot_is_applied_when_all_chunks_are_there_in_any_order() -> None:
     chunks = list(origin.snapshot())
     assert len(chunks) == 3
     random.Random(1).shuffle(chunks)
-    assert told(peer, chunks[0]) == NO_CHANGES
-    assert told(peer, chunks[1]) == NO_CHANGES
-    assert len(told(peer, chunks[2]).opened) == 2001
+    assert apply(peer, chunks[0]) == NO_CHANGES
+    assert apply(peer, chunks[1]) == NO_CHANGES
+    assert len(apply(peer, chunks[2]).opened) == 2001
     assert knows(peer, origin)
 
 
 def test_a_chunk_past_the_end_is_ignored() -> None:
     """A snapshot that says it has one chunk has no second."""
     peer = PeerLogs()
-    assert told(peer, Snapshot(5, 1, 1, [entry(1, "u1")])) == NO_CHANGES
+    assert apply(peer, Snapshot(5, 1, 1, [entry(1, "u1")])) == NO_CHANGES
     assert users(peer) == []
 
 
@@ -178,11 +178,11 @@ def test_a_snapshot_speaks_of_what_was_published() -> None:
     origin.open(entry(2, "u2"))
     origin.close(1)
     for chunk in origin.snapshot():
-        told(peer, chunk)
+        apply(peer, chunk)
     assert users(peer) == ["u1"]
     assert knows(peer, origin)
     for delta in origin.take_deltas():
-        told(peer, delta)
+        apply(peer, delta)
     assert users(peer) == ["u2"]
 
 
@@ -191,7 +191,7 @@ def test_a_new_life_begins_with_nothing() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     for delta in origin.take_deltas():
-        told(peer, delta)
+        apply(peer, delta)
     assert peer.drop(7) == [entry(1, "u1")]
     assert peer.drop(7) == []
     assert peer.knows(7, 200, 0, 0)
@@ -225,7 +225,7 @@ def test_a_peer_is_its_origin_as_of_the_version_it_knows(
 
     def give(frame: Delta | Snapshot) -> None:
         version = peer.version(7)[0]
-        diff = told(peer, frame)
+        diff = apply(peer, frame)
         for one in diff.closed:
             assert shown.pop(one.session) == one
         for one in diff.opened:

@@ -66,7 +66,7 @@ def test_a_question_is_not_repeated_while_its_answer_comes_in() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     assert ask(one, 0.1) == [7]
-    one.heard(7, 1.0)
+    one.extend_timeout(7, 1.0)
     assert ask(one, 1.5) == []
     assert ask(one, 2.0) == [7]
 
@@ -78,7 +78,7 @@ def test_an_answer_that_is_not_enough_is_followed_by_a_question_soon() -> None:
     assert ask(one, 0.1) == [7]
     one.open(7, (9, 1), 0.2)
     assert one.target(7) == (9, 1)
-    one.progressed(7, 0.2)
+    one.on_progress(7, 0.2)
     assert ask(one, 0.26) == [7]
 
 

@@ -284,7 +284,7 @@ def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
             socket = context.socket(zmq.PUB)
             socket.setsockopt(zmq.LINGER, 0)
             if keys:
-                keys.show(socket, 0)
+                keys.configure_client(socket, 0)
             socket.connect(forwarders[0].xsub)
             return Stranger(socket)
 

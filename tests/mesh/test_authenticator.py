@@ -38,25 +38,25 @@ THEIRS = KeyPair.from_secret("7f" * 32)
 Approach = Callable[[zmq.SyncSocket], None]
 
 
-def _as_anybody(_socket: zmq.SyncSocket) -> None:
+def _without_curve(_socket: zmq.SyncSocket) -> None:
     """Speak without CURVE."""
 
 
 def _with_another_key(socket: zmq.SyncSocket) -> None:
-    _show(socket, THEIRS, THEIRS.public)
+    _set_curve_keys(socket, THEIRS, THEIRS.public)
 
 
 def _knowing_our_public_key(socket: zmq.SyncSocket) -> None:
-    _show(socket, THEIRS, OURS.public)
+    _set_curve_keys(socket, THEIRS, OURS.public)
 
 
-def _show(socket: zmq.SyncSocket, pair: KeyPair, expected: bytes) -> None:
+def _set_curve_keys(socket: zmq.SyncSocket, pair: KeyPair, expected: bytes) -> None:
     socket.setsockopt(zmq.CURVE_PUBLICKEY, pair.public)
     socket.setsockopt(zmq.CURVE_SECRETKEY, pair.secret)
     socket.setsockopt(zmq.CURVE_SERVERKEY, expected)
 
 
-STRANGERS = (_as_anybody, _with_another_key, _knowing_our_public_key)
+STRANGERS = (_without_curve, _with_another_key, _knowing_our_public_key)
 
 
 @contextlib.contextmanager
@@ -80,7 +80,9 @@ async def _refused(counts: BusCounts, times: int, *reasons: str) -> None:
 
 async def _refused_at(counts: BusCounts, approach: Approach, ports: int) -> None:
     """Wait until a stranger was refused at each of so many ports."""
-    if approach is _as_anybody:  # each end sees that the other speaks differently, and one is first
+    if (
+        approach is _without_curve
+    ):  # each end sees that the other speaks differently, and one is first
         await _refused(counts, ports, NO_KEY, UNFINISHED)
     else:
         await _refused(counts, 2 * ports, WRONG_KEY)
@@ -92,13 +94,13 @@ async def test_a_stranger_at_the_port_of_a_node_hears_nothing(
 ) -> None:
     """It tries and tries while the nodes talk; it is counted each time and told of once."""
     with direct(KEYS) as mesh:
-        a, b = await _met(mesh)
+        a, b = await _connected_nodes(mesh)
         with _stranger(zmq.SUB, approach, a.peer.mesh) as listening:
             await _refused_at(a.bus.counts, approach, 1)
             await _talk(a, b)
             assert not listening.poll(0)
         mesh.close()
-    _told_once_of_each(caplog, approach)
+    _assert_logged_once(caplog, approach)
 
 
 @pytest.mark.parametrize("approach", STRANGERS)
@@ -109,8 +111,8 @@ async def test_a_stranger_at_a_forwarder_neither_hears_nor_is_heard(
     forged = Codec(CLUSTER, 9, 1).encode_chat(chat(1))
     with running_forwarder(keys=KEYS) as forwarder:
         ends = [(forwarder.xsub, forwarder.xpub)]
-        mesh = Mesh(lambda codec: ForwardedBus(codec, ends, KEYS), _nobody)
-        a, b = await _met(mesh)
+        mesh = Mesh(lambda codec: ForwardedBus(codec, ends, KEYS), _no_strangers)
+        a, b = await _connected_nodes(mesh)
         with (
             _stranger(zmq.SUB, approach, forwarder.xpub) as listening,
             _stranger(zmq.XPUB, approach, forwarder.xsub) as publishing,
@@ -123,14 +125,14 @@ async def test_a_stranger_at_a_forwarder_neither_hears_nor_is_heard(
             assert not publishing.poll(0)
         assert {node for node, _ in b.sink.chats} == {1}
         mesh.close()
-    _told_once_of_each(caplog, approach)
+    _assert_logged_once(caplog, approach)
 
 
-def _nobody() -> Stranger:
+def _no_strangers() -> Stranger:
     raise AssertionError("nobody asked for one")
 
 
-async def _met(mesh: Mesh) -> tuple[Node, Node]:
+async def _connected_nodes(mesh: Mesh) -> tuple[Node, Node]:
     a, b = mesh.join(1).start(), mesh.join(2).start()
     await mesh.meet(a, b)
     return a, b
@@ -144,9 +146,9 @@ async def _talk(a: Node, b: Node) -> None:
     await b.gets_beat(a, 99)
 
 
-def _told_once_of_each(caplog: pytest.LogCaptureFixture, approach: Approach) -> None:
+def _assert_logged_once(caplog: pytest.LogCaptureFixture, approach: Approach) -> None:
     lines = [record.getMessage() for record in caplog.records]
-    assert lines or approach is _as_anybody
+    assert lines or approach is _without_curve
     assert len(set(lines)) == len(lines)
     assert all("rejected a connection" in line and "127.0.0.1" in line for line in lines)
 
@@ -186,7 +188,7 @@ async def _hears(node: Node, other: Node) -> None:
 async def test_a_thousand_half_open_connections_keep_nobody_out() -> None:
     """They say nothing, and end by the time limit; meanwhile frames flow and a node joins."""
     with direct(KEYS) as mesh, contextlib.ExitStack() as stack:
-        a, b = await _met(mesh)
+        a, b = await _connected_nodes(mesh)
         host, _, port = a.peer.mesh.removeprefix("tcp://").partition(":")
         for _ in range(1000):
             stack.enter_context(sockets.create_connection((host, int(port)), PATIENCE_S))
@@ -202,7 +204,7 @@ async def test_a_thousand_half_open_connections_keep_nobody_out() -> None:
 
 
 @contextlib.contextmanager
-def _asking(keys: Keys = KEYS) -> Iterator[tuple[zmq.SyncSocket, BusCounts]]:
+def _zap_client(keys: Keys = KEYS) -> Iterator[tuple[zmq.SyncSocket, BusCounts]]:
     """Ask an authenticator as libzmq does."""
     counts = BusCounts()
     with (
@@ -233,7 +235,7 @@ GOOD = _request(next(iter(KEYS.public)))
 def test_the_authenticator_knows_its_keys() -> None:
     """Both keys are let in; another is told to try again later, and counted."""
     both = Keys(["5e" * 32, "7f" * 32])
-    with _asking(both) as (asking, counts):
+    with _zap_client(both) as (asking, counts):
         for key in both.public:
             asking.send_multipart(_request(key))
             assert asking.recv_multipart()[:4] == [b"", b"1.0", b"7", b"200"]
@@ -259,7 +261,7 @@ def test_the_authenticator_knows_its_keys() -> None:
 )
 def test_what_is_no_proper_request_lets_nobody_in(bad: list[bytes]) -> None:
     """None is answered with 200, and the next proper one is answered as ever."""
-    with _asking() as (asking, _):
+    with _zap_client() as (asking, _):
         asking.send_multipart(bad or [b""])
         asking.send_multipart(_request(GOOD[-1], number=b"8"))
         while (answer := asking.recv_multipart())[2] != b"8":
@@ -271,7 +273,7 @@ def test_a_busy_event_loop_keeps_nobody_out() -> None:
     """A peer is let in by a node whose main thread does something else all the while."""
     bus = DirectBus(Codec(CLUSTER, 1, 1), ANY_PORT, KEYS)
     with raw_socket(zmq.SUB) as peer:
-        _show(peer, OURS, OURS.public)
+        _set_curve_keys(peer, OURS, OURS.public)
         with contextlib.closing(peer.get_monitor_socket(zmq.EVENT_HANDSHAKE_SUCCEEDED)) as monitor:
             peer.connect(bus.endpoint)
             assert monitor.poll(5000)
@@ -286,7 +288,7 @@ def test_without_its_authenticator_a_socket_lets_nobody_in() -> None:
         endpoint = bind(publisher, ANY_PORT)
         with raw_socket(zmq.SUB) as peer:
             peer.setsockopt(zmq.SUBSCRIBE, b"")
-            _show(peer, OURS, OURS.public)
+            _set_curve_keys(peer, OURS, OURS.public)
             lost = peer.get_monitor_socket(zmq.EVENT_DISCONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED)
             peer.connect(endpoint)
             assert lost.poll(5000)

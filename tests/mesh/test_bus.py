@@ -42,7 +42,7 @@ def mesh(request: pytest.FixtureRequest) -> Iterator[Mesh]:
 with_keys_too = pytest.mark.parametrize("mesh", [*KINDS, *KINDS_WITH_KEYS], indirect=True)
 
 
-async def _met(mesh: Mesh, *numbers: int) -> list[Node]:
+async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:
     nodes = [mesh.join(number).start() for number in numbers]
     await mesh.meet(*nodes)
     return nodes
@@ -51,7 +51,7 @@ async def _met(mesh: Mesh, *numbers: int) -> list[Node]:
 @with_keys_too
 async def test_frames_of_an_origin_and_class_arrive_in_order_and_whole(mesh: Mesh) -> None:
     """Two nodes publish at once; a third gets all of each in the order published."""
-    a, b, c = await _met(mesh, 1, 2, 3)
+    a, b, c = await _connected_nodes(mesh, 1, 2, 3)
     for number in range(500):
         for node in (a, b):
             node.bus.publish_chat(chat(number, b"%d " % number * 20))
@@ -71,7 +71,7 @@ async def test_frames_of_an_origin_and_class_arrive_in_order_and_whole(mesh: Mes
 
 async def test_a_frame_comes_as_often_as_there_are_ways(mesh: Mesh) -> None:
     """Duplicates are not removed: through two forwarders every frame arrives twice."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(7))
     a.bus.publish_control(beat(7))
     await until(
@@ -83,7 +83,7 @@ async def test_a_frame_comes_as_often_as_there_are_ways(mesh: Mesh) -> None:
 
 async def test_own_frames_never_come_back(mesh: Mesh) -> None:
     """A node hears the answer of another to its own frames, and never those."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(1))
     a.bus.publish_control(beat(1))
     await b.gets_chat(a, 1)
@@ -98,7 +98,7 @@ async def test_own_frames_never_come_back(mesh: Mesh) -> None:
 @with_keys_too
 async def test_a_frame_for_one_node_reaches_no_other(mesh: Mesh) -> None:
     """What is for node 1 does not reach node 10, though the names begin alike."""
-    one, ten, sender = await _met(mesh, 1, 10, 2)
+    one, ten, sender = await _connected_nodes(mesh, 1, 10, 2)
     sender.bus.publish_control(request(1), to_node=1)
     sender.bus.publish_control(request(10), to_node=10)
     sender.bus.publish_control(beat(1))  # comes after both in its class
@@ -111,7 +111,7 @@ async def test_a_frame_for_one_node_reaches_no_other(mesh: Mesh) -> None:
 async def test_news_for_everybody_reaches_everybody(mesh: Mesh) -> None:
     """Beats, presence and logins, each under a topic of its own."""
     news = (beat(1), Delta(1, 2, [], [7]), Takeover("u1", 3, "s"))
-    sender, *others = await _met(mesh, 1, 2, 10)
+    sender, *others = await _connected_nodes(mesh, 1, 2, 10)
     for control in (*news, beat(2)):  # the last one comes after the others in its class
         sender.bus.publish_control(control)
     for node in others:
@@ -123,7 +123,7 @@ async def test_news_for_everybody_reaches_everybody(mesh: Mesh) -> None:
 @with_keys_too
 async def test_a_node_that_joins_late_hears_and_is_heard(mesh: Mesh) -> None:
     """A third node comes while two talk; nobody misses what is published once it is in."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(1))
     await b.gets_chat(a, 1)
     late = mesh.join(3).start()
@@ -139,7 +139,7 @@ async def test_a_node_that_joins_late_hears_and_is_heard(mesh: Mesh) -> None:
 
 async def test_a_peer_that_is_not_followed_is_not_heard(mesh: Mesh) -> None:
     """Unfollowed, a peer is silent; followed again, it is heard. Forwarders bring all anyway."""
-    a, b, c = await _met(mesh, 1, 2, 3)
+    a, b, c = await _connected_nodes(mesh, 1, 2, 3)
     b.bus.follow([c.peer])
     for number in range(100):
         a.bus.publish_chat(chat(number))
@@ -158,7 +158,7 @@ async def test_a_peer_that_is_not_followed_is_not_heard(mesh: Mesh) -> None:
 @with_keys_too
 async def test_a_peer_that_moved_is_heard_at_its_new_place(mesh: Mesh) -> None:
     """A node dies and comes back as another life at another endpoint."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.close()
     a = mesh.join(1).start()
     await mesh.meet(a, b)
@@ -177,7 +177,7 @@ async def test_large_frames_are_compressed_and_arrive_whole(mesh: Mesh) -> None:
         b"x" * MAX_FRAME_BYTES,
         rng.randbytes(MAX_FRAME_BYTES),
     ]
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     for number, body in enumerate(bodies):
         a.bus.publish_chat(chat(number, body))
     await b.gets_chat(a, len(bodies))
@@ -186,7 +186,7 @@ async def test_large_frames_are_compressed_and_arrive_whole(mesh: Mesh) -> None:
 
 async def test_a_body_past_the_limit_is_refused_and_uses_no_number(mesh: Mesh) -> None:
     """Too large is an error at the sender; the next frame takes the number, and is counted."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     newest, sent = a.bus.chat_oseq, a.bus.counts.sent
     with pytest.raises(ValueError, match=f"{MAX_FRAME_BYTES + 1} bytes exceeds"):
         a.bus.publish_chat(chat(1, b"x" * (MAX_FRAME_BYTES + 1)))
@@ -209,7 +209,7 @@ async def test_hostile_frames_are_counted_by_reason_and_dropped(mesh: Mesh) -> N
         "malformed": flagged_as_compressed,
         "too_large": good + bytes(MAX_FRAME_BYTES),
     }
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     stranger = mesh.stranger()
     b.bus.follow([a.peer, *([stranger.peer] if stranger.peer else [])])
 
@@ -227,7 +227,7 @@ async def test_hostile_frames_are_counted_by_reason_and_dropped(mesh: Mesh) -> N
 
 async def test_a_burst_of_chat_does_not_delay_a_beat(mesh: Mesh) -> None:
     """A beat sent behind 2,000 chats overtakes them at a receiver that is slow to take them."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     b.sink.on_event = lambda: time.sleep(0.002)
     for number in range(2000):
         a.bus.publish_chat(chat(number))
@@ -238,7 +238,7 @@ async def test_a_burst_of_chat_does_not_delay_a_beat(mesh: Mesh) -> None:
 
 async def test_a_probe_may_go_the_way_of_chat(mesh: Mesh) -> None:
     """It reaches the one it is for, behind the chats that were published before it."""
-    sender, one, ten = await _met(mesh, 2, 1, 10)
+    sender, one, ten = await _connected_nodes(mesh, 2, 1, 10)
     one.sink.on_event = lambda: time.sleep(0.0002)
     for number in range(1000):
         sender.bus.publish_chat(chat(number))
@@ -253,7 +253,7 @@ async def test_a_probe_may_go_the_way_of_chat(mesh: Mesh) -> None:
 
 async def test_publishing_never_waits_and_early_frames_wait(mesh: Mesh) -> None:
     """Nobody reads 30,000 frames: the sender goes on, and the first are handed out at the start."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     deaf = mesh.join(3)
     deaf.bus.follow([a.peer])
     for _ in range(10):  # its links are up within a few tries, and it cannot say so
@@ -278,7 +278,7 @@ async def test_publishing_never_waits_and_early_frames_wait(mesh: Mesh) -> None:
 
 async def test_other_work_gets_its_turn_between_frames(mesh: Mesh) -> None:
     """In one round of the loop at most `DRAIN_LIMIT` frames of a class are taken."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     rounds: list[int] = [0]
     b.sink.on_event = lambda: rounds.__setitem__(-1, rounds[-1] + 1)
     for number in range(2000):
@@ -294,7 +294,7 @@ async def test_other_work_gets_its_turn_between_frames(mesh: Mesh) -> None:
 @with_keys_too
 async def test_close_sends_what_is_queued(mesh: Mesh) -> None:
     """A node publishes and closes in the same breath; everything arrives."""
-    a, b = await _met(mesh, 1, 2)
+    a, b = await _connected_nodes(mesh, 1, 2)
     for number in range(1000):
         a.bus.publish_chat(chat(number, bytes(1000)))
     a.bus.close()
@@ -305,8 +305,8 @@ async def test_close_sends_what_is_queued(mesh: Mesh) -> None:
 async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
     """Three nodes that talked, one that nobody answers, and one never started leave nothing."""
     gc.collect()  # what earlier tests left to it
-    before = _held()
-    nodes = await _met(mesh, 1, 2, 3)
+    before = _open_resources()
+    nodes = await _connected_nodes(mesh, 1, 2, 3)
     lonely = mesh.join(4).start()
     lonely.bus.follow([nodes[0].peer._replace(mesh="tcp://127.0.0.1:20001")])
     lonely.bus.publish_chat(chat(1))
@@ -316,10 +316,10 @@ async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
         node.bus.close()  # a second time is one time too many, and harmless
         assert time.monotonic() - began < 10
     # A forwarder lives on, and closes its ends a moment later.
-    wait_until(lambda: not _held() - before, "nothing is left", state=_held)
+    wait_until(lambda: not _open_resources() - before, "nothing is left", state=_open_resources)
 
 
-def _held() -> collections.Counter[str]:
+def _open_resources() -> collections.Counter[str]:
     """Count open descriptors and threads of this process, those of libraries too."""
     return collections.Counter(
         {kind: len(list(Path("/proc/self", kind).iterdir())) for kind in ("fd", "task")}

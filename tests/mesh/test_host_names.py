@@ -21,7 +21,7 @@ LookUp = Callable[[str], list[str]]
 
 
 @pytest.fixture(autouse=True)
-def _impatient(monkeypatch: pytest.MonkeyPatch) -> None:
+def _short_intervals(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(host_names, "RETRY_S", 0.3)
     monkeypatch.setattr(host_names, "REFRESH_S", 0.1)
 

@@ -8,7 +8,7 @@ import pytest
 
 from tests.mesh.buses import ANY_PORT, CLUSTER, Node, chat, running_forwarder
 from tests.support.client import until
-from zmqchat.mesh.keys import NO_KEYS, PATIENCE, Keys, ServerKeys
+from zmqchat.mesh.keys import MAX_FAILURES, NO_KEYS, Keys, ServerKeys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_frames import Codec
 
@@ -19,7 +19,7 @@ PHASES = ([OLD], [OLD, NEW], [NEW, OLD], [NEW])
 def test_the_other_key_is_tried_after_two_failures_in_turn() -> None:
     """A handshake that succeeds begins the count anew, for its own link alone."""
     server_keys = ServerKeys(Keys([OLD, NEW]))
-    failures = [server_keys.failed("a") for _ in range(3 * PATIENCE)]
+    failures = [server_keys.failed("a") for _ in range(3 * MAX_FAILURES)]
     assert failures == [False, True] * 3
     assert not server_keys.failed("a")
     server_keys.succeeded("a")

@@ -47,8 +47,8 @@ class Listener:
         self.links = Links(
             self.socket,
             self.counts,
-            touched=self.reader.schedule,
-            changed=lambda _, link: self.changes.append(link),
+            on_socket_call=self.reader.schedule,
+            on_change=lambda _, link: self.changes.append(link),
             names=self.names,
         )
         self._listening = contextlib.ExitStack()
@@ -88,13 +88,13 @@ class Listener:
         """Wait until exactly these changes were told."""
         await until("changes", lambda: self.changes == list(changes), lambda: self.changes)
 
-    def deafen(self) -> None:
+    def stop_reading(self) -> None:
         """Take neither frames nor events any more; the socket stays."""
         self._listening.close()
 
     def close(self) -> None:
         """Release everything; fail if that does not end."""
-        self.deafen()
+        self.stop_reading()
         closing = threading.Thread(target=self._context.destroy, daemon=True)
         closing.start()
         closing.join(PATIENCE_S)
@@ -223,7 +223,7 @@ async def test_a_peer_that_is_followed_no_more_is_left_in_peace(listener: Listen
         await wait_for_subscription(dead, TOPIC)
         hostile.send(HUGE)
         await until(
-            "the link to be cut", lambda: bool(listener.links._doubtful), lambda: listener.taken
+            "the link to be cut", lambda: bool(listener.links._watchdogs), lambda: listener.taken
         )
     listener.links.follow([])
     with listening(endpoints[0]) as (first, _), listening(endpoints[1]) as (second, _):
@@ -255,7 +255,7 @@ async def test_a_loss_after_the_watch_ended_stops_nothing(listener: Listener) ->
         endpoint = bind_anywhere(first)
         listener.start(endpoint)
         await wait_for_subscription(first, TOPIC)
-        listener.deafen()
+        listener.stop_reading()
     with raw_socket(zmq.XPUB) as second:
         second.bind(endpoint)
 

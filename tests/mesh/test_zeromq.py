@@ -24,7 +24,7 @@ from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_frames import TOPIC_CHAT, Codec
 
 
-async def _met(mesh: Mesh, *numbers: int) -> list[Node]:
+async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:
     nodes = [mesh.join(number).start() for number in numbers]
     await mesh.meet(*nodes)
     return nodes
@@ -40,7 +40,7 @@ def _restarted(node: Node) -> Node:
 async def test_a_node_that_restarts_on_its_port_is_heard_and_hears() -> None:
     """Topics are subscribed again at the successor: all classes, and frames for one node alone."""
     with direct() as mesh:
-        a, b = await _met(mesh, 1, 2)
+        a, b = await _connected_nodes(mesh, 1, 2)
         assert b.sink.links == [(1, True, False)]
         a = _restarted(a)
         await mesh.meet(a, b)
@@ -67,7 +67,7 @@ async def test_who_connects_is_noticed_before_it_is_known() -> None:
 async def test_a_hostile_node_costs_its_link_and_its_successor_is_heard() -> None:
     """10 MB on the chat link of a node: cut, counted, mended; others are heard all the while."""
     with direct() as mesh:
-        a, b = await _met(mesh, 1, 2)
+        a, b = await _connected_nodes(mesh, 1, 2)
         with raw_socket(zmq.XPUB) as hostile:
             endpoint = bind_anywhere(hostile)
             b.bus.follow([a.peer, Peer(3, "n3", endpoint)])
@@ -93,7 +93,7 @@ async def test_a_hostile_node_costs_its_link_and_its_successor_is_heard() -> Non
 async def test_a_huge_frame_to_the_port_of_a_node_is_cut_off() -> None:
     """A stranger that connects to a node's PUB and sends 10 MB loses its connection."""
     with direct() as mesh, raw_socket(zmq.XSUB) as stranger:
-        a, b = await _met(mesh, 1, 2)
+        a, b = await _connected_nodes(mesh, 1, 2)
         stranger.connect(a.peer.mesh)
         with watching_losses(stranger) as lost:
             stranger.send(HUGE)
@@ -114,7 +114,7 @@ def test_a_taken_endpoint_is_a_start_error_and_leaves_nothing_open() -> None:
 async def test_who_has_no_endpoint_and_the_node_itself_are_not_followed() -> None:
     """A peer that did not announce its endpoint yet is left out, without a word."""
     with direct() as mesh:
-        a, b = await _met(mesh, 1, 2)
+        a, b = await _connected_nodes(mesh, 1, 2)
         b.bus.follow([a.peer, b.peer, Peer(3, "n3", "")])
         a.bus.publish_chat(chat(1))
         await b.gets_chat(a, 1)
@@ -127,7 +127,7 @@ def test_buses_run_on_uvloop(kind: Kind) -> None:
 
     async def main() -> None:
         with kind() as mesh:
-            a, b = await _met(mesh, 1, 2)
+            a, b = await _connected_nodes(mesh, 1, 2)
             for number in range(1000):
                 a.bus.publish_chat(chat(number))
             await b.gets_chat(a, 1000)

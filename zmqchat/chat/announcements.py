@@ -26,7 +26,7 @@ class Announcements:
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, desk: str, rng: random.Random) -> None:
         self.recheck = Repeating(
-            "check for announcements", self._look, lambda: CHECK_S * rng.uniform(0.8, 1.2)
+            "check for announcements", self._send_new, lambda: CHECK_S * rng.uniform(0.8, 1.2)
         )
         self._store = store
         self._hub = hub
@@ -40,27 +40,27 @@ class Announcements:
 
     async def make(self, text: str, to: To, by: str) -> Announcement:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
-        made = await self._store.write(announcements.add, text, to, by=by)
+        announcement = await self._store.write(announcements.add, text, to, by=by)
         self.recheck.soon()
         self._bus.publish_control(Announced())
-        return made
+        return announcement
 
-    async def _look(self) -> None:
-        found = await self._store.read(announcements.unknown, self._known)
-        for announcement, to in found:
+    async def _send_new(self) -> None:
+        new = await self._store.read(announcements.unknown, self._known)
+        for announcement, to in new:
             known = [announcement.id, *self._known]
             self._known = sorted(known, reverse=True)[: announcements.REMEMBERED]
-            await self._tell(announcement, to)
+            await self._broadcast(announcement, to)
 
-    async def _tell(self, announcement: Announcement, to: To) -> None:
+    async def _broadcast(self, announcement: Announcement, to: To) -> None:
         event = announcement_frame(announcement)
 
-        def tell(user: str) -> None:
+        def push(user: str) -> None:
             for session in self._hub.of_user(user):
                 if to is To.ALL or session.agent == (to is To.AGENTS):
                     session.push(event if session.v1 else self._as_message(announcement, session))
 
-        await in_batches(self._hub.users, tell)
+        await in_batches(self._hub.users, push)
 
     def _as_message(self, announcement: Announcement, session: Session) -> bytes:
         """Encode an announcement as a message of the desk, for clients without ``zmqchat.v1``."""

@@ -26,10 +26,10 @@ from zmqchat.store.database import Store
 from zmqchat.store.records import ConversationState
 from zmqchat.tasks import Tasks
 
-MAX_KNOWN = 10_000  # remembered versions; without one, agents may get the same case again
+MAX_SENT_VERSIONS = 10_000  # remembered versions; without one, agents may get the same case again
 
 
-class _Told(msgspec.Struct):
+class _CaseData(msgspec.Struct):
     """The fields of a CASE event that are relevant to the customer."""
 
     case: Case
@@ -37,14 +37,14 @@ class _Told(msgspec.Struct):
 
 
 class _CaseEvent(msgspec.Struct):
-    data: _Told
+    data: _CaseData
 
 
 _decode = msgspec.json.Decoder(_CaseEvent).decode
 
 
 class Cases:
-    """Handles acts of agents, notes and ratings, and notifies agents of changed cases."""
+    """Handles agent actions, notes and ratings, and notifies agents of changed cases."""
 
     def __init__(self, store: Store, bus: Bus, hub: Hub, heads: HeadReader) -> None:
         self._store = store
@@ -54,7 +54,7 @@ class Cases:
         self._tasks = Tasks()
         # By customer, while a rating is being stored: the next one, and its session.
         self._ratings: dict[str, tuple[Session, Rate] | None] = {}
-        self._told: dict[str, int] = {}  # conversation -> version that agents have
+        self._sent_versions: dict[str, int] = {}  # conversation -> version that agents have
 
     async def act(
         self,
@@ -66,9 +66,9 @@ class Cases:
         seq: int | None = None,
     ) -> tuple[Case, Entry]:
         """Change a case; raise `Refused` if a colleague or the customer was faster."""
-        who = (agent.user, agent.display_name)
+        author = (agent.user, agent.display_name)
         changed = await self._store.write(
-            cases.act, conversation, act, who, to=to, seen=seen, seq=seq
+            cases.act, conversation, act, author, to=to, seen=seen, seq=seq
         )
         self.publish(conversation, *changed)
         return changed
@@ -77,8 +77,8 @@ class Cases:
         self, agent: Identity, conversation: str, msg: str, client_id: str | None
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
-        who = (agent.user, agent.display_name)
-        changed = await self._store.write(cases.note, conversation, who, msg, client_id)
+        author = (agent.user, agent.display_name)
+        changed = await self._store.write(cases.note, conversation, author, msg, client_id)
         self.publish(conversation, *changed)
         return changed
 
@@ -90,23 +90,23 @@ class Cases:
         self.on_chat(chat)
 
     def on_chat(self, chat: ChatFrame) -> None:
-        self._tell(chat.conversation, chat.seq, chat.body)
+        self._notify_agents(chat.conversation, chat.seq, chat.body)
         if any(not session.agent for session in self._hub.of_user(chat.conversation)):
-            self._tell_customer(chat)
+            self._notify_customer(chat)
 
     def compare(self, states: Iterable[ConversationState]) -> None:
-        """Send cases to agents here if the database has a newer version."""
+        """Send cases to local agents if the database has a newer version."""
         for state in states if self._hub.agents else ():
             name, case = state.conversation, state.case
-            if case.version > self._told.get(name, 0):
-                self._tell(name, case.version, encode_case(name, case, None))
+            if case.version > self._sent_versions.get(name, 0):
+                self._notify_agents(name, case.version, encode_case(name, case, None))
 
-    def _tell(self, conversation: str, version: int, body: bytes) -> None:
-        if not self._hub.agents or version <= self._told.get(conversation, 0):
+    def _notify_agents(self, conversation: str, version: int, body: bytes) -> None:
+        if not self._hub.agents or version <= self._sent_versions.get(conversation, 0):
             return
-        if len(self._told) >= MAX_KNOWN:
-            self._told.clear()
-        self._told[conversation] = version
+        if len(self._sent_versions) >= MAX_SENT_VERSIONS:
+            self._sent_versions.clear()
+        self._sent_versions[conversation] = version
         event = text_frame(body)
         for agent in list(self._hub.agents):  # one that reads too slowly is removed
             if agent.v1:
@@ -114,11 +114,11 @@ class Cases:
 
     # Ratings.
 
-    def offer(self, session: Session) -> None:
+    def offer_rating(self, session: Session) -> None:
         """Let a returning customer rate a conversation that is done, or see the rating."""
-        self._tasks.spawn(self._offer(session))
+        self._tasks.spawn(self._offer_rating(session))
 
-    async def _offer(self, session: Session) -> None:
+    async def _offer_rating(self, session: Session) -> None:
         try:
             state, _ = await self._heads.read(session.user)
             if state is None or state.case.status is not Status.DONE:
@@ -142,9 +142,9 @@ class Cases:
 
     async def _store_ratings(self, user: str) -> None:
         try:
-            while (found := self._ratings[user]) is not None:
+            while (pending := self._ratings[user]) is not None:
                 self._ratings[user] = None
-                await self._store_rating(*found)
+                await self._store_rating(*pending)
         finally:
             del self._ratings[user]
 
@@ -159,17 +159,17 @@ class Cases:
         else:
             self.publish(user, *changed)
 
-    def _tell_customer(self, chat: ChatFrame) -> None:
+    def _notify_customer(self, chat: ChatFrame) -> None:
         try:
-            told = _decode(chat.body).data
+            data = _decode(chat.body).data
         except msgspec.DecodeError:  # from a node with a newer version
             return
-        entry = told.entry
+        entry = data.entry
         if entry is None or entry.kind == NOTE:
             return
         is_rating = entry.kind in list(Rating)
         event = rate_frame(
-            may_rate=told.case.status is Status.DONE,
+            may_rate=data.case.status is Status.DONE,
             rating=entry.kind if is_rating else None,
             msg=entry.msg if is_rating else "",
         )

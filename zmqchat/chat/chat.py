@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from zmqchat.chat.announcements import Announcements
+from zmqchat.chat.availability import AgentAvailability
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.delivery import Delivery
 from zmqchat.chat.desk_presence import DeskPresence
@@ -18,9 +19,8 @@ from zmqchat.chat.resume import Resumes
 from zmqchat.chat.revocation import Revocation
 from zmqchat.chat.scheduled import Scheduled
 from zmqchat.chat.single_session import SingleSession
-from zmqchat.chat.team import Team
 from zmqchat.chat.trace import HEARD, Trace
-from zmqchat.chat.typing_status import TypingStatus
+from zmqchat.chat.typing_status import TypingRelay
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.members import Transition
 from zmqchat.config import Config
@@ -80,9 +80,9 @@ class Chat:
         self.cases = Cases(store, bus, self.hub, self.feeds.heads)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
         self.resumes = Resumes(store, self.trace)
-        self.typing = TypingStatus(self.hub, bus, cluster)
+        self.typing = TypingRelay(self.hub, bus, cluster)
         self.presence = DeskPresence(store, self.hub, cluster)
-        self.team = Team(store, self.hub, rng)
+        self.availability = self.team = AgentAvailability(store, self.hub, rng)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
         self.single_session = SingleSession(store, bus, cluster, config.sessions, secret)
         self.revocation = Revocation(
@@ -113,12 +113,12 @@ class Chat:
             Send: self.delivery.send,
             MarkRead: self.delivery.mark_read,
             Typing: self.typing.on_typing,
-            Resume: self.resumes.ask,
-            ResumeHeads: self.resumes.ask,
+            Resume: self.resumes.request,
+            ResumeHeads: self.resumes.request,
             Rate: self.cases.rate,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
-        cluster.listen(self.presence.on_change, self.team.on_agents, self._on_member_event)
+        cluster.listen(self.presence.on_change, self.availability.on_agents, self._on_member_event)
 
     @property
     def repeating(self) -> tuple[Repeating, ...]:
@@ -126,7 +126,7 @@ class Chat:
             self.recovery,
             self.single_session,
             self.revocation,
-            self.team,
+            self.availability,
             self.scheduled,
             self.announcements,
         )
@@ -160,9 +160,9 @@ class Chat:
         if session.agent:
             await self.presence.send_current(session)
             if session.v1:
-                self.team.greet(session)
+                self.availability.greet(session)
         elif session.v1 and self.feeds.has_messages(session.user):
-            self.cases.offer(session)
+            self.cases.offer_rating(session)
 
     def on_event(self, session: Session, event: ClientEvent) -> None:
         """Handle an event from a client, or raise `Refused`."""
@@ -184,7 +184,7 @@ class Chat:
         for part in (self.single_session, self.revocation, self.resumes, self.feeds):
             await part.stop()
         await self.presence.stop()
-        await self.team.stop()
+        await self.availability.stop()
         await self.cases.stop()
 
     # From the bus.
@@ -199,7 +199,7 @@ class Chat:
             return
         if chat.kind is _MESSAGE:
             seq = chat.seq
-            self.trace.note((self._now(), HEARD, chat.conversation, seq, seq, header.node))
+            self.trace.record((self._now(), HEARD, chat.conversation, seq, seq, header.node))
         self.delivery.on_chat(chat)
 
     def on_control(self, header: Header, control: Control) -> None:

@@ -36,7 +36,7 @@ LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.
 class Delivery:
     """Stores messages and read marks, and delivers those of all nodes to local sessions.
 
-    ``on_refusal`` has callbacks for errors of the store that show an outdated state of this node.
+    ``on_refusal`` has callbacks for store errors which show that this node's state is outdated.
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class Delivery:
     ) -> None:
         self.seconds = Histogram(
             "zmqchat_delivery_seconds",
-            "From taking a message to handing it to the sessions here; of many every 16th message",
+            "Time from receiving a message to pushing it to local sessions; 1 in 16 under load",
             buckets=LATENCY_BUCKETS,
             registry=None,
         )
@@ -60,7 +60,7 @@ class Delivery:
         self._hub = hub
         self._feeds = feeds
         self._cases = cases
-        self._note = trace.note
+        self._trace = trace.record
         self._on_refusal = on_refusal
         self._now = asyncio.get_running_loop().time
         self._unobserved = 0
@@ -71,7 +71,7 @@ class Delivery:
 
         If the store rejects it later, the session gets an ERROR event.
         """
-        draft = draft_of(send, session.identity, session.login_epoch)
+        draft = make_draft(send, session.identity, session.login_epoch)
 
         def done(outcome: Outcome) -> None:
             if isinstance(outcome, Refused):
@@ -86,16 +86,16 @@ class Delivery:
 
         After `StoreUnavailable` it may still be stored; retries do not store it twice.
         """
-        answer: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
+        result: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
 
         def done(outcome: Outcome) -> None:
-            if not answer.done():
-                answer.set_result(outcome)
+            if not result.done():
+                result.set_result(outcome)
 
         self._append(draft, done)
         try:
             async with asyncio.timeout(WRITE_PATIENCE_S):
-                outcome = await answer
+                outcome = await result
         except TimeoutError:
             raise StoreUnavailable("timeout while storing a message") from None
         if isinstance(outcome, Refused):
@@ -103,7 +103,7 @@ class Delivery:
         return outcome
 
     def _append(self, draft: Draft, done: Callable[[Outcome], None]) -> None:
-        if not self._store.append(draft, functools.partial(self._stored, done, self._now())):
+        if not self._store.append(draft, functools.partial(self._on_stored, done, self._now())):
             raise _busy(draft.client_id)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
@@ -132,7 +132,9 @@ class Delivery:
             return
         self._feeds.on_message(chat, event)
 
-    def _stored(self, done: Callable[[Outcome], None], taken_at: float, outcome: Outcome) -> None:
+    def _on_stored(
+        self, done: Callable[[Outcome], None], received_at: float, outcome: Outcome
+    ) -> None:
         if isinstance(outcome, Refused):
             done(outcome)
             if (on_refusal := self._on_refusal.get(outcome.code)) is not None:
@@ -148,24 +150,24 @@ class Delivery:
             republished=outcome.duplicate,
         )
         step, seq = REPEATED if outcome.duplicate else STORED, message.seq
-        self._note((self._now(), step, message.conversation, seq, seq, taken_at))
+        self._trace((self._now(), step, message.conversation, seq, seq, received_at))
         self._bus.publish_chat(chat)
         self.on_chat(chat)
         if outcome.case is not None:
             self._cases.publish(message.conversation, outcome.case)
         done(outcome)
-        self._observe(taken_at)
+        self._observe(received_at)
 
-    def _observe(self, taken_at: float) -> None:
+    def _observe(self, received_at: float) -> None:
         now = self._now()
         self._unobserved += 1
         if self._unobserved >= OBSERVE_EVERY or now - self._observed_at > OBSERVE_AFTER_S:
             self._unobserved = 0
             self._observed_at = now
-            self.seconds.observe(now - taken_at)
+            self.seconds.observe(now - received_at)
 
 
-def draft_of(send: Send, identity: Identity, login_epoch: int | None = None) -> Draft:
+def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -> Draft:
     """Create the draft of a message; raise `Refused` if the sender is not allowed to send it."""
     conversation = check_may_write(send, identity)
     agent = identity.role.is_agent

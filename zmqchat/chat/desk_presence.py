@@ -23,7 +23,7 @@ from zmqchat.tasks import Tasks
 log = logging.getLogger(__name__)
 
 LIST_LIMIT = 1000  # names in the lists for clients without zmqchat.v1
-NAMES_WITHIN_S = 0.5  # then changes are sent without display names, which lists have, too
+NAMES_TIMEOUT_S = 0.5  # then changes are sent without display names; the lists include them
 
 
 class DeskPresence:
@@ -61,11 +61,11 @@ class DeskPresence:
             await self._send_lists(others, key)
 
     async def send_current(self, session: Session) -> None:
-        """Send a new session the list, or to v1, which reads the list over REST, its version."""
+        """Send a new session the list; v1 clients load it over REST and get only its version."""
         online = self._cluster.online
         if session.v1:
-            nothing = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)
-            session.push(presence_change_frame(nothing))
+            no_change = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)
+            session.push(presence_change_frame(no_change))
         else:
             await self._send_lists([session], Key.OPEN)
 
@@ -73,7 +73,7 @@ class DeskPresence:
         if not users:
             return {}
         try:
-            async with asyncio.timeout(NAMES_WITHIN_S):
+            async with asyncio.timeout(NAMES_TIMEOUT_S):
                 return await self._store.read(accounts.display_names, users)
         except (StoreUnavailable, TimeoutError) as error:
             log.warning("cannot read display names: %s", error or "timeout")
@@ -81,13 +81,13 @@ class DeskPresence:
 
     async def _send_lists(self, sessions: Sequence[Session], key: Key) -> None:
         try:
-            written = await self._store.read(conversations.customers, LIST_LIMIT)
+            customers = await self._store.read(conversations.customers, LIST_LIMIT)
         except StoreUnavailable as error:
             log.warning("cannot read the list of customers: %s", error)
-            written = []
+            customers = []
         online = self._cluster.online.users
         newest = list(online)[-LIST_LIMIT:][::-1]
-        _push(sessions, presence_lists_frame(key, newest, written, len(online)))
+        _push(sessions, presence_lists_frame(key, newest, customers, len(online)))
 
 
 def _push(sessions: Sequence[Session], frame: bytes) -> None:

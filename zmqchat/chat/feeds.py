@@ -39,10 +39,10 @@ class Feeds:
         self, store: Store, hub: Hub, cluster: Cluster, trace: Trace, rng: random.Random
     ) -> None:
         self.found = 0  # missed messages that were read from the store
-        self.on_found: Callable[[], None] = lambda: None
+        self.on_recovered: Callable[[], None] = lambda: None
         self._store = store
         self._hub = hub
-        self._note = trace.note
+        self._trace = trace.record
         self._now = asyncio.get_running_loop().time
         self._erased: set[str] = set()  # hashes of names
         self._buffers: ReorderBuffers[bytes] = ReorderBuffers()
@@ -54,7 +54,7 @@ class Feeds:
         self._tasks = Tasks()
         self.heads = HeadReader(store)
         self._starts: dict[str, asyncio.Task[None]] = {}  # lookups of where a feed starts
-        self._lowest_heard: dict[str, int] = {}  # the lowest new seq received during the lookup
+        self._lowest_received: dict[str, int] = {}  # the lowest new seq received during the lookup
 
     @property
     def gap_reads(self) -> int:
@@ -87,7 +87,7 @@ class Feeds:
         if session.agent:
             return
         try:
-            await with_open_timeout(self._let_in(session, check))
+            await with_open_timeout(self._admit(session, check))
         except BaseException:
             self.close(session)
             raise
@@ -97,27 +97,27 @@ class Feeds:
         _, access = await with_open_timeout(read_with_retry(lambda: self.heads.read(customer)))
         return access
 
-    async def _let_in(self, session: Session, check: Callable[[Session, Access], None]) -> None:
+    async def _admit(self, session: Session, check: Callable[[Session, Access], None]) -> None:
         user = session.user
-        begins = None if self._buffers.has_started(user) else self._follow(user)
+        starting = None if self._buffers.has_started(user) else self._follow(user)
         _, access = await read_with_retry(lambda: self.heads.read(user))
         check(session, access)
-        if begins is not None:
-            await asyncio.shield(begins)
+        if starting is not None:
+            await asyncio.shield(starting)
 
     def close(self, session: Session) -> None:
         self._hub.remove(session)
         if not session.agent:
-            self._end(session.user)
+            self._drop_if_unfollowed(session.user)
         elif not self._hub.agents:
             for conversation in self._buffers.conversations():
-                self._end(conversation)
+                self._drop_if_unfollowed(conversation)
 
     def has_messages(self, conversation: str) -> bool:
         """Whether a followed conversation has any messages."""
         return self._buffers.next_seq(conversation) > 1
 
-    def _end(self, conversation: str) -> None:
+    def _drop_if_unfollowed(self, conversation: str) -> None:
         if not self._hub.follows(conversation):
             self._buffers.forget(conversation)
 
@@ -145,13 +145,13 @@ class Feeds:
     def on_message(self, chat: ChatFrame, event: bytes) -> None:
         """Deliver a message, encoded as ``event``, in order; its conversation must be followed."""
         buffers, conversation = self._buffers, chat.conversation
-        if not buffers.has_started(conversation) and not self._begin_at(chat):
+        if not buffers.has_started(conversation) and not self._start_at(chat):
             return
         ready = buffers.offer(conversation, chat.seq, event, self._now())
         if ready:
             self._deliver(conversation, chat.seq, chat.seq + len(ready) - 1, ready)
         if len(ready) != 1:
-            self._arm()
+            self._arm_timer()
 
     def compare(self, states: Iterable[ConversationState]) -> None:
         """Compare feeds with the heads in the store, and read messages that do not arrive."""
@@ -164,19 +164,19 @@ class Feeds:
                     continue  # for agents it begins with its next message
                 self._follow(conversation)
             self._buffers.on_head(conversation, state.last_seq, self._now())
-        self._arm()
+        self._arm_timer()
 
     def _deliver(self, conversation: str, first: int, last: int, events: Sequence[bytes]) -> None:
         """Deliver the available messages from ``first`` to ``last``."""
         if events:
             sessions = self._hub.numbers(conversation)
-            self._note((self._now(), DELIVERED, conversation, first, last, sessions))
+            self._trace((self._now(), DELIVERED, conversation, first, last, sessions))
         for event in events:
             self._hub.deliver(conversation, event)
 
     # Start of a feed.
 
-    def _begin_at(self, chat: ChatFrame) -> bool:
+    def _start_at(self, chat: ChatFrame) -> bool:
         """Start a feed with a message; return False if the message must be ignored.
 
         A republished message may be old, so it does not determine the start of the feed.
@@ -190,8 +190,8 @@ class Feeds:
                 return True
         self._follow(conversation)
         if not chat.republished:
-            lowest = self._lowest_heard.get(conversation, chat.seq)
-            self._lowest_heard[conversation] = min(lowest, chat.seq)
+            lowest = self._lowest_received.get(conversation, chat.seq)
+            self._lowest_received[conversation] = min(lowest, chat.seq)
         return True
 
     def _follow(self, conversation: str) -> asyncio.Task[None]:
@@ -209,7 +209,7 @@ class Feeds:
             head = await read_with_retry(lambda: self._head(conversation, before_ms))
         finally:
             del self._starts[conversation]
-            lowest = self._lowest_heard.pop(conversation, None)
+            lowest = self._lowest_received.pop(conversation, None)
         if conversation not in self._buffers:
             return
         if before_ms is not None and lowest is not None:
@@ -217,7 +217,7 @@ class Feeds:
             head = min(head, lowest - 1)
         ready = self._buffers.start(conversation, head, self._now())
         self._deliver(conversation, head + 1, head + len(ready), ready)
-        self._arm()
+        self._arm_timer()
 
     async def _head(self, conversation: str, before_ms: int | None) -> int:
         state, _ = await self.heads.read(conversation)
@@ -229,7 +229,7 @@ class Feeds:
 
     # Gaps.
 
-    def _arm(self) -> None:
+    def _arm_timer(self) -> None:
         if self._timer is not None:
             # A new gap is due one window from now; usually the timer is earlier.
             if self._timer_due <= self._now() + REORDER_WINDOW_S:
@@ -244,7 +244,7 @@ class Feeds:
         self._timer = None
         for gap in self._buffers.gaps(self._now()):
             self._tasks.spawn(self._fill_gap(gap))
-        self._arm()
+        self._arm_timer()
 
     async def _fill_gap(self, gap: Gap) -> None:
         try:
@@ -256,8 +256,10 @@ class Feeds:
             ready = self._buffers.fill(gap, events.items(), self._now(), head=head, last=last)
             if events:
                 self.found += len(events)
-                self.on_found()
-                self._note((self._now(), Step.READ, gap.conversation, min(events), max(events), ()))
+                self.on_recovered()
+                self._trace(
+                    (self._now(), Step.READ, gap.conversation, min(events), max(events), ())
+                )
             last = self._buffers.next_seq(gap.conversation) - 1
             self._deliver(gap.conversation, gap.first, last, ready)
-        self._arm()
+        self._arm_timer()

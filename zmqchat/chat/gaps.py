@@ -6,7 +6,7 @@ import asyncio
 import random
 from typing import NamedTuple
 
-from zmqchat.chat.hub import page_of
+from zmqchat.chat.hub import encode_page
 from zmqchat.chat.reorder import Gap
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.store import conversations
@@ -49,7 +49,7 @@ class GapReader:
             messages = await self._store.read(
                 conversations.between, gap.conversation, gap.first, min(gap.last, head)
             )
-        page = page_of(messages)
+        page = encode_page(messages)
         seqs = [message.seq for message in messages[: len(page)]]
         return GapPage(
             events=dict(zip(seqs, page, strict=True)),

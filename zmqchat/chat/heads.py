@@ -36,13 +36,13 @@ class HeadReader:
 
     def __init__(self, store: Store) -> None:
         self._store = store
-        self._wanted: set[str] = set()  # by the next read
+        self._requested: set[str] = set()  # by the next read
         self._next: asyncio.Task[_Batch] | None = None
         self._reading: asyncio.Task[_Batch] | None = None
 
     async def read(self, conversation: str) -> tuple[ConversationState | None, Access]:
         """Return a conversation's state, None without one; raise `StoreUnavailable`."""
-        self._wanted.add(conversation)
+        self._requested.add(conversation)
         if self._next is None:
             self._next = asyncio.create_task(self._read_after(self._reading))
             self._next.add_done_callback(retrieve_exception)  # all callers may have been cancelled
@@ -52,14 +52,14 @@ class HeadReader:
     async def _read_after(self, earlier: asyncio.Task[_Batch] | None) -> _Batch:
         if earlier is not None and not earlier.done():
             await asyncio.wait([earlier])
-        wanted, self._wanted = self._wanted, set()
+        names, self._requested = self._requested, set()
         self._reading, self._next = self._next, None
-        hashes = {self._store.name_hash(name): name for name in wanted}
+        hashes = {self._store.name_hash(name): name for name in names}
 
         def read(database: Database) -> _Batch:
-            states = conversations.states(database, wanted)
-            found = {state.conversation: state for state in states}
-            return found, accounts.customer_access(database, hashes)
+            states = conversations.states(database, names)
+            by_name = {state.conversation: state for state in states}
+            return by_name, accounts.customer_access(database, hashes)
 
         return await self._store.read(read)
 

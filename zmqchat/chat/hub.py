@@ -23,7 +23,7 @@ MAX_OUTBOX_EVENTS = 1000
 PAGE_EVENTS = MAX_OUTBOX_EVENTS // 4
 
 
-def page_of(messages: Sequence[Message]) -> list[bytes]:
+def encode_page(messages: Sequence[Message]) -> list[bytes]:
     """Encode the first messages, as many as fit in a page but at least one."""
     page: list[bytes] = []
     size = 0
@@ -105,7 +105,7 @@ class Session:
     agent: bool = dataclasses.field(init=False)
     outbox: Outbox = dataclasses.field(default_factory=Outbox)
     login_epoch: int | None = None  # only if the user may have just one session
-    since_ms: int = 0  # since 1970
+    since_ms: int = 0  # Unix time
     writing: int = 0  # bytes being written, besides the outbox
     # Conversations whose missed messages are being sent -> whether a live one arrived since.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)
@@ -155,23 +155,23 @@ class Hub:
         return {*self._customers, *(session.user for session in self._agents)}
 
     def of_user(self, user: str) -> list[Session]:
-        at_desk = [session for session in self._agents if session.user == user]
-        return [*at_desk, *self._customers.get(user, ())]
+        as_agent = [session for session in self._agents if session.user == user]
+        return [*as_agent, *self._customers.get(user, ())]
 
     @property
     def sessions(self) -> list[Session]:
         return [*self._agents, *itertools.chain(*self._customers.values())]
 
-    def of_sign_ins(self, sign_ins: Collection[str]) -> list[Session]:
+    def sessions_by_sign_in(self, sign_ins: Collection[str]) -> list[Session]:
         return [session for session in self.sessions if session.identity.sign_in in sign_ins]
 
     def add(self, session: Session) -> None:
-        self._place(session).append(session)
+        self._list_for(session).append(session)
         self._count += 1
         self._numbers.pop("" if session.agent else session.user, None)
 
     def remove(self, session: Session) -> None:
-        self._place(session).remove(session)
+        self._list_for(session).remove(session)
         self._count -= 1
         if not session.agent and not self._customers[session.user]:
             del self._customers[session.user]
@@ -182,14 +182,14 @@ class Hub:
 
     def numbers(self, conversation: str) -> tuple[tuple[int, ...], tuple[int, ...]]:
         """Return the session numbers of the agents, and of the customer."""
-        known = self._numbers  # a cache, cleared when sessions change
-        agents = known.get("")
+        cache = self._numbers  # a cache, cleared when sessions change
+        agents = cache.get("")
         if agents is None:
-            agents = known[""] = tuple(session.number for session in self._agents)
-        customers = known.get(conversation, ())
+            agents = cache[""] = tuple(session.number for session in self._agents)
+        customers = cache.get(conversation, ())
         if not customers and conversation in self._customers:
             sessions = self._customers[conversation]
-            customers = known[conversation] = tuple(session.number for session in sessions)
+            customers = cache[conversation] = tuple(session.number for session in sessions)
         return agents, customers
 
     def deliver(self, conversation: str, event: bytes) -> None:
@@ -217,7 +217,7 @@ class Hub:
         *,
         by: Session | None = None,
     ) -> None:
-        """Push a short-lived event to ``zmqchat.v1`` clients, except to the session it is ``by``.
+        """Push a short-lived event to ``zmqchat.v1`` clients, except to its sender ``by``.
 
         Slow clients do not get it, to leave room for messages.
         """
@@ -231,7 +231,7 @@ class Hub:
         customers = () if audience is Audience.DESK else self._customers.get(conversation, ())
         return [*agents, *customers]
 
-    def _place(self, session: Session) -> list[Session]:
+    def _list_for(self, session: Session) -> list[Session]:
         if session.agent:
             return self._agents
         return self._customers.setdefault(session.user, [])

@@ -43,14 +43,14 @@ def check_may_write(send: Send, identity: Identity) -> str:
     if sender != identity.speaks_as and sender != identity.user:
         raise Refused(
             ErrorCode.FORBIDDEN,
-            f"sender must be {identity.speaks_as!r}, got {_shown(sender)}",
+            f"sender must be {identity.speaks_as!r}, got {_quote(sender)}",
             send.client_id,
         )
     if not identity.role.is_agent:
         if receiver != identity.desk:
             raise Refused(
                 ErrorCode.FORBIDDEN,
-                f"customers can only write to {identity.desk!r}, got {_shown(receiver)}",
+                f"customers can only write to {identity.desk!r}, got {_quote(receiver)}",
                 send.client_id,
             )
         return identity.user
@@ -59,7 +59,7 @@ def check_may_write(send: Send, identity: Identity) -> str:
     return check_name(receiver, "receiver")
 
 
-def _shown(name: str) -> str:
+def _quote(name: str) -> str:
     """Quote an unchecked name, which may be of any length."""
     return repr(name[:MAX_NAME_CHARS])
 

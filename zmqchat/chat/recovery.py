@@ -31,7 +31,7 @@ from zmqchat.tasks import Repeating
 
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
-ROWS_AT_ONCE = 1000
+BATCH_ROWS = 1000
 STATES_PER_RECHECK = 500  # followed conversations checked in rotation, whatever their timestamps
 
 # Frames may arrive out of order, with two forwarders or relative to beats: one counts as missed
@@ -59,7 +59,7 @@ class FrameTracker:
     def on_frame(self, node: int, incarnation: int, oseq: int, now: float) -> None:
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
-            self._begin(node, incarnation, oseq, now)
+            self._add_origin(node, incarnation, oseq, now)
         elif oseq == origin.next:
             origin.next += 1
             if origin.due != math.inf:
@@ -72,7 +72,7 @@ class FrameTracker:
         """Record the number of a node's newest frame."""
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
-            self._begin(node, incarnation, oseq, now)
+            self._add_origin(node, incarnation, oseq, now)
         elif oseq >= origin.next and oseq > origin.highest:
             self._open_gap(origin, oseq, now)
 
@@ -96,7 +96,7 @@ class FrameTracker:
             self.next_due = min(self.next_due, origin.due)
         return found
 
-    def _begin(self, node: int, incarnation: int, oseq: int, now: float) -> None:
+    def _add_origin(self, node: int, incarnation: int, oseq: int, now: float) -> None:
         known = self._origins.get(node)
         if known is not None and known.incarnation > incarnation:
             return
@@ -127,7 +127,7 @@ class Recovery:
     ) -> None:
         self.tracker = FrameTracker()
         self.rechecks = 0
-        self.recheck = Repeating("check for missed messages", self._recheck, self._pause_s)
+        self.recheck = Repeating("check for missed messages", self._recheck, self._interval_s)
         self._store = store
         self._feeds = feeds
         self._cases = cases
@@ -135,23 +135,23 @@ class Recovery:
         self._rng = rng
         self._now = asyncio.get_running_loop().time
         self._checked_ms: int | None = None  # by the store's clock: all earlier changes are known
-        self._turn = 0  # position in the rotation through the followed conversations
+        self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
-        self._again: asyncio.TimerHandle | None = None
-        feeds.on_found = self._found
+        self._follow_up: asyncio.TimerHandle | None = None
+        feeds.on_recovered = self._on_recovered
 
     def on_frame(self, node: int, incarnation: int, oseq: int) -> None:
         self.tracker.on_frame(node, incarnation, oseq, self._now())
-        self._arm()
+        self._arm_timer()
 
     def on_beat(self, node: int, incarnation: int, oseq: int) -> None:
         self.tracker.on_beat(node, incarnation, oseq, self._now())
-        self._arm()
+        self._arm_timer()
 
     def forget(self, node: int) -> None:
         self.tracker.forget(node)
 
-    def _arm(self) -> None:
+    def _arm_timer(self) -> None:
         if self._timer is None and self.tracker.next_due != math.inf:
             self._timer = asyncio.get_running_loop().call_at(self.tracker.next_due, self._check)
 
@@ -159,20 +159,20 @@ class Recovery:
         self._timer = None
         if self.tracker.missed(self._now()):
             self.recheck.soon()
-        self._arm()
+        self._arm_timer()
 
     # Rechecks.
 
-    def _pause_s(self) -> float:
+    def _interval_s(self) -> float:
         if self._cluster.partitioned:
             return QUICK_RECHECK_S
         return RECHECK_S * self._rng.uniform(0.8, 1.2)
 
-    def _found(self) -> None:
+    def _on_recovered(self) -> None:
         """Recheck again soon, since more frames may be lost."""
-        if self._again is None or self._again.when() <= self._now():
+        if self._follow_up is None or self._follow_up.when() <= self._now():
             loop = asyncio.get_running_loop()
-            self._again = loop.call_later(QUICK_RECHECK_S, self.recheck.soon)
+            self._follow_up = loop.call_later(QUICK_RECHECK_S, self.recheck.soon)
 
     async def _recheck(self) -> None:
         if self._feeds.idle:
@@ -182,27 +182,27 @@ class Recovery:
         now_ms = await self._store.time_ms()
         known_ms = self._checked_ms or self._feeds.wanted_since_ms(now_ms)
         await self._recheck_since(min(now_ms, known_ms) - LOOK_BACK_MS)
-        await self._recheck_in_turn()
+        await self._recheck_next_batch()
         self._checked_ms = now_ms
 
     async def _recheck_since(self, since_ms: int) -> None:
-        limit = ROWS_AT_ONCE
+        limit = BATCH_ROWS
         while True:
             states = await self._store.read(conversations.changed, since_ms, limit)
             self._compare(states)
             if len(states) < limit:
                 return
             if states[-1].updated_at_ms == since_ms:
-                limit *= 2  # all of one millisecond
+                limit *= 2  # all rows have the same timestamp
             since_ms = states[-1].updated_at_ms
 
-    async def _recheck_in_turn(self) -> None:
+    async def _recheck_next_batch(self) -> None:
         followed = self._feeds.conversations()
-        if self._turn >= len(followed):
-            self._turn = 0
-        some = followed[self._turn : self._turn + STATES_PER_RECHECK]
-        self._turn += STATES_PER_RECHECK
-        self._compare(await self._store.read(conversations.states, some))
+        if self._cursor >= len(followed):
+            self._cursor = 0
+        batch = followed[self._cursor : self._cursor + STATES_PER_RECHECK]
+        self._cursor += STATES_PER_RECHECK
+        self._compare(await self._store.read(conversations.states, batch))
 
     def _compare(self, states: Sequence[ConversationState]) -> None:
         self._feeds.compare(states)

@@ -35,7 +35,7 @@ class _Track(Generic[T]):
     held: dict[int, T] = dataclasses.field(default_factory=dict)
     highest: int = 0  # the highest known seq, held or not
     reading: Gap | None = None
-    told: int = 0  # `highest` when the last read began
+    highest_at_read: int = 0  # `highest` when the last read began
 
 
 class ReorderBuffers(Generic[T]):
@@ -45,7 +45,7 @@ class ReorderBuffers(Generic[T]):
         self._window_s = window_s
         self._hold_limit = hold_limit
         self._tracks: dict[str, _Track[T]] = {}
-        self._due: dict[str, float] = {}  # when a conversation's gap is to be read
+        self._due: dict[str, float] = {}  # when a conversation's gap must be read
 
     def __contains__(self, conversation: str) -> bool:
         return conversation in self._tracks
@@ -124,7 +124,7 @@ class ReorderBuffers(Generic[T]):
             if due <= now and not track.reading:
                 last = min(self._end_of_gap(track), track.next + READ_LIMIT - 1)
                 track.reading = Gap(conversation, track.next, last)
-                track.told = track.highest
+                track.highest_at_read = track.highest
                 found.append(track.reading)
         return found
 
@@ -149,9 +149,9 @@ class ReorderBuffers(Generic[T]):
         track.reading = None
         self._due.pop(gap.conversation, None)
         if head is not None:
-            if track.highest <= track.told:
+            if track.highest <= track.highest_at_read:
                 track.highest = min(track.highest, head)
-            for seq in [seq for seq in track.held if head < seq <= track.told]:
+            for seq in [seq for seq in track.held if head < seq <= track.highest_at_read]:
                 del track.held[seq]
         last = min(seq for seq in (gap.last, head, last) if seq is not None)
         ready = [item for seq, item in sorted(found, key=itemgetter(0)) if seq >= track.next]

@@ -10,7 +10,7 @@ import asyncio
 import collections
 import logging
 
-from zmqchat.chat.hub import PAGE_EVENTS, Outbox, Session, page_of
+from zmqchat.chat.hub import PAGE_EVENTS, Outbox, Session, encode_page
 from zmqchat.chat.permissions import check_is_agent, check_may_read
 from zmqchat.chat.trace import Step, Trace
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
@@ -27,7 +27,7 @@ log = logging.getLogger(__name__)
 MAX_MISSED = 500  # messages; a client that missed more loads the history instead
 MAX_HEADS = 1000
 MAX_QUEUED = 100  # resumes of one session
-READS_AT_ONCE = 2  # of the database threads that all requests share
+MAX_CONCURRENT_READS = 2  # of the database threads that all requests share
 BYTES_PER_S = 32 * 1024 * 1024  # per read: encoding more would block the event loop
 FIRST_READ = 16  # messages; later as many as fit in a page
 
@@ -40,22 +40,22 @@ class Resumes:
     def __init__(self, store: Store, trace: Trace) -> None:
         self.answers: collections.Counter[str] = collections.Counter()  # complete and incomplete
         self._store = store
-        self._note = trace.note
+        self._trace = trace.record
         self._now = asyncio.get_running_loop().time
         self._queues: dict[Session, dict[str, int]] = {}  # conversation -> seq, or time for heads
         self._workers: dict[Session, asyncio.Task[None]] = {}
-        self._reads = asyncio.Semaphore(READS_AT_ONCE)
+        self._reads = asyncio.Semaphore(MAX_CONCURRENT_READS)
         self._tasks = Tasks()
 
-    def ask(self, session: Session, wish: Resume | ResumeHeads) -> None:
+    def request(self, session: Session, event: Resume | ResumeHeads) -> None:
         """Queue a resume, or raise `Refused`; a queued one for the same conversation is merged."""
-        name, since = self._checked(session, wish)
+        name, since = self._authorize(session, event)
         queue = self._queues.setdefault(session, {})
         if name not in queue and len(queue) >= MAX_QUEUED:
             raise Refused(ErrorCode.BUSY, f"{MAX_QUEUED} resume requests are pending")
         queue[name] = min(queue.get(name, since), since)
         if session not in self._workers:
-            self._workers[session] = self._tasks.spawn(self._work(session, queue))
+            self._workers[session] = self._tasks.spawn(self._process_queue(session, queue))
 
     def close(self, session: Session) -> None:
         self._queues.pop(session, None)
@@ -66,14 +66,14 @@ class Resumes:
         """Cancel all resumes; the clients ask the next node."""
         await self._tasks.cancel()
 
-    def _checked(self, session: Session, wish: Resume | ResumeHeads) -> tuple[str, int]:
-        if isinstance(wish, ResumeHeads):
+    def _authorize(self, session: Session, event: Resume | ResumeHeads) -> tuple[str, int]:
+        if isinstance(event, ResumeHeads):
             check_is_agent(session.identity)
-            return _HEADS, wish.since
-        check_may_read(wish.conversation, session.identity)
-        return wish.conversation, wish.after
+            return _HEADS, event.since
+        check_may_read(event.conversation, session.identity)
+        return event.conversation, event.after
 
-    async def _work(self, session: Session, queue: dict[str, int]) -> None:
+    async def _process_queue(self, session: Session, queue: dict[str, int]) -> None:
         try:
             while queue:
                 name = next(iter(queue))
@@ -98,8 +98,8 @@ class Resumes:
         finally:
             del session.resuming[conversation]  # the next live message is pushed again
             if (up_to := catch_up.up_to) > after:
-                who = ((session.number,),)
-                self._note((self._now(), Step.RESUMED, conversation, after + 1, up_to, who))
+                sessions = ((session.number,),)
+                self._trace((self._now(), Step.RESUMED, conversation, after + 1, up_to, sessions))
         answer = resumed_frame(conversation, catch_up.up_to, complete=complete)
         self._answer(session, answer, complete=complete)
 
@@ -112,14 +112,14 @@ class Resumes:
             async with self._reads:
                 now_ms = await self._store.time_ms()  # first, so that nothing is left out next time
                 earliest_ms = max(0, since_ms - LOOK_BACK_MS)
-                found = await self._store.read(conversations.changed, earliest_ms, MAX_HEADS + 1)
+                states = await self._store.read(conversations.changed, earliest_ms, MAX_HEADS + 1)
                 erased = await self._store.read(erased_names.erased_since, earliest_ms)
         except StoreUnavailable as error:
             log.warning("cannot read changed conversations for %s: %s", session.user, error)
         else:
             # An erased conversation has no head, so the client must reload everything.
-            time_ms, complete = now_ms, len(found) <= MAX_HEADS and not erased
-            heads = [_head_of(state) for state in found] if complete else []
+            time_ms, complete = now_ms, len(states) <= MAX_HEADS and not erased
+            heads = [_make_head(state) for state in states] if complete else []
         answer = resumed_heads_frame(heads, time_ms, complete=complete)
         await room_in(session.outbox)
         self._answer(session, answer, complete=complete)
@@ -172,7 +172,7 @@ class CatchUp:
             messages = await self._store.read(
                 conversations.between, self._conversation, first, last
             )
-            page = page_of(messages)
+            page = encode_page(messages)
             if (size := sum(map(len, page))) * 4 > PAGE_BYTES:
                 await asyncio.sleep(size / BYTES_PER_S)
         if len(page) < len(messages):
@@ -195,7 +195,7 @@ async def room_in(outbox: Outbox) -> None:
         await taken.wait()
 
 
-def _head_of(state: ConversationState) -> Head:
+def _make_head(state: ConversationState) -> Head:
     return Head(
         conversation=state.conversation,
         seq=state.last_seq,

@@ -32,7 +32,7 @@ log = logging.getLogger(__name__)
 
 ACCOUNT_RECHECK_S = 5.0
 LOOK_BACK_MS = 2 * TICKET_S * 1000
-NAMES_AT_ONCE = 1000  # hashed in one event-loop iteration
+HASH_BATCH_SIZE = 1000  # hashed in one event-loop iteration
 
 
 class Revocation:
@@ -59,7 +59,7 @@ class Revocation:
         self._feeds = feeds
         self._node = node
         self._check_passwords = check_passwords
-        self._asked_ms: int | None = None  # by the store's clock: all earlier changes are known
+        self._checked_ms: int | None = None  # by the store's clock: all earlier changes are known
         self._erased: set[str] = set()  # hashes of names that agents were notified of
         self._tasks = Tasks()
 
@@ -68,19 +68,19 @@ class Revocation:
 
     async def _recheck(self) -> None:
         if not len(self._hub):
-            self._asked_ms = None  # accounts are checked when sessions open
+            self._checked_ms = None  # accounts are checked when sessions open
             return
         self.rechecks += 1
         now_ms = await self._store.time_ms()
-        since_ms = min(now_ms, self._asked_ms or now_ms) - LOOK_BACK_MS
+        since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
         changed = await self._store.read(accounts.changed_since, since_ms)
         erased = await self._store.read(erased_names.erased_since, since_ms)
         signed_out = await self._store.read(accounts.signed_out_since, since_ms)
         for account in changed:
             self._check_account(account)
         self._end_sign_ins(signed_out)
-        await self._on_erased({one.name_hash for one in erased})
-        self._asked_ms = now_ms
+        await self._on_erased({row.name_hash for row in erased})
+        self._checked_ms = now_ms
 
     # Accounts and sign-ins.
 
@@ -97,36 +97,37 @@ class Revocation:
             session.identity = identity._replace(display_name=access.display_name)
 
     def _check_account(self, account: Account) -> None:
-        here = self._hub.of_user(account.name)
+        sessions = self._hub.of_user(account.name)
         if account.disabled:
-            self._end(account.name, here, CloseCode.BANNED, ErrorCode.DISABLED.text)
+            self._end(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
         elif self._check_passwords:
-            old = [one for one in here if one.identity.password_version < account.password_version]
+            version = account.password_version
+            old = [session for session in sessions if session.identity.password_version < version]
             is_customer = account.role is Role.CUSTOMER
             code = CloseCode.UNKNOWN if is_customer else CloseCode.SIGN_IN_AGAIN
             self._end(account.name, old, code, "the password or token has changed")
 
     def kick(self, user: str, by: str) -> int:
         """Close a user's sessions on this node and return their number; the user may reconnect."""
-        here = self._hub.of_user(user)
-        self._end(user, here, CloseCode.KICKED, f"ended by {by}")
-        return len(here)
+        sessions = self._hub.of_user(user)
+        self._end(user, sessions, CloseCode.KICKED, f"ended by {by}")
+        return len(sessions)
 
     def _end_sign_ins(self, sign_ins: set[str]) -> None:
-        left = self._hub.of_sign_ins(sign_ins) if sign_ins else []
-        for user in {session.user for session in left}:
-            own = [session for session in left if session.user == user]
+        signed_out = self._hub.sessions_by_sign_in(sign_ins) if sign_ins else []
+        for user in {session.user for session in signed_out}:
+            own = [session for session in signed_out if session.user == user]
             self._end(user, own, CloseCode.SIGN_IN_AGAIN, "signed out")
 
-    def _end(self, user: str, sessions: list[Session], code: CloseCode, why: str) -> None:
+    def _end(self, user: str, sessions: list[Session], code: CloseCode, reason: str) -> None:
         for session in sessions:
             session.end(code)
         if sessions:
-            log.info("closed %d session(s) of an account: %s", len(sessions), why)
-            entry = AuditEntry("session_closed", self._node, subject=user, detail=why)
-            self._tasks.spawn(self._note(entry))
+            log.info("closed %d session(s) of an account: %s", len(sessions), reason)
+            entry = AuditEntry("session_closed", self._node, subject=user, detail=reason)
+            self._tasks.spawn(self._audit(entry))
 
-    async def _note(self, entry: AuditEntry) -> None:
+    async def _audit(self, entry: AuditEntry) -> None:
         try:
             await self._store.write(audit_log.note, entry)
         except StoreUnavailable as error:
@@ -141,25 +142,25 @@ class Revocation:
         # Before the first `await`, so that none of their frames is delivered from now on.
         self._erased |= hashes
         self._feeds.erase(hashes)
-        names = await self._names_of(hashes)
-        for known in hashes:
-            name = names.get(known)
-            if known in new:
-                self._tell_agents(name)
+        names = await self._resolve_hashes(hashes)
+        for name_hash in hashes:
+            name = names.get(name_hash)
+            if name_hash in new:
+                self._notify_agents(name)
             if name is not None:
                 self._forget(name)
 
-    async def _names_of(self, hashes: set[str]) -> dict[str, str]:
+    async def _resolve_hashes(self, hashes: set[str]) -> dict[str, str]:
         names = list(self._hub.users | set(self._feeds.conversations()))
         found = {}
-        for start in range(0, len(names), NAMES_AT_ONCE):
-            for name in names[start : start + NAMES_AT_ONCE]:
-                if (known := self._store.name_hash(name)) in hashes:
-                    found[known] = name
+        for start in range(0, len(names), HASH_BATCH_SIZE):
+            for name in names[start : start + HASH_BATCH_SIZE]:
+                if (name_hash := self._store.name_hash(name)) in hashes:
+                    found[name_hash] = name
             await asyncio.sleep(0)
         return found
 
-    def _tell_agents(self, name: str | None) -> None:
+    def _notify_agents(self, name: str | None) -> None:
         is_agent = name is not None and any(one.agent for one in self._hub.of_user(name))
         event = erased_frame(None if is_agent else name)
         for session in list(self._hub.agents):
@@ -168,12 +169,12 @@ class Revocation:
 
     def _forget(self, name: str) -> None:
         self._feeds.forget(name)
-        here = self._hub.of_user(name)
-        for session in (*self._hub.agents, *here):
+        sessions = self._hub.of_user(name)
+        for session in (*self._hub.agents, *sessions):
             if name in session.resuming:
-                session.resuming[name] = True  # a resume that runs reads again, and finds nothing
+                session.resuming[name] = True  # a running resume reads again, and finds nothing
         event = erased_frame(name)
-        for session in here:
+        for session in sessions:
             if session.v1 and not session.agent:
                 session.push(event)
-        self._end(name, here, CloseCode.BANNED, ErrorCode.ERASED.text)
+        self._end(name, sessions, CloseCode.BANNED, ErrorCode.ERASED.text)

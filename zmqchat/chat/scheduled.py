@@ -14,7 +14,7 @@ import time
 
 import msgspec
 
-from zmqchat.chat.delivery import Delivery, draft_of
+from zmqchat.chat.delivery import Delivery, make_draft
 from zmqchat.chat.permissions import Identity
 from zmqchat.config import Limits
 from zmqchat.errors import Refused, StoreUnavailable
@@ -30,7 +30,7 @@ from zmqchat.tasks import Repeating
 _reports = RateLimitedLog(logging.getLogger(__name__))
 
 CHECK_S = 0.5
-MIN_PAUSE_S = 0.02  # between two checks
+MIN_CHECK_S = 0.02  # between two checks
 
 
 class Scheduled:
@@ -41,9 +41,9 @@ class Scheduled:
     ) -> None:
         self.recheck = Repeating(
             "deliver scheduled messages",
-            self._look,
+            self._poll,
             lambda: min(self._next_s, CHECK_S * rng.uniform(0.8, 1.2)),
-            min_s=MIN_PAUSE_S,
+            min_s=MIN_CHECK_S,
         )
         self._store = store
         self._delivery = delivery
@@ -60,18 +60,18 @@ class Scheduled:
         For a known client id, return the current state of its message. Raise `Refused`.
         """
         client_id = send.client_id or _new_client_id()
-        draft = draft_of(msgspec.structs.replace(send, client_id=client_id), identity)
-        to_come = None
+        draft = make_draft(msgspec.structs.replace(send, client_id=client_id), identity)
+        pending = None
         if due_at is not None:
             limits = self._limits.agent if identity.agent else self._limits.customer
             most = limits.scheduled_messages
-            to_come = await self._store.write(
+            pending = await self._store.write(
                 scheduled.add, draft, due_at, is_held=is_held, node=self._node, most=most
             )
             self.recheck.soon()
         elif send.client_id is not None:
-            to_come = await self._store.read(scheduled.find, draft)
-        return to_come or _receipt(await self._delivery.store(draft))
+            pending = await self._store.read(scheduled.find, draft)
+        return pending or _receipt(await self._delivery.store(draft))
 
     async def release(self, identity: Identity, client_id: str) -> Receipt:
         """Deliver a scheduled message now; one already delivered is returned as a duplicate."""
@@ -85,7 +85,7 @@ class Scheduled:
         await self._store.write(scheduled.cancel, identity.user, client_id)
         return Receipt(client_id)
 
-    async def _look(self) -> None:
+    async def _poll(self) -> None:
         self._next_s = math.inf  # if the database does not answer
         next_s = await self._store.scheduled_in_s(self._node)
         if next_s <= 0 or self._delivered:

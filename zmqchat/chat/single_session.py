@@ -32,30 +32,30 @@ class ExclusiveSessions:
     """The sessions of this node whose users may have only one."""
 
     def __init__(self) -> None:
-        self._held: dict[str, dict[Session, Login]] = {}
+        self._sessions: dict[str, dict[Session, Login]] = {}
 
     @property
     def users(self) -> list[str]:
-        return list(self._held)
+        return list(self._sessions)
 
     def add(self, session: Session, login: Login) -> list[tuple[Session, CloseCode]]:
-        """Add a session that has logged in; return the same as `on_login`, perhaps itself."""
-        held = self._held.setdefault(login.user, {})
-        held[session] = login
-        return self.on_login(max(held.values(), key=lambda one: one.epoch))
+        """Add a session that has logged in; return the sessions to close, which may include it."""
+        sessions = self._sessions.setdefault(login.user, {})
+        sessions[session] = login
+        return self.on_login(max(sessions.values(), key=lambda entry: entry.epoch))
 
     def remove(self, session: Session) -> None:
-        held = self._held.get(session.user, {})
-        held.pop(session, None)
-        if not held:
-            self._held.pop(session.user, None)
+        sessions = self._sessions.get(session.user, {})
+        sessions.pop(session, None)
+        if not sessions:
+            self._sessions.pop(session.user, None)
 
     def on_login(self, newest: Login) -> list[tuple[Session, CloseCode]]:
         """Remove and return the sessions that a login on any node ends, with their close codes."""
-        held = self._held.get(newest.user, {})
+        sessions = self._sessions.get(newest.user, {})
         ended = [
             (session, _close_code(own, newest))
-            for session, own in held.items()
+            for session, own in sessions.items()
             if own.epoch < newest.epoch
         ]
         for session, _ in ended:
@@ -83,7 +83,7 @@ class SingleSession:
         self._peers = cluster.peers
         self._single = {True: rules.agent == "one", False: rules.customer == "one"}  # by agent
         self._proofs = Proofs(secret)
-        self._held = ExclusiveSessions()
+        self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
 
     def applies_to(self, session: Session) -> bool:
@@ -112,26 +112,26 @@ class SingleSession:
             self._end([(session, CloseCode.LOGGED_IN_ELSEWHERE)], login)
             return None
         session.login_epoch = login.epoch
-        self._end(self._held.add(session, login), login)
+        self._end(self._sessions.add(session, login), login)
         if login.epoch > 1:
             self._tasks.spawn(self._publish(login))
         return self._proofs.make(session.user, name)
 
     def close(self, session: Session) -> None:
-        self._held.remove(session)
+        self._sessions.remove(session)
 
     def on_takeover(self, header: Header, takeover: Takeover) -> None:
         self._on_login(Login(takeover.user, takeover.login_epoch, takeover.session, header.node))
 
     async def _recheck(self) -> None:
-        for login in await self._store.read(logins.newest, self._held.users):
+        for login in await self._store.read(logins.newest, self._sessions.users):
             self._on_login(login)
 
     async def stop(self) -> None:
         await self._tasks.cancel()
 
     def _on_login(self, login: Login) -> None:
-        self._end(self._held.on_login(login), login)
+        self._end(self._sessions.on_login(login), login)
 
     def _end(self, ended: Iterable[tuple[Session, CloseCode]], newest: Login) -> None:
         for session, code in ended:

@@ -11,7 +11,7 @@ import enum
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-MAX_STEPS = 20_000  # some 5 MB
+MAX_STEPS = 20_000  # about 5 MB
 
 
 class Step(enum.StrEnum):
@@ -47,27 +47,29 @@ class StepRecord(NamedTuple):
 
 
 class Trace:
-    """A ring buffer; ``note`` adds a `TraceEntry`."""
+    """A ring buffer; ``record`` adds a `TraceEntry`."""
 
     def __init__(self) -> None:
         self._ring: collections.deque[TraceEntry] = collections.deque(maxlen=MAX_STEPS)
-        self.note: Callable[[TraceEntry], None] = self._ring.append
+        self.record: Callable[[TraceEntry], None] = self._ring.append
 
     def steps_of(self, conversation: str, seq: int) -> list[StepRecord]:
         """Return the remembered steps of a message."""
-        found = []
-        for at_s, step, where, first, last, more in self._ring:
-            if where != conversation or not first <= seq <= last:
+        steps = []
+        for at_s, step, name, first, last, detail in self._ring:
+            if name != conversation or not first <= seq <= last:
                 continue
-            if isinstance(more, tuple):
-                found.append(
-                    StepRecord(at_s, step, sessions=[one for group in more for one in group])
+            if isinstance(detail, tuple):
+                steps.append(
+                    StepRecord(
+                        at_s, step, sessions=[number for group in detail for number in group]
+                    )
                 )
             elif step is HEARD:
-                found.append(StepRecord(at_s, step, node=int(more)))
+                steps.append(StepRecord(at_s, step, node=int(detail)))
             else:
-                found += [StepRecord(more, Step.TAKEN), StepRecord(at_s, step)]
-        return found
+                steps += [StepRecord(detail, Step.TAKEN), StepRecord(at_s, step)]
+        return steps
 
     @property
     def since(self) -> float | None:

@@ -58,38 +58,40 @@ class Activities:
     """
 
     def __init__(self) -> None:
-        self._told: dict[int, tuple[Activity, float]] = {}  # by session, with the time
+        self._forwarded: dict[int, tuple[Activity, float]] = {}  # by session, with the time
 
     def __len__(self) -> int:
-        return len(self._told)
+        return len(self._forwarded)
 
     def update(self, session: int, status: Activity, now: float) -> list[ActivityUpdate]:
         """Record an activity, and return the updates to forward."""
-        told, at = self._told.get(session, (None, now))
-        if told is None or told.conversation != status.conversation:
+        previous, at = self._forwarded.get(session, (None, now))
+        if previous is None or previous.conversation != status.conversation:
             if status.idle:
                 return []
-            left = self.end(session)
-            self._told[session] = status, now
-            return [*left, ActivityUpdate(status, status.typing)]
-        if told == status and now - at < REPEAT_AFTER_S:
+            ended = self.end(session)
+            self._forwarded[session] = status, now
+            return [*ended, ActivityUpdate(status, status.typing)]
+        if previous == status and now - at < REPEAT_AFTER_S:
             return []
         if status.idle:
-            del self._told[session]
+            del self._forwarded[session]
         else:
-            self._told[session] = status, now
-        return [ActivityUpdate(status, told.typing or status.typing)]
+            self._forwarded[session] = status, now
+        return [ActivityUpdate(status, previous.typing or status.typing)]
 
     def end(self, session: int) -> list[ActivityUpdate]:
-        told, _ = self._told.pop(session, (None, 0.0))
-        if told is None:
+        previous, _ = self._forwarded.pop(session, (None, 0.0))
+        if previous is None:
             return []
         return [
-            ActivityUpdate(Activity(told.conversation, typing=False, viewing=False), told.typing)
+            ActivityUpdate(
+                Activity(previous.conversation, typing=False, viewing=False), previous.typing
+            )
         ]
 
 
-class TypingStatus:
+class TypingRelay:
     """Forwards the typing and viewing activity of local sessions and of other nodes."""
 
     def __init__(self, hub: Hub, bus: Bus, cluster: Cluster) -> None:
@@ -107,11 +109,11 @@ class TypingStatus:
         # A customer always views their only conversation.
         status = Activity(conversation, typing.typing, typing.viewing and session.agent)
         for update in self._statuses.update(session.number, status, self._now()):
-            self._pass_on(session, update)
+            self._forward(session, update)
 
     def close(self, session: Session) -> None:
         for update in self._statuses.end(session.number):
-            self._pass_on(session, update)
+            self._forward(session, update)
 
     def on_chat(self, header: Header, chat: ChatFrame) -> None:
         number = header.incarnation, chat.seq
@@ -124,7 +126,7 @@ class TypingStatus:
         body = encode_customer(customer, display_name)
         self._send(None, customer, Audience.DESK, body)
 
-    def _pass_on(self, session: Session, update: ActivityUpdate) -> None:
+    def _forward(self, session: Session, update: ActivityUpdate) -> None:
         identity = session.identity
         conversation, typing, viewing = update.status
         for_desk = encode_typing_for_desk(

@@ -12,7 +12,7 @@ import random
 from collections.abc import Callable, Collection, Sequence
 from functools import partial
 
-from zmqchat.cluster.engine import Effect, Engine, Publish, TeamChange
+from zmqchat.cluster.engine import AgentsChange, Effect, Engine, Publish
 from zmqchat.cluster.joining import Joining
 from zmqchat.cluster.members import MemberEvent, Transition
 from zmqchat.cluster.online import Online, OnlineChange
@@ -71,7 +71,7 @@ class Cluster:
             bus, own.incarnation, self.peers.expected, in_sync=self._engine.sync.knows
         )
         self._on_change: Callable[[OnlineChange], None] = lambda _: None
-        self._on_team: Callable[[Sequence[str]], None] = lambda _: None
+        self._on_agents: Callable[[Sequence[str]], None] = lambda _: None
         self._on_member_event: Callable[[Transition, int], None] = lambda _transition, _node: None
         self._timer: asyncio.TimerHandle | None = None
         self._wake_at = 0.0
@@ -80,11 +80,11 @@ class Cluster:
     def listen(
         self,
         on_change: Callable[[OnlineChange], None],
-        on_team: Callable[[Sequence[str]], None],
+        on_agents: Callable[[Sequence[str]], None],
         on_member_event: Callable[[Transition, int], None],
     ) -> None:
         """Set the callbacks for changes of online customers, connected agents, and nodes."""
-        self._on_change, self._on_team = on_change, on_team
+        self._on_change, self._on_agents = on_change, on_agents
         self._on_member_event = on_member_event
 
     @property
@@ -124,10 +124,10 @@ class Cluster:
         if self.state is State.UP:
             return None
         if self.state is State.JOINING:
-            return f"starting; no answer yet from {self._silent() or 'any node'}"
+            return f"starting; no answer yet from {self._missing_names() or 'any node'}"
         return "stopping"
 
-    def _silent(self) -> str:
+    def _missing_names(self) -> str:
         return ", ".join(sorted(map(self.peers.name_of, self._joining.missing())))
 
     # Starting and stopping.
@@ -138,7 +138,7 @@ class Cluster:
 
     async def join(self) -> None:
         if await self._joining.finish():
-            log.warning("no answer from %s, starting without it", self._silent())
+            log.warning("no answer from %s, starting without it", self._missing_names())
         self._apply(self._engine.change_state(State.UP, self._loop.time()))
 
     def drain(self) -> None:
@@ -202,11 +202,11 @@ class Cluster:
                     self._on_member_event(transition, node)
                 case OnlineChange():
                     self._on_change(effect)
-                case TeamChange(here):
-                    self._on_team(here)
-        self._arm()
+                case AgentsChange(connected):
+                    self._on_agents(connected)
+        self._arm_timer()
 
-    def _arm(self) -> None:
+    def _arm_timer(self) -> None:
         wake_at = self._engine.next_wakeup
         if self._timer is not None:
             if self._wake_at <= wake_at:

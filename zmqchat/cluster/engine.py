@@ -3,7 +3,7 @@
 Frames, link changes and the time (monotonic, seconds) are inputs, effects are outputs. `on_tick`
 must be called at `next_wakeup` at the latest. The rules:
 
-1. Each node has a log of its own sessions. It publishes changes as deltas, and the version and the
+1. Each node logs its local sessions. It publishes changes as deltas, and the version and the
    hash of the log in every heartbeat (beat).
 2. A node that misses a part of another node's log requests it from its owner. Only the owner
    changes a log.
@@ -49,14 +49,14 @@ from zmqchat.protocol.mesh_frames import (
     SyncRequest,
 )
 
-YOUNG_S = 3.0  # after its start a node is announced by its own first beats
+STARTUP_S = 3.0  # during this time the fast first beats announce a node
 LEAVING_BEATS = 3  # since one may be lost
 PUBLISH_AFTER_S = 0.1  # changes are collected this long before they are sent to peers
 NOTIFY_AFTER_S = 0.2  # and this long before they are sent to agents
 TICKS_PER_INTERVAL = 5  # maximum number of checks for silent nodes
 MIN_PAUSE_S = 0.5  # a shorter delay does not count as a pause of this process
 MIN_QUIET_S = 1.0  # after a pause, no node is marked as down for this long
-RETURNS_PER_S = 100  # expected reconnects of the customers of a failed node
+RECONNECTS_PER_S = 100  # expected reconnects of the customers of a failed node
 SUSPICIONS = 16  # average number sent about one node: in a large cluster all notice simultaneously
 
 _CERTAINTY = {
@@ -79,13 +79,13 @@ class Publish(NamedTuple):
     to_node: int | None = None
 
 
-class TeamChange(NamedTuple):
+class AgentsChange(NamedTuple):
     """The connected agents have changed."""
 
-    here: list[str]
+    connected: list[str]
 
 
-Effect = Publish | OnlineChange | TeamChange | MemberEvent
+Effect = Publish | OnlineChange | AgentsChange | MemberEvent
 
 
 class Engine:
@@ -126,14 +126,14 @@ class Engine:
         self._beats = BeatSchedule(rng, now, settled)
         self._publish_at = math.inf
         self._notify_at = math.inf
-        self._judged_at = now
+        self._checked_at = now
         self._frozen_at = -math.inf
         self._handlers: dict[type, Callable[[Header, Any, float], None]] = {
             Delta: self._on_log,
             Snapshot: self._on_log,
             SyncRequest: self.sync.on_request,
             Probe: self._on_probe,
-            ProbeAck: lambda *_: None,  # a sign of life, as every frame
+            ProbeAck: lambda *_: None,  # only shows that the sender is alive
             Suspicion: self._on_suspicion,
         }
 
@@ -142,15 +142,15 @@ class Engine:
     def open(self, entry: SessionEntry, now: float) -> Sequence[Effect]:
         self.own_log.open(entry)
         self._presence.move([entry], now, None, Certainty.SURE)
-        return self._own_change(now)
+        return self._schedule_publish(now)
 
     def close(self, session: int, now: float) -> Sequence[Effect]:
         entry = self.own_log.close(session)
         linger_s = _linger_s(self.state)
         self._presence.move([entry], now, Certainty.SURE, None, linger_s)
-        return self._own_change(now)
+        return self._schedule_publish(now)
 
-    def _own_change(self, now: float) -> Sequence[Effect]:
+    def _schedule_publish(self, now: float) -> Sequence[Effect]:
         self._publish_at = min(self._publish_at, now + PUBLISH_AFTER_S)
         return self._finish(now)
 
@@ -159,7 +159,7 @@ class Engine:
     def on_frame(self, header: Header, control: Control, now: float) -> Sequence[Effect]:
         node, incarnation = header.node, header.incarnation
         if type(control) is not Beat:
-            if not self.members.hear(node, incarnation, now):
+            if not self.members.on_frame(node, incarnation, now):
                 return ()
             self._handle_member_events(now)
             self._handlers[type(control)](header, control, now)
@@ -240,8 +240,8 @@ class Engine:
             self._publish()
         if now >= self._beats.next:
             self._beat(now)
-        if now >= self._judges_at():
-            self._judged_at = now
+        if now >= self._next_health_check():
+            self._checked_at = now
             self.members.on_tick(now)
         self._effects += [Publish(frame, node) for frame, node in self.sync.due(now)]
         self._presence.expire(now)
@@ -261,14 +261,14 @@ class Engine:
         if (change := self.online.take()) is not None:
             self._effects.append(change)
         if self._presence.agents.take() is not None:
-            self._effects.append(TeamChange(sorted(self._presence.agents.users)))
+            self._effects.append(AgentsChange(sorted(self._presence.agents.users)))
 
     def _guard_against_pause(self, now: float) -> None:
-        lost_s = now - self.next_wakeup
-        if lost_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._guards_pauses:
+        paused_s = now - self.next_wakeup
+        if paused_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._guards_pauses:
             return
         quiet_until = now + max(MIN_QUIET_S, self._beats.interval_s)
-        self.members.pause(lost_s, quiet_until, now)
+        self.members.pause(paused_s, quiet_until, now)
         self._presence.hold_until(quiet_until)
 
     def _publish(self) -> None:
@@ -296,8 +296,10 @@ class Engine:
             relays=self.members.relays(now, self._rng.sample),
         )
 
-    def _judges_at(self) -> float:
-        return max(self.members.next, self._judged_at + self._beats.interval_s / TICKS_PER_INTERVAL)
+    def _next_health_check(self) -> float:
+        return max(
+            self.members.next, self._checked_at + self._beats.interval_s / TICKS_PER_INTERVAL
+        )
 
     def _finish(self, now: float) -> Sequence[Effect]:
         """Return the effects, and set `next_wakeup`."""
@@ -308,7 +310,7 @@ class Engine:
             self._publish_at,
             self._beats.next,
             self._notify_at,
-            self._judges_at(),
+            self._next_health_check(),
             self.sync.next,
             self._presence.next,
         )
@@ -338,14 +340,14 @@ class Engine:
         was = _CERTAINTY[before] if before is not None else None
         if transition in _HEALTH_AFTER:
             sessions = list(self.peer_logs.sessions(node))
-            linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RETURNS_PER_S)
+            linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RECONNECTS_PER_S)
             self._presence.move(sessions, now, was, _CERTAINTY[_HEALTH_AFTER[transition]], linger_s)
         else:  # this incarnation has ended, so its log is dropped
             linger_s = LONG_LINGER_S if transition is Transition.LEFT else LINGER_S
             self._presence.move(self.peer_logs.drop(node), now, was, None, linger_s)
         if transition in (Transition.DOWN, Transition.LEFT, Transition.APPEARED):
             self.sync.requester.close(node, now)
-        is_known = now > self._started_at + YOUNG_S and self.state not in _LEAVING
+        is_known = now > self._started_at + STARTUP_S and self.state not in _LEAVING
         if transition is Transition.APPEARED and is_known:
             self._beat_to(node, now)  # a new node must not wait for the next beat
         self._effects.append(event)

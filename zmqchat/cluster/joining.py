@@ -23,7 +23,7 @@ FIRST_PAUSE_S = 0.02  # between the first two rounds of probes; doubles each tim
 MAX_PAUSE_S = 0.2
 
 
-class Sign(enum.Enum):
+class Reply(enum.Enum):
     """The frames that are required from each node, besides its session log."""
 
     BEAT = "beat"
@@ -37,17 +37,17 @@ class JoinState:
     def __init__(self, number: int, now: float) -> None:
         self.next = now  # when to probe again
         self._probes = {
-            Sign.CONTROL_ACK: Probe(number),
-            Sign.CHAT_ACK: Probe(number, with_chat=True),
+            Reply.CONTROL_ACK: Probe(number),
+            Reply.CHAT_ACK: Probe(number, with_chat=True),
         }
-        self._signs = {
-            ProbeAck(probe.number, probe.with_chat): sign for sign, probe in self._probes.items()
+        self._replies = {
+            ProbeAck(probe.number, probe.with_chat): reply for reply, probe in self._probes.items()
         }
-        self.ends = now + TIMEOUT_S
+        self.deadline = now + TIMEOUT_S
         self._pause_s = FIRST_PAUSE_S
         self._expected: frozenset[int] = frozenset()
         self._out_of_sync: frozenset[int] = frozenset()
-        self._seen: dict[int, set[Sign]] = {}
+        self._seen: dict[int, set[Reply]] = {}
         self._incarnations: dict[int, int] = {}
 
     def expect(self, nodes: Iterable[int], out_of_sync: Iterable[int] = ()) -> None:
@@ -60,38 +60,38 @@ class JoinState:
 
     def on_control(self, header: Header, control: Control) -> bool:
         """Handle a frame of any node; return whether it was required and new."""
-        sign = Sign.BEAT if isinstance(control, Beat) else None
+        reply = Reply.BEAT if isinstance(control, Beat) else None
         if isinstance(control, ProbeAck):
-            sign = self._signs.get(control)
-        if sign is None or sign in (seen := self._seen_of(header)):
+            reply = self._replies.get(control)
+        if reply is None or reply in (seen := self._replies_from(header)):
             return False
-        seen.add(sign)
+        seen.add(reply)
         return True
 
     def missing(self) -> list[int]:
         return sorted(
             node
             for node in self._expected
-            if node in self._out_of_sync or len(self._seen.get(node, ())) < len(Sign)
+            if node in self._out_of_sync or len(self._seen.get(node, ())) < len(Reply)
         )
 
-    def is_over(self, now: float) -> bool:
-        return now >= self.ends or not self.missing()
+    def is_done(self, now: float) -> bool:
+        return now >= self.deadline or not self.missing()
 
     def probes(self, now: float) -> list[tuple[Probe, int]]:
         """Return the probes to send now, each with the node it is for; none before `next`."""
         if now < self.next:
             return []
-        self.next = min(now + self._pause_s, max(now, self.ends))
+        self.next = min(now + self._pause_s, max(now, self.deadline))
         self._pause_s = min(2 * self._pause_s, MAX_PAUSE_S)
         return [
             (probe, node)
             for node in self.missing()
-            for sign, probe in self._probes.items()
-            if sign not in self._seen.get(node, ())
+            for reply, probe in self._probes.items()
+            if reply not in self._seen.get(node, ())
         ]
 
-    def _seen_of(self, header: Header) -> set[Sign]:
+    def _replies_from(self, header: Header) -> set[Reply]:
         """Return the frames seen from a node's newest incarnation; older ones do not count."""
         newest = self._incarnations.setdefault(header.node, header.incarnation)
         if header.incarnation < newest:
@@ -116,39 +116,39 @@ class Joining:
         in_sync: Callable[[int], bool],
     ) -> None:
         self._loop = asyncio.get_running_loop()
-        self._rules = JoinState(incarnation, self._loop.time())
+        self._state = JoinState(incarnation, self._loop.time())
         self._bus = bus
         self._expected = expected
         self._in_sync = in_sync
-        self._heard = asyncio.Event()
+        self._progress = asyncio.Event()
         self._finished = False
 
     def missing(self) -> list[int]:
-        return self._rules.missing()
+        return self._state.missing()
 
     def on_control(self, header: Header, control: Control) -> None:
         if not self._finished and (
-            self._rules.on_control(header, control) or isinstance(control, Delta | Snapshot)
+            self._state.on_control(header, control) or isinstance(control, Delta | Snapshot)
         ):
-            self._heard.set()
+            self._progress.set()
 
     async def finish(self) -> list[int]:
         """Probe until all nodes have answered or `TIMEOUT_S` is over; return the missing ones."""
-        self._rules.ends = self._loop.time() + TIMEOUT_S
+        self._state.deadline = self._loop.time() + TIMEOUT_S
         while True:
             expected = list(self._expected())
-            self._rules.expect(expected, (one for one in expected if not self._in_sync(one)))
+            self._state.expect(expected, (node for node in expected if not self._in_sync(node)))
             now = self._loop.time()
-            if self._rules.is_over(now):
+            if self._state.is_done(now):
                 break
-            for probe, node in self._rules.probes(now):
+            for probe, node in self._state.probes(now):
                 self._bus.publish_control(probe, node)
             await self._wait()
         self._finished = True
-        return self._rules.missing()
+        return self._state.missing()
 
     async def _wait(self) -> None:
-        self._heard.clear()
+        self._progress.clear()
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout_at(self._rules.next):
-                await self._heard.wait()
+            async with asyncio.timeout_at(self._state.next):
+                await self._progress.wait()

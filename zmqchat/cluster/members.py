@@ -29,12 +29,12 @@ PROBE_EVERY_S = 0.5
 REPORTERS = 3  # other nodes that also suspect it
 CONFIRM_AFTER_S = 1.0  # until a suspect with a broken link and enough reporters is down
 REFUSED_FOR_S = 2.0  # the same for the only other node, if its port is closed
-DOUBT_FROM_NODES = 8  # in a cluster this large a node doubts itself ...
-DOUBT_SHARE = 0.3  # ... when it alone suspects this share of the others ...
-MAX_DOUBT_S = 10.0  # ... for this long
+ISOLATION_MIN_NODES = 8  # in a cluster this large a node assumes that it is cut off ...
+ISOLATION_SHARE = 0.3  # ... when it alone suspects this share of the others ...
+ISOLATION_GRACE_S = 10.0  # ... for this long
 RELAYS = 8
-URGENT_RELAYS = 8  # besides, of nodes that others suspect
-FIRST_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # of a node that has not beaten yet
+URGENT_RELAYS = 8  # additional relays, for nodes that others suspect
+FIRST_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # placeholder until a node's first beat
 MAX_NUMBER = 2**64 - 1  # as large as any beat's number
 
 
@@ -53,7 +53,7 @@ class Transition(enum.Enum):
     RECOVERED = "recovered"  # it was suspect or down, and beats again
     SUSPECT = "suspect"
     DOWN = "down"
-    LEFT = "left"  # by itself
+    LEFT = "left"  # a clean shutdown
     FORGOTTEN = "forgotten"
 
 
@@ -114,9 +114,9 @@ class Members:
         self._urgent: dict[int, None] = {}  # suspected by others, but alive for this node
         self._deadlines: Deadlines[int] = Deadlines()
         self._frozen = False
-        self._judge_at = -math.inf  # no node is marked as down before this
-        self._doubt_ends = math.inf
-        self._doubted_until: float | None = None  # computed once a tick
+        self._quiet_until = -math.inf  # no node is marked as down before this
+        self._isolation_ends = math.inf
+        self._deferred_until: float | None = None  # computed once per tick
 
     def get(self, node: int) -> Member | None:
         return self._members.get(node)
@@ -124,7 +124,11 @@ class Members:
     @property
     def alive(self) -> dict[int, Member]:
         """The nodes that are alive or suspect, by number."""
-        return {node: one for node, one in self._members.items() if one.health is not Health.DOWN}
+        return {
+            node: member
+            for node, member in self._members.items()
+            if member.health is not Health.DOWN
+        }
 
     @property
     def frozen(self) -> bool:
@@ -134,29 +138,29 @@ class Members:
     def partitioned(self) -> bool:
         """Whether some node that may be alive is silent, or its link is broken."""
         return self._frozen or any(
-            one.health is not Health.ALIVE or node in self._broken_links
-            for node, one in self._members.items()
+            member.health is not Health.ALIVE or node in self._broken_links
+            for node, member in self._members.items()
         )
 
     @property
     def next(self) -> float:
-        return math.inf if self._frozen else max(self._deadlines.next, self._judge_at)
+        return math.inf if self._frozen else max(self._deadlines.next, self._quiet_until)
 
-    # Signs of life.
+    # Received frames.
 
-    def hear(self, node: int, incarnation: int, now: float) -> bool:
-        """Handle a sign of life; return False if that incarnation has ended: ignore the frame."""
-        member = self._find(node, incarnation, -1, now)
+    def on_frame(self, node: int, incarnation: int, now: float) -> bool:
+        """Handle a frame other than a beat; return False if its incarnation has ended."""
+        member = self._find_or_add(node, incarnation, -1, now)
         if member is None:
             return False
-        self._evidence(node, member, now, now)
+        self._mark_seen(node, member, now, now)
         return True
 
     def on_beat(self, node: int, incarnation: int, beat: Beat, now: float) -> bool:
         """Handle a beat and the ones it relays; return False if that incarnation has ended."""
         member = self._members.get(node)
         if member is None or member.incarnation != incarnation:
-            member = self._find(node, incarnation, beat.number, now)
+            member = self._find_or_add(node, incarnation, beat.number, now)
             if member is None:
                 return False
         newest = self._newest
@@ -164,12 +168,12 @@ class Members:
             newest[node] = beat.number
             member.heard_at = now
             if member.case is not None:
-                self._evidence(node, member, now, now)
+                self._mark_seen(node, member, now, now)
         known = member.beat
         if beat.number >= known.number:
             member.beat = beat
             if beat.state is not known.state or beat.interval_ms != known.interval_ms:
-                self._note_state(node, member)
+                self._apply_state(node, member)
         for other, incarnation, number, age_ms in beat.relays:
             if number > newest[other]:
                 self._on_relay(other, incarnation, number, now - age_ms / 1000, now)
@@ -179,9 +183,9 @@ class Members:
         member = self._members[node]
         if member.incarnation == incarnation:
             self._newest[node] = number
-            self._evidence(node, member, at, now)
+            self._mark_seen(node, member, at, now)
 
-    def _find(self, node: int, incarnation: int, number: int, now: float) -> Member | None:
+    def _find_or_add(self, node: int, incarnation: int, number: int, now: float) -> Member | None:
         """Find or add the incarnation that sent a frame; return None if it has ended."""
         member = self._members.get(node)
         if member is not None and member.incarnation >= incarnation:
@@ -199,16 +203,16 @@ class Members:
         )
         return self._members[node]
 
-    def _evidence(self, node: int, member: Member, at: float, now: float) -> None:
+    def _mark_seen(self, node: int, member: Member, at: float, now: float) -> None:
         """Record that a node was alive at a time; it may have been suspect or down."""
         member.heard_at = max(member.heard_at, at)
         if member.health is Health.ALIVE:
             if member.case is not None and at >= max(member.case.reporters.values(), default=0.0):
                 member.case = None
             return
-        case = member.case
+        suspicion = member.case
         # A lost link outweighs a beat that was sent before.
-        if node in self._broken_links and case is not None and at < case.since:
+        if node in self._broken_links and suspicion is not None and at < suspicion.since:
             return
         if now - member.heard_at >= SUSPECT_SHARE * member.down_after_s:
             return
@@ -216,7 +220,7 @@ class Members:
         member.health, member.case = Health.ALIVE, None
         self._deadlines.add(node, member.heard_at + SUSPECT_SHARE * member.down_after_s)
 
-    def _note_state(self, node: int, member: Member) -> None:
+    def _apply_state(self, node: int, member: Member) -> None:
         beat = member.beat
         member.down_after_s = max(MIN_DOWN_S, DOWN_INTERVALS * beat.interval_ms / 1000)
         if beat.state is State.LEAVING:
@@ -273,20 +277,20 @@ class Members:
             self._deadlines.add(node, now)
 
     def _suspect(self, node: int, member: Member, now: float) -> None:
-        case = member.case = member.case or _SuspectState()
-        case.since, case.probes = now, 0
+        suspicion = member.case = member.case or _SuspectState()
+        suspicion.since, suspicion.probes = now, 0
         member.health = Health.SUSPECT
         self.events.append(MemberEvent(Transition.SUSPECT, node, Health.ALIVE))
-        if node in self._broken_links or len(case.reporters) < REPORTERS:
+        if node in self._broken_links or len(suspicion.reporters) < REPORTERS:
             self.suspicions.append(Suspicion(node, member.incarnation, self._newest[node]))
         self._deadlines.add(node, now)
 
-    # Verdicts.
+    # Timeouts.
 
     def on_tick(self, now: float) -> None:
-        if self._frozen or now < self._judge_at:
+        if self._frozen or now < self._quiet_until:
             return
-        self._doubted_until = None
+        self._deferred_until = None
         for node in self._deadlines.due(now):
             member = self._members[node]
             if member.health is Health.ALIVE:
@@ -296,69 +300,69 @@ class Members:
                 else:
                     self._suspect(node, member, now)
             elif member.health is Health.SUSPECT:
-                self._judge_suspect(node, member, now)
+                self._check_suspect(node, member, now)
             elif now >= member.heard_at + FORGET_AFTER_S:
                 self._end(node, Transition.FORGOTTEN, self._newest[node])
             else:
                 self._deadlines.add(node, member.heard_at + FORGET_AFTER_S)
 
-    def _judge_suspect(self, node: int, member: Member, now: float) -> None:
-        case = member.case
-        assert case is not None  # nosec B101 # noqa: S101 - a suspect has one
-        at = self._down_at(node, member, case)
+    def _check_suspect(self, node: int, member: Member, now: float) -> None:
+        suspicion = member.case
+        assert suspicion is not None  # nosec B101 # noqa: S101 - a suspect has one
+        at = self._down_at(node, member, suspicion)
         if now >= at:
-            if self._doubted_until is None:
-                self._doubted_until = self._after_doubt(now)
-            at = self._doubted_until
+            if self._deferred_until is None:
+                self._deferred_until = self._defer_if_isolated(now)
+            at = self._deferred_until
         if now >= at:
             member.health = Health.DOWN
             self.events.append(MemberEvent(Transition.DOWN, node, Health.SUSPECT))
             self._deadlines.add(node, now + FORGET_AFTER_S)
             return
-        probe_at = case.since + case.probes * PROBE_EVERY_S
-        if case.probes < PROBES and now >= probe_at:
+        probe_at = suspicion.since + suspicion.probes * PROBE_EVERY_S
+        if suspicion.probes < PROBES and now >= probe_at:
             self.probes.append(node)
-            case.probes += 1
+            suspicion.probes += 1
             probe_at += PROBE_EVERY_S
-        self._deadlines.add(node, min(at, probe_at) if case.probes < PROBES else at)
+        self._deadlines.add(node, min(at, probe_at) if suspicion.probes < PROBES else at)
 
-    def _down_at(self, node: int, member: Member, case: _SuspectState) -> float:
-        """When a suspect is marked as down, without further signs of life."""
+    def _down_at(self, node: int, member: Member, suspicion: _SuspectState) -> float:
+        """When a suspect is marked as down, if it stays silent."""
         at = member.heard_at + member.down_after_s
         if node not in self._broken_links:
             return at
-        others = [one.health for other, one in self._members.items() if other != node]
+        others = [peer.health for other, peer in self._members.items() if other != node]
         if all(health is Health.DOWN for health in others):
-            return min(at, case.since + REFUSED_FOR_S) if self._broken_links[node] else at
+            return min(at, suspicion.since + REFUSED_FOR_S) if self._broken_links[node] else at
         needed = max(1, min(REPORTERS, others.count(Health.ALIVE)))
-        if len(case.reporters) >= needed:
-            at = min(at, case.since + CONFIRM_AFTER_S)
+        if len(suspicion.reporters) >= needed:
+            at = min(at, suspicion.since + CONFIRM_AFTER_S)
         return at
 
-    def _after_doubt(self, now: float) -> float:
+    def _defer_if_isolated(self, now: float) -> float:
         """When a suspect may be marked as down: later if this node itself is probably cut off."""
-        alone = sum(
+        unconfirmed = sum(
             1
             for member in self._members.values()
             if member.health is Health.SUSPECT and member.case and not member.case.reporters
         )
         nodes = len(self.alive) + 1
-        if nodes < DOUBT_FROM_NODES or alone <= DOUBT_SHARE * (nodes - 1):
-            self._doubt_ends = math.inf
+        if nodes < ISOLATION_MIN_NODES or unconfirmed <= ISOLATION_SHARE * (nodes - 1):
+            self._isolation_ends = math.inf
             return now
-        if self._doubt_ends == math.inf:
-            self._doubt_ends = now + MAX_DOUBT_S
-        return max(now, self._doubt_ends)
+        if self._isolation_ends == math.inf:
+            self._isolation_ends = now + ISOLATION_GRACE_S
+        return max(now, self._isolation_ends)
 
     # Pauses and lost links of this node.
 
-    def pause(self, lost_s: float, judge_at: float, now: float) -> None:
+    def pause(self, paused_s: float, quiet_until: float, now: float) -> None:
         """Shift all deadlines by a pause of this process; mark no node as down until a time."""
         for member in self._members.values():
-            member.heard_at = min(now, member.heard_at + lost_s)
+            member.heard_at = min(now, member.heard_at + paused_s)
             if member.health is Health.SUSPECT and member.case is not None:
-                member.case.since = min(now, member.case.since + lost_s)
-        self._judge_at = max(self._judge_at, judge_at)
+                member.case.since = min(now, member.case.since + paused_s)
+        self._quiet_until = max(self._quiet_until, quiet_until)
 
     def freeze(self, now: float) -> None:
         """Suspect all nodes, and mark none as down until `thaw`, since no link is up."""

@@ -1,7 +1,7 @@
 """The online status of customers or agents, and its changes since the last notification.
 
 - A user with a sure session is online; with only unsure ones, unknown; without any, offline after a
-  linger, so that reloading a page causes no change.
+  grace period (linger), so that reloading a page causes no change.
 - While lingers are held no user goes offline: when a linger ends, the status is unknown until
   `release`.
 - Each change, applied to the previous list, gives the current list. Users who came and left in
@@ -88,20 +88,20 @@ class Online:
                 counts[was] -= 1
             if becomes is not None:
                 counts[becomes] += 1
-            self._settle(user, counts, now + linger_s)
+            self._update_status(user, counts, now + linger_s)
 
-    def _settle(self, user: str, counts: list[int], stays_until: float) -> None:
+    def _update_status(self, user: str, counts: list[int], linger_ends: float) -> None:
         if counts[Certainty.SURE]:
-            self._stay(user, OnlineStatus.ONLINE)
+            self._set_present(user, OnlineStatus.ONLINE)
         elif counts[Certainty.UNSURE]:
-            self._stay(user, OnlineStatus.UNKNOWN)
+            self._set_present(user, OnlineStatus.UNKNOWN)
         else:
             del self._counts[user]
             if user in self._status:
-                self._lingers[user] = stays_until
-                self._deadlines.add(user, stays_until)
+                self._lingers[user] = linger_ends
+                self._deadlines.add(user, linger_ends)
 
-    def _stay(self, user: str, status: OnlineStatus) -> None:
+    def _set_present(self, user: str, status: OnlineStatus) -> None:
         self._lingers.pop(user, None)
         self._held.pop(user, None)
         self._set(user, status)
@@ -141,12 +141,12 @@ class Online:
         """Return the changes since the last call, or None."""
         changed, self._before = self._before, {}
         lists: dict[OnlineStatus, list[str]] = {status: [] for status in OnlineStatus}
-        listed = False
+        list_changed = False
         for user, before in changed.items():
             status = self._status.get(user, OnlineStatus.OFFLINE)
             if status is not before:
                 lists[status].append(user)
-                listed = listed or OnlineStatus.OFFLINE in (status, before)
+                list_changed = list_changed or OnlineStatus.OFFLINE in (status, before)
         if not any(lists.values()):
             return None
         self.version += 1
@@ -155,5 +155,5 @@ class Online:
             lists[OnlineStatus.OFFLINE],
             lists[OnlineStatus.UNKNOWN],
             self.version,
-            listed,
+            list_changed,
         )

@@ -30,7 +30,7 @@ log = logging.getLogger(__name__)
 
 REFRESH_S = 1.0
 MIN_REFRESH_S = 0.05  # even if many nodes join
-LEAVE_PATIENCE_S = 2.0  # without the database, other nodes detect that this one is gone
+LEAVE_TIMEOUT_S = 2.0  # without the database, other nodes detect that this one is gone
 
 
 class Peers:
@@ -60,10 +60,12 @@ class Peers:
         self._state = state
         self._now = now
         self._records: dict[int, NodeRecord] = {}
-        self._nameless: list[tuple[int, Callable[[str], None]]] = []  # see `with_name`
+        self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `with_name`
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
-        self._unheard: dict[tuple[int, int], float] = {}  # number and incarnation -> since when
+        self._silent_since: dict[
+            tuple[int, int], float
+        ] = {}  # number and incarnation -> since when
         self.refreshing = Repeating(
             "read the list of nodes", self.refresh, lambda: REFRESH_S, min_s=MIN_REFRESH_S
         )
@@ -74,17 +76,17 @@ class Peers:
         own = records.pop(self.own.number, None)
         self._records = records
         self._bus.follow(
-            Peer(one.number, one.name, one.mesh)
-            for one in records.values()
-            if one.http or self._members.get(one.number) is not None  # not left, or still heard
+            Peer(peer.number, peer.name, peer.mesh)
+            for peer in records.values()
+            if peer.http or self._members.get(peer.number) is not None  # registered, or sending
         )
-        stays = self._state() in (State.JOINING, State.UP)
-        if stays and own is not None:
+        is_running = self._state() in (State.JOINING, State.UP)
+        if is_running and own is not None:
             await self._check_own(own)
-        nameless, self._nameless = self._nameless, []
-        for number, tell in nameless:
-            tell(self.name_of(number))
-        await self._forget(self._now())
+        callbacks, self._name_callbacks = self._name_callbacks, []
+        for number, callback in callbacks:
+            callback(self.name_of(number))
+        await self._expire_silent(self._now())
 
     async def _check_own(self, found: NodeRecord) -> None:
         """Compare this node's row with this incarnation of it."""
@@ -105,7 +107,7 @@ class Peers:
 
     async def unregister(self) -> None:
         try:
-            async with asyncio.timeout(LEAVE_PATIENCE_S):
+            async with asyncio.timeout(LEAVE_TIMEOUT_S):
                 await self._store.write(nodes.leave, self.own.number, self.own.incarnation)
         except (StoreUnavailable, TimeoutError) as error:
             log.warning("cannot unregister this node from the database: %r", error)
@@ -117,30 +119,32 @@ class Peers:
             record.number
             for record in self._records.values()
             if record.http
-            and ((one := members.get(record.number)) is None or one.health is not Health.DOWN)
+            and ((peer := members.get(record.number)) is None or peer.health is not Health.DOWN)
         ]
 
-    async def _forget(self, now: float) -> None:
+    async def _expire_silent(self, now: float) -> None:
         silent = [
             (record.number, record.incarnation)
             for record in self._records.values()
             if record.http and self._members.get(record.number) is None
         ]
-        self._unheard = {life: self._unheard.get(life, now) for life in silent}
-        for life, since in self._unheard.items():
+        self._silent_since = {
+            instance: self._silent_since.get(instance, now) for instance in silent
+        }
+        for instance, since in self._silent_since.items():
             if now >= since + FORGET_AFTER_S:
-                await self._store.write(nodes.leave, *life)
+                await self._store.write(nodes.leave, *instance)
 
     def knows(self, header: Header) -> bool:
         record = self._records.get(header.node)
         return record is not None and record.incarnation >= header.incarnation
 
-    def with_name(self, number: int, tell: Callable[[str], None]) -> None:
-        """Call ``tell`` with the name of a node: now, or once its row is read if it is new."""
+    def with_name(self, number: int, callback: Callable[[str], None]) -> None:
+        """Call ``callback`` with the name of a node: now, or once its row is read if it is new."""
         if number in self._records:
-            tell(self.name_of(number))
+            callback(self.name_of(number))
         else:
-            self._nameless.append((number, tell))
+            self._name_callbacks.append((number, callback))
             self.refreshing.soon()
 
     def name_of(self, number: int) -> str:
@@ -150,26 +154,26 @@ class Peers:
         return f"node {number}" if record is None else record.name
 
     def heard(self) -> dict[str, str]:
-        """How each node is heard that has not left: alive, suspect, down, or unheard of so far."""
+        """Return the health of each registered peer: alive, suspect, down, or unheard."""
         found = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
-        return {name: "unheard" if one is None else one.health.value for name, one in found}
+        return {name: "unheard" if peer is None else peer.health.value for name, peer in found}
 
     def live_records(self) -> list[NodeRecord]:
-        """Records of the nodes that have not left, this one among them."""
+        """Records of the nodes that have not left, including this one."""
         others = [record for record in self._records.values() if record.http]
         return sorted([self.own, *others], key=lambda record: record.name)
 
     def all_urls(self) -> list[str]:
-        """Urls of the nodes that are configured or alive, this one first.
+        """URLs of the nodes that are configured or alive, this one first.
 
-        The table remembers others, too, which are not to be trusted for ever.
+        The table also lists former nodes, which must not stay trusted.
         """
         alive = self._members.alive
         known = (r for r in self._records.values() if r.name in self._listed or r.number in alive)
         return [self.own.url, *(record.url for record in known)]
 
     def live_urls(self) -> list[str]:
-        """Urls of the nodes that take sessions, this one first.
+        """URLs of the nodes that accept sessions, this one first.
 
         The others are in random order: pages that lose this node all ask the next one first.
         """
@@ -179,7 +183,7 @@ class Peers:
     def less_loaded(self, own_sessions: int) -> NodeRecord:
         """Pick two live nodes at random and return the one with fewer sessions.
 
-        That spreads a crowd nearly as well as the least loaded node, which would get all of it.
+        This balances nearly as well as the least loaded node, without sending it a whole burst.
         """
         loads = self._live()
         if self._state() is State.UP or not loads:

@@ -40,7 +40,7 @@ class SessionLog:
         self.version = 0  # as published to peers
         self.hash = 0  # at that version
         self._open: dict[int, SessionEntry] = {}
-        self._told: dict[int, SessionEntry] = {}  # as of `version`
+        self._published: dict[int, SessionEntry] = {}  # as of `version`
         self._pending: list[_Op] = []  # later than `version`
         self._newest_hash = 0
         self._ring: deque[_Op] = deque()  # up to `version`
@@ -56,26 +56,26 @@ class SessionLog:
     def open(self, entry: SessionEntry) -> None:
         """Add a session; its number must be new."""
         self._open[entry.session] = entry
-        self._note(entry.session, entry, session_hash(entry))
+        self._append(entry.session, entry, session_hash(entry))
 
     def close(self, session: int) -> SessionEntry:
         entry = self._open.pop(session)
-        self._note(session, None, session_hash(entry))
+        self._append(session, None, session_hash(entry))
         return entry
 
-    def _note(self, session: int, opened: SessionEntry | None, changed_hash: int) -> None:
+    def _append(self, session: int, opened: SessionEntry | None, changed_hash: int) -> None:
         self._newest_hash ^= changed_hash
         self._pending.append(_Op(session, opened, self._newest_hash))
 
     def take_deltas(self) -> list[Delta]:
         """Return what has changed since the last call, to be published in this order."""
         pending, self._pending = self._pending, []
-        deltas = _cut(self.version, pending)
+        deltas = _make_deltas(self.version, pending)
         for op in pending:
             if op.opened is not None:
-                self._told[op.session] = op.opened
+                self._published[op.session] = op.opened
             else:
-                del self._told[op.session]
+                del self._published[op.session]
         self.version += len(pending)
         self.hash = self._newest_hash
         self._remember(pending)
@@ -102,19 +102,19 @@ class SessionLog:
             known_hash = self._ring[position - 1].hash if position else first_hash
             if known_hash == request.have_hash:
                 missed = list(itertools.islice(self._ring, position, None))
-                return _cut(request.have_version, missed)
+                return _make_deltas(request.have_version, missed)
         return self.snapshot()
 
     def snapshot(self) -> Sequence[Snapshot]:
         if not self._chunks:
-            told = list(self._told.values())
-            starts = range(0, max(len(told), 1), ENTRIES_PER_FRAME)
+            published = list(self._published.values())
+            starts = range(0, max(len(published), 1), ENTRIES_PER_FRAME)
             self._chunks = [
                 Snapshot(
                     self.version,
                     index,
                     len(starts),
-                    told[start : start + ENTRIES_PER_FRAME],
+                    published[start : start + ENTRIES_PER_FRAME],
                     self.hash,
                 )
                 for index, start in enumerate(starts)
@@ -122,21 +122,21 @@ class SessionLog:
         return self._chunks
 
 
-def _cut(version: int, ops: Sequence[_Op]) -> list[Delta]:
+def _make_deltas(version: int, ops: Sequence[_Op]) -> list[Delta]:
     """Create deltas for the changes after a version; each contains only net changes."""
     deltas = []
     for start in range(0, len(ops), ENTRIES_PER_FRAME):
-        piece = ops[start : start + ENTRIES_PER_FRAME]
+        batch = ops[start : start + ENTRIES_PER_FRAME]
         opened: dict[int, SessionEntry] = {}
         closed: list[int] = []
-        for op in piece:
+        for op in batch:
             if op.opened is not None:
                 opened[op.session] = op.opened
             elif opened.pop(op.session, None) is None:
                 closed.append(op.session)
         first = version + start
         deltas.append(
-            Delta(first, first + len(piece), list(opened.values()), closed, piece[-1].hash)
+            Delta(first, first + len(batch), list(opened.values()), closed, batch[-1].hash)
         )
     return deltas
 
@@ -154,7 +154,7 @@ NO_CHANGES = SessionChanges([], [])
 class _Log:
     """A copy of the log of one incarnation."""
 
-    __slots__ = ("agents", "chunks", "chunks_of", "hash", "incarnation", "sessions", "version")
+    __slots__ = ("agents", "chunks", "hash", "incarnation", "incoming", "sessions", "version")
 
     def __init__(self, incarnation: int) -> None:
         self.incarnation = incarnation
@@ -162,7 +162,7 @@ class _Log:
         self.hash = 0
         self.sessions: dict[int, SessionEntry] = {}
         self.agents = 0  # of these
-        self.chunks_of = 0, 0  # version and hash of the incoming snapshot
+        self.incoming = 0, 0  # version and hash of the incoming snapshot
         self.chunks: dict[int, Snapshot] = {}
 
 
@@ -200,27 +200,27 @@ class PeerLogs:
         log.sessions.update((entry.session, entry) for entry in opened)
         for entry in (*opened, *closed):
             log.hash ^= session_hash(entry)
-        log.agents += _agents(opened) - _agents(closed)
+        log.agents += _count_agents(opened) - _count_agents(closed)
         log.version = delta.to_version
         return SessionChanges(opened, closed)
 
     def on_snapshot(self, node: int, incarnation: int, snapshot: Snapshot) -> SessionChanges:
         """Store a chunk; replace the log once all have arrived."""
         log = self._log(node, incarnation)
-        told = snapshot.version, snapshot.hash
-        if snapshot.version < log.chunks_of[0] or snapshot.chunk >= snapshot.chunks:
+        published = snapshot.version, snapshot.hash
+        if snapshot.version < log.incoming[0] or snapshot.chunk >= snapshot.chunks:
             return NO_CHANGES
-        if self.knows(node, incarnation, *told):
+        if self.knows(node, incarnation, *published):
             return NO_CHANGES
-        if told != log.chunks_of:
-            log.chunks_of, log.chunks = told, {}
+        if published != log.incoming:
+            log.incoming, log.chunks = published, {}
         log.chunks[snapshot.chunk] = snapshot
         if len(log.chunks) < snapshot.chunks:
             return NO_CHANGES
         before = log.sessions
         after = {entry.session: entry for chunk in log.chunks.values() for entry in chunk.sessions}
         log.sessions, log.version, log.chunks = after, snapshot.version, {}
-        log.agents = _agents(after.values())
+        log.agents = _count_agents(after.values())
         # Computed, not copied: if it differs from the owner's, the next beat shows it.
         log.hash = 0
         for entry in after.values():
@@ -242,5 +242,5 @@ class PeerLogs:
         return log
 
 
-def _agents(entries: Iterable[SessionEntry]) -> int:
+def _count_agents(entries: Iterable[SessionEntry]) -> int:
     return sum(entry.agent for entry in entries)

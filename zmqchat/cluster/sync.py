@@ -19,7 +19,7 @@ from zmqchat.protocol.mesh_frames import Delta, Header, Snapshot, SyncRequest
 
 WAIT_S = (0.05, 0.25)  # before the first request, at random
 MAX_IN_FLIGHT = 8
-ANSWER_WITHIN_S = 1.0
+REQUEST_TIMEOUT_S = 1.0
 MAX_RETRY_S = 8.0
 
 RATE_BYTES_S = 1024 * 1024
@@ -31,14 +31,14 @@ Answer = Delta | Snapshot
 
 
 class _Gap:
-    __slots__ = ("ask_at", "in_flight", "pause_s", "silent_at", "target")
+    __slots__ = ("ask_at", "backoff_s", "in_flight", "target", "timeout_at")
 
     def __init__(self, target: tuple[int, int], ask_at: float) -> None:
         self.target = target  # the owner's version and hash
         self.ask_at = ask_at  # no request before this time
         self.in_flight = False
-        self.silent_at = 0.0  # when a request in flight is considered lost
-        self.pause_s = ANSWER_WITHIN_S
+        self.timeout_at = 0.0  # when a request in flight is considered lost
+        self.backoff_s = REQUEST_TIMEOUT_S
 
 
 class SyncRequester:
@@ -48,7 +48,7 @@ class SyncRequester:
         self._uniform = uniform
         self._gaps: dict[int, _Gap] = {}
         self._deadlines: Deadlines[int] = Deadlines()
-        self._waiting: deque[int] = deque()  # for a place among those in flight
+        self._waiting: deque[int] = deque()  # for a free request slot
         self._in_flight = 0
 
     @property
@@ -78,21 +78,21 @@ class SyncRequester:
         gap = self._gaps.pop(node, None)
         self._deadlines.discard(node)
         if gap is not None and gap.in_flight:
-            self._free_place(now)
+            self._free_slot(now)
 
-    def heard(self, node: int, now: float) -> None:
+    def extend_timeout(self, node: int, now: float) -> None:
         """Extend the timeout, since a part of the answer has arrived."""
         gap = self._gaps.get(node)
         if gap is not None and gap.in_flight:
-            gap.silent_at = now + ANSWER_WITHIN_S
-            gap.ask_at = max(gap.ask_at, gap.silent_at)
+            gap.timeout_at = now + REQUEST_TIMEOUT_S
+            gap.ask_at = max(gap.ask_at, gap.timeout_at)
 
-    def progressed(self, node: int, now: float) -> None:
+    def on_progress(self, node: int, now: float) -> None:
         """Request the rest soon, since an answer was applied but was incomplete."""
         gap = self._gaps.get(node)
         if gap is not None:
-            gap.pause_s = ANSWER_WITHIN_S
-            gap.ask_at = gap.silent_at = now + self._uniform(*WAIT_S)
+            gap.backoff_s = REQUEST_TIMEOUT_S
+            gap.ask_at = gap.timeout_at = now + self._uniform(*WAIT_S)
             self._deadlines.add(node, gap.ask_at)
 
     def due(self, now: float, max_s: Callable[[int], float]) -> list[int]:
@@ -100,12 +100,12 @@ class SyncRequester:
         ask: list[int] = []
         for node in self._deadlines.due(now):
             gap = self._gaps[node]
-            if gap.in_flight and now < gap.silent_at:
-                self._deadlines.add(node, gap.silent_at)
+            if gap.in_flight and now < gap.timeout_at:
+                self._deadlines.add(node, gap.timeout_at)
                 continue
             if gap.in_flight:
                 gap.in_flight = False
-                if self._free_place(now):  # for a node that has waited longer
+                if self._free_slot(now):  # for a node that has waited longer
                     gap.ask_at = max(gap.ask_at, now + WAIT_S[0])
             if now < gap.ask_at:
                 self._deadlines.add(node, gap.ask_at)
@@ -119,12 +119,12 @@ class SyncRequester:
     def _ask(self, node: int, gap: _Gap, now: float, max_s: float) -> None:
         self._in_flight += 1
         gap.in_flight = True
-        gap.silent_at = now + ANSWER_WITHIN_S
-        gap.ask_at = now + gap.pause_s
-        gap.pause_s = min(2 * gap.pause_s, MAX_RETRY_S, max(ANSWER_WITHIN_S, max_s))
-        self._deadlines.add(node, gap.silent_at)
+        gap.timeout_at = now + REQUEST_TIMEOUT_S
+        gap.ask_at = now + gap.backoff_s
+        gap.backoff_s = min(2 * gap.backoff_s, MAX_RETRY_S, max(REQUEST_TIMEOUT_S, max_s))
+        self._deadlines.add(node, gap.timeout_at)
 
-    def _free_place(self, now: float) -> bool:
+    def _free_slot(self, now: float) -> bool:
         """Free a slot for the node that has waited longest; return False if none waits."""
         self._in_flight -= 1
         while self._waiting:
@@ -163,8 +163,8 @@ class SyncResponder:
             node, frame = self._frames.popleft()
             self._bytes -= _size(frame)
             ready.append((node, frame))
-        waits = self._frames or self._requests
-        self.next = now + max(0.0, -self._bytes / RATE_BYTES_S) + 0.001 if waits else math.inf
+        pending = self._frames or self._requests
+        self.next = now + max(0.0, -self._bytes / RATE_BYTES_S) + 0.001 if pending else math.inf
         return ready
 
     def _has_frame(self) -> bool:
@@ -217,12 +217,12 @@ class LogSync:
             for node, member in self._members.alive.items()
         )
 
-    def compare(self, header: Header, told: tuple[int, int], now: float) -> None:
+    def compare(self, header: Header, reported: tuple[int, int], now: float) -> None:
         node = header.node
         if self._members.get(node) is None:
             return
-        if not self._logs.knows(node, header.incarnation, *told):
-            self.requester.open(node, told, now)
+        if not self._logs.knows(node, header.incarnation, *reported):
+            self.requester.open(node, reported, now)
         target = self.requester.target(node)
         if target is not None and self._logs.knows(node, header.incarnation, *target):
             self.requester.close(node, now)
@@ -232,16 +232,16 @@ class LogSync:
         before = self._logs.version(node)
         if isinstance(frame, Delta):
             changes = self._logs.on_delta(node, incarnation, frame)
-            told = frame.to_version, frame.hash
+            reported = frame.to_version, frame.hash
         elif self.requester.target(node) is None:
             return NO_CHANGES  # not requested
         else:
-            self.requester.heard(node, now)
+            self.requester.extend_timeout(node, now)
             changes = self._logs.on_snapshot(node, incarnation, frame)
-            told = frame.version, frame.hash
-        self.compare(header, told, now)
+            reported = frame.version, frame.hash
+        self.compare(header, reported, now)
         if self._logs.version(node) != before:
-            self.requester.progressed(node, now)
+            self.requester.on_progress(node, now)
         return changes
 
     def on_request(self, header: Header, request: SyncRequest, now: float) -> None:
@@ -250,13 +250,13 @@ class LogSync:
 
     def due(self, now: float) -> Iterator[tuple[SyncRequest | Answer, int]]:
         """Yield the frames to send now, each with its target node."""
-        for node in self.requester.due(now, self._max_pause_s):
+        for node in self.requester.due(now, self._max_backoff_s):
             member = self._members.get(node)
             if member is not None:
                 yield SyncRequest(member.incarnation, *self._logs.version(node)), node
         for node, frame in self._responder.due(now):
             yield frame, node
 
-    def _max_pause_s(self, node: int) -> float:
+    def _max_backoff_s(self, node: int) -> float:
         member = self._members.get(node)
         return 2 * member.beat.interval_ms / 1000 if member is not None else 0.0

@@ -78,7 +78,7 @@ class Authenticator:
         for socket in guarded:
             keys.serve(socket)
             self._watches[open_monitor(socket, _WATCHED)] = _Watch(socket)
-        self._thread = threading.Thread(target=self._keep, name="authenticator")
+        self._thread = threading.Thread(target=self._run, name="authenticator")
         self._thread.start()
 
     def close(self) -> None:
@@ -92,7 +92,7 @@ class Authenticator:
         for socket in (self._zap, self._stop, self._stopped):
             socket.close(linger=0)
 
-    def _keep(self) -> None:
+    def _run(self) -> None:
         # Signals are for the main thread; see the forwarder's other thread.
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         poller = zmq.Poller()
@@ -170,9 +170,9 @@ def _peer_address(descriptor: int, endpoint: str) -> str | None:
     except OSError:
         return None
     try:
-        here, there = connection.getsockname(), connection.getpeername()
+        local, remote = connection.getsockname(), connection.getpeername()
     except OSError:
         return None
     finally:
         connection.detach()  # libzmq closes it
-    return str(there[0]) if str(here[1]) == endpoint.rpartition(":")[2] else None
+    return str(remote[0]) if str(local[1]) == endpoint.rpartition(":")[2] else None

@@ -7,10 +7,10 @@ Guarantees, which the contract tests check for every implementation:
   different frames may interleave.
 - **Loss.** A frame may be lost without notice: while a link is down or has just connected, or past
   a high-water mark. A frame never arrives in part.
-- **Duplicates** are not removed. Every frame is idempotent by a number of its own (seq, presence
-  version, beat number, login epoch, watermark, the number its origin gave to typing).
+- **Duplicates** are not removed. Every frame is idempotent: it carries a number (seq, presence
+  version, beat number, login epoch, watermark, typing counter).
 - **Own frames** never reach the node's own sink.
-- **Classes.** Control and chat have queues of their own: a burst of chat neither drops nor
+- **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a beat.
 - **Hostile frames** are counted by reason and dropped; they never raise into the sink.
 - Nothing here blocks. The sink is called only from the event loop's thread, for at most

@@ -46,14 +46,14 @@ class Forwarder:
     def bind(self) -> None:
         """Bind both endpoints; if one fails, release everything and raise `StartError`."""
         self._context: zmq.SyncContext = zmq.Context()
-        self._inward = open_socket(self._context, zmq.XSUB)
-        self._outward = open_socket(self._context, zmq.XPUB)
+        self._frontend = open_socket(self._context, zmq.XSUB)
+        self._backend = open_socket(self._context, zmq.XPUB)
         if self._keys:
-            ends = (self._inward, self._outward)
+            ends = (self._frontend, self._backend)
             self._authenticator = Authenticator(self._context, self._keys, self.counts, *ends)
         try:
-            self.xsub = bind(self._inward, self.xsub)
-            self.xpub = bind(self._outward, self.xpub)
+            self.xsub = bind(self._frontend, self.xsub)
+            self.xpub = bind(self._backend, self.xpub)
         except StartError:
             self._close_authenticator()
             self._context.destroy(linger=0)
@@ -61,12 +61,12 @@ class Forwarder:
 
     def run(self) -> None:
         """Forward frames until `stop`, then send queued ones for at most a second."""
-        copying = threading.Thread(target=self._copy, name="forwarder")
-        copying.start()
-        failure = self._stopped()
+        proxy = threading.Thread(target=self._run_proxy, name="forwarder")
+        proxy.start()
+        failure = self._wait_for_stop()
         self._close_authenticator()
         self._context.term()
-        copying.join()
+        proxy.join()
         if failure is not None:
             raise failure
 
@@ -74,7 +74,7 @@ class Forwarder:
         """End `run`, now or as soon as it begins; for signal handlers and other threads."""
         self._stops.put(None)
 
-    def _stopped(self) -> Exception | None:
+    def _wait_for_stop(self) -> Exception | None:
         """Wait for `stop`, or for an error of the proxy.
 
         A signal that arrives just before this thread sleeps does not wake it, and its handler
@@ -90,16 +90,16 @@ class Forwarder:
         if self._authenticator is not None:
             self._authenticator.close()
 
-    def _copy(self) -> None:
+    def _run_proxy(self) -> None:
         # After a SIGSTOP any thread may receive a signal. If this one did, it would not wake the
         # main thread, which runs the handlers.
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         try:
-            zmq.proxy(self._inward, self._outward)
+            zmq.proxy(self._frontend, self._backend)
         except zmq.ContextTerminated:
             pass
         except zmq.ZMQError as error:
             self._stops.put(error)
         finally:
-            self._inward.close()
-            self._outward.close()
+            self._frontend.close()
+            self._backend.close()

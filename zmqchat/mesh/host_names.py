@@ -29,9 +29,9 @@ LookUp = Callable[[str], Sequence[str]]  # returns the addresses of a host, or r
 
 
 def look_up(host: str) -> list[str]:
-    found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
-    found.sort(key=lambda one: one[0] != socket.AF_INET)
-    return list(dict.fromkeys(str(one[4][0]) for one in found))
+    addresses = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+    addresses.sort(key=lambda info: info[0] != socket.AF_INET)
+    return list(dict.fromkeys(str(info[4][0]) for info in addresses))
 
 
 def is_ipv6(endpoint: str) -> bool:
@@ -46,7 +46,7 @@ class _Host:
         self.address: str | None = None  # in use
         self.connected: dict[str, bool] = {}  # by endpoint
         self.down_since = now
-        self.looking = False
+        self.resolving = False
         self.problem = ""  # why the last lookup failed
         self.timer: asyncio.TimerHandle | None = None
 
@@ -96,8 +96,8 @@ class HostNames:
             return None
         return f"tcp://[{address}]:{port}" if ":" in address else f"tcp://{address}:{port}"
 
-    def note(self, endpoint: str, *, connected: bool) -> None:
-        """Note that a link to an endpoint is up, or was lost."""
+    def on_link(self, endpoint: str, *, connected: bool) -> None:
+        """Record that a link to an endpoint is up, or was lost."""
         name, _ = _split(endpoint)
         host = self._hosts.get(name or "")
         if name is None or host is None or host.connected.get(endpoint) is connected:
@@ -123,62 +123,64 @@ class HostNames:
 
     def _resolve(self, name: str) -> None:
         host = self._hosts.get(name)
-        if self._loop is None or host is None or host.looking:
+        if self._loop is None or host is None or host.resolving:
             return
-        host.looking = True
+        host.resolving = True
         if host.timer is not None:
             host.timer.cancel()
         # A daemon thread, so that a lookup that hangs does not block the exit of the process.
         args = (self._loop, name, host)
-        thread = threading.Thread(target=self._ask, args=args, name=f"resolve {name}", daemon=True)
+        thread = threading.Thread(
+            target=self._run_lookup, args=args, name=f"resolve {name}", daemon=True
+        )
         try:
             thread.start()
         except RuntimeError as error:  # the thread limit is reached
-            self._take(name, host, (), str(error))
+            self._on_result(name, host, (), str(error))
 
-    def _ask(self, loop: asyncio.AbstractEventLoop, name: str, host: _Host) -> None:
-        found: Sequence[str] = ()
+    def _run_lookup(self, loop: asyncio.AbstractEventLoop, name: str, host: _Host) -> None:
+        addresses: Sequence[str] = ()
         problem = "no address found"
         try:
-            found = self._look_up(name)
+            addresses = self._look_up(name)
         except (OSError, UnicodeError) as error:  # UnicodeError: of a label that is too long
             problem = getattr(error, "strerror", None) or str(error)
         with contextlib.suppress(RuntimeError):  # the loop is closed
-            loop.call_soon_threadsafe(self._take, name, host, found, problem)
+            loop.call_soon_threadsafe(self._on_result, name, host, addresses, problem)
 
-    def _take(self, name: str, host: _Host, found: Sequence[str], problem: str) -> None:
+    def _on_result(self, name: str, host: _Host, addresses: Sequence[str], problem: str) -> None:
         if self._loop is None or self._hosts.get(name) is not host:
             return
-        host.looking = False
+        host.resolving = False
         up = all(host.connected.values())
         before = host.address
-        if found:
+        if addresses:
             if host.problem:
                 log.info("resolved %s again", name)
             host.problem = ""
-            host.address = self._chosen(host, found, up=up)
+            host.address = self._choose_address(host, addresses, up=up)
         elif not host.problem:
             host.problem = problem
             last = f"using its last address {before}, and " if before else ""
             log.warning(
                 "cannot resolve %s: %s; %sretrying every %g s", name, problem, last, RETRY_S
             )
-        delay_s = REFRESH_S if up and found else RETRY_S
+        delay_s = REFRESH_S if up and addresses else RETRY_S
         host.timer = self._loop.call_later(delay_s, self._resolve, name)
         if host.address != before:
-            if before is not None and before not in found:  # else it has several, tried in turn
+            if before is not None and before not in addresses:  # else it has several, tried in turn
                 log.info("%s: connecting to %s instead of %s", name, host.address, before)
             host.down_since = self._now()
             for callback in self._callbacks:
                 callback()
 
-    def _chosen(self, host: _Host, found: Sequence[str], *, up: bool) -> str:
+    def _choose_address(self, host: _Host, addresses: Sequence[str], *, up: bool) -> str:
         current = host.address
-        if current is None or current not in found:
-            return found[0]
+        if current is None or current not in addresses:
+            return addresses[0]
         if up or self._now() < host.down_since + RETRY_S:
             return current
-        ordered = sorted(found)  # a name server may return them in another order each time
+        ordered = sorted(addresses)  # a name server may return them in another order each time
         return ordered[(ordered.index(current) + 1) % len(ordered)]
 
 

@@ -3,8 +3,8 @@
 The binding end uses it as its server key, and the `Authenticator` checks its peers. The connecting
 end presents it and expects the same key from the server. So both prove that they have the secret.
 
-During a key rotation there are two pairs. A CURVE server has one secret and does not tell clients
-which, so the connecting end switches to the other pair after every `PATIENCE` failed handshakes.
+During a key rotation there are two pairs. A CURVE server has one secret and does not reveal
+which, so the connecting end switches to the other pair after `MAX_FAILURES` failed handshakes.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import NamedTuple, Self
 import zmq
 import zmq.utils.z85
 
-PATIENCE = 2  # failed handshakes; a single one may be a peer that stopped during it
+MAX_FAILURES = 2  # failed handshakes; a single one may be a peer that stopped during it
 ZAP_DOMAIN = b"zmqchat"
 
 
@@ -27,8 +27,8 @@ class KeyPair(NamedTuple):
 
     @classmethod
     def from_secret(cls, secret: str) -> Self:
-        written = zmq.utils.z85.encode(bytes.fromhex(secret))
-        return cls(zmq.curve_public(written), written)
+        encoded = zmq.utils.z85.encode(bytes.fromhex(secret))
+        return cls(zmq.curve_public(encoded), encoded)
 
 
 class Keys:
@@ -53,7 +53,7 @@ class Keys:
         # Without this a socket whose authenticator is gone would accept any key.
         socket.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 1)
 
-    def show(self, socket: zmq.SyncSocket, expected: int) -> None:
+    def configure_client(self, socket: zmq.SyncSocket, expected: int) -> None:
         """Make the next connect() of a socket present the first pair and expect the given one."""
         socket.setsockopt(zmq.CURVE_PUBLICKEY, self._pairs[0].public)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._pairs[0].secret)
@@ -69,14 +69,12 @@ class ServerKeys:
     def __init__(self, keys: Keys) -> None:
         self._keys = keys
         self._expected: dict[str, int] = {}  # index of the key pair, if not the first
-        self._failures: dict[
-            str, int
-        ] = {}  # failed handshakes since the last success or change of keys
+        self._failures: dict[str, int] = {}  # since the last success or change of keys
 
     def prepare(self, socket: zmq.SyncSocket, endpoint: str) -> None:
         """Set the keys for the next connect() of a socket to this endpoint."""
         if self._keys:
-            self._keys.show(socket, self._expected.get(endpoint, 0))
+            self._keys.configure_client(socket, self._expected.get(endpoint, 0))
 
     def succeeded(self, endpoint: str) -> None:
         self._failures.pop(endpoint, None)
@@ -84,11 +82,11 @@ class ServerKeys:
     def failed(self, endpoint: str) -> bool:
         """Count a failed handshake; return True if the next attempt must use another key."""
         failures = self._failures.get(endpoint, 0) + 1
-        turns = failures >= PATIENCE and len(self._keys) > 1
-        self._failures[endpoint] = 0 if turns else failures
-        if turns:
+        switch = failures >= MAX_FAILURES and len(self._keys) > 1
+        self._failures[endpoint] = 0 if switch else failures
+        if switch:
             self._expected[endpoint] = (self._expected.get(endpoint, 0) + 1) % len(self._keys)
-        return turns
+        return switch
 
     def forget(self, endpoint: str) -> None:
         self._failures.pop(endpoint, None)

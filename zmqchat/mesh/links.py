@@ -7,8 +7,8 @@ its monitor (observed with 4.3.5):
 ====================================  ==========================================================
 port closed                           CONNECT_DELAYED, CLOSED, CONNECT_RETRIED, and again
 connected                             CONNECT_DELAYED, CONNECTED, HANDSHAKE_SUCCEEDED
-peer gone, or deaf to heartbeats      DISCONNECTED, CONNECT_RETRIED
-peer accepts and says nothing,        HANDSHAKE_FAILED_NO_DETAIL, DISCONNECTED, CONNECT_RETRIED
+peer gone, or heartbeat timeout       DISCONNECTED, CONNECT_RETRIED
+peer accepts and sends nothing,       HANDSHAKE_FAILED_NO_DETAIL, DISCONNECTED, CONNECT_RETRIED
 or closes during the handshake
 peer speaks no ZMTP, or wants         HANDSHAKE_FAILED_PROTOCOL, DISCONNECTED, **silence**
 another security mechanism
@@ -70,7 +70,7 @@ class Link(enum.Enum):
 
 
 # Possible next states of a connection; None: it was never up.
-_FOLLOWING: dict[Link | None, frozenset[Link]] = {
+_TRANSITIONS: dict[Link | None, frozenset[Link]] = {
     None: frozenset({Link.UP}),
     Link.UP: frozenset({Link.LOST}),
     Link.LOST: frozenset({Link.REFUSED, Link.UP}),
@@ -81,23 +81,23 @@ _FOLLOWING: dict[Link | None, frozenset[Link]] = {
 class Links:
     """Connects one socket to endpoints and keeps it connected.
 
-    ``touched`` is called after every call on the socket, so that it is read again. ``changed`` is
-    called with the requested endpoint when its link is first up, and at every change after that.
+    ``on_socket_call`` is called after every call on the socket, so that it is read again.
+    ``on_change`` gets the requested endpoint when its link is first up, and at every later change.
     """
 
     def __init__(
         self,
         socket: zmq.SyncSocket,
         counts: BusCounts,
-        touched: Callable[[], None],
-        changed: Callable[[str, Link], None],
+        on_socket_call: Callable[[], None],
+        on_change: Callable[[str, Link], None],
         names: HostNames,
         keys: Keys = NO_KEYS,
     ) -> None:
         self.socket = socket
         self._counts = counts
-        self._touched = touched
-        self._changed = changed
+        self._on_socket_call = on_socket_call
+        self._on_change = on_change
         self._server_keys = ServerKeys(keys)
         self._reports = RateLimitedLog(log)
         self._events = Monitor(socket, _WATCHED, self._on_event)
@@ -105,8 +105,8 @@ class Links:
         names.on_change(self._connect_resolved)
         self._wanted: frozenset[str] = frozenset()  # endpoints as requested
         self._followed: dict[str, str] = {}  # endpoint with an address -> as requested
-        self._known: dict[str, Link] = {}  # only links that were up before
-        self._doubtful: dict[str, asyncio.TimerHandle] = {}
+        self._states: dict[str, Link] = {}  # only links that were up before
+        self._watchdogs: dict[str, asyncio.TimerHandle] = {}
         self._broken: set[str] = set()  # given up by libzmq, and not connected again yet
         self._last_lost: str | None = None
 
@@ -125,22 +125,22 @@ class Links:
 
     def _connect_resolved(self) -> None:
         followed: dict[str, str] = {}
-        for asked in sorted(self._wanted):
-            if (endpoint := self._names.resolved(asked)) is not None:
-                followed.setdefault(endpoint, asked)
+        for requested in sorted(self._wanted):
+            if (endpoint := self._names.resolved(requested)) is not None:
+                followed.setdefault(endpoint, requested)
         before, self._followed = self._followed, followed
-        for endpoint, asked in before.items() - followed.items():
-            if asked in self._wanted:  # its host has another address now
-                self._note(endpoint, Link.LOST, asked)
+        for endpoint, requested in before.items() - followed.items():
+            if requested in self._wanted:  # its host has another address now
+                self._set_state(endpoint, Link.LOST, requested)
             self._forget(endpoint)
             self._disconnect(endpoint)
         for endpoint, _ in followed.items() - before.items():
             self._connect(endpoint)
-        self._touched()
+        self._on_socket_call()
 
     def close(self) -> None:
         """Call this before the socket is closed."""
-        for timer in self._doubtful.values():
+        for timer in self._watchdogs.values():
             timer.cancel()
         self._events.close()
 
@@ -161,9 +161,9 @@ class Links:
                 raise
 
     def _forget(self, endpoint: str) -> None:
-        self._trust(endpoint)
+        self._cancel_watchdog(endpoint)
         self._broken.discard(endpoint)
-        self._known.pop(endpoint, None)
+        self._states.pop(endpoint, None)
         self._server_keys.forget(endpoint)
 
     def _on_event(self, parts: list[bytes]) -> None:
@@ -176,44 +176,44 @@ class Links:
             self._last_lost = endpoint
             self._on_lost(endpoint)
             return
-        self._trust(endpoint)
+        self._cancel_watchdog(endpoint)
         if event == zmq.Event.HANDSHAKE_SUCCEEDED:
             self._on_up(endpoint)
         elif before != endpoint:
-            self._note(endpoint, Link.REFUSED, self._followed[endpoint])
+            self._set_state(endpoint, Link.REFUSED, self._followed[endpoint])
 
     def _on_lost(self, endpoint: str) -> None:
-        if self._known.get(endpoint) is not Link.UP and self._server_keys.failed(endpoint):
+        if self._states.get(endpoint) is not Link.UP and self._server_keys.failed(endpoint):
             self._reconnect(endpoint)
         else:
-            self._doubt(endpoint)
-        self._note(endpoint, Link.LOST, self._followed[endpoint])
+            self._start_watchdog(endpoint)
+        self._set_state(endpoint, Link.LOST, self._followed[endpoint])
 
     def _on_up(self, endpoint: str) -> None:
         self._server_keys.succeeded(endpoint)
         if endpoint in self._broken:
             self._broken.remove(endpoint)
             self._counts.repaired_links += 1
-        self._note(endpoint, Link.UP, self._followed[endpoint])
+        self._set_state(endpoint, Link.UP, self._followed[endpoint])
 
-    def _note(self, endpoint: str, link: Link, asked: str) -> None:
-        if link in _FOLLOWING[self._known.get(endpoint)]:
-            self._known[endpoint] = link
-            self._names.note(asked, connected=link is Link.UP)
-            self._changed(asked, link)
+    def _set_state(self, endpoint: str, link: Link, requested: str) -> None:
+        if link in _TRANSITIONS[self._states.get(endpoint)]:
+            self._states[endpoint] = link
+            self._names.on_link(requested, connected=link is Link.UP)
+            self._on_change(requested, link)
 
-    def _doubt(self, endpoint: str) -> None:
-        self._trust(endpoint)
+    def _start_watchdog(self, endpoint: str) -> None:
+        self._cancel_watchdog(endpoint)
         loop = asyncio.get_running_loop()
-        self._doubtful[endpoint] = loop.call_later(GIVEN_UP_AFTER_S, self._judge, endpoint)
+        self._watchdogs[endpoint] = loop.call_later(GIVEN_UP_AFTER_S, self._on_watchdog, endpoint)
 
-    def _trust(self, endpoint: str) -> None:
-        if (timer := self._doubtful.pop(endpoint, None)) is not None:
+    def _cancel_watchdog(self, endpoint: str) -> None:
+        if (timer := self._watchdogs.pop(endpoint, None)) is not None:
             timer.cancel()
 
-    def _judge(self, endpoint: str) -> None:
-        self._events.run()  # after a pause of the whole process, what clears the link waits here
-        if self._doubtful.pop(endpoint, None) is None:
+    def _on_watchdog(self, endpoint: str) -> None:
+        self._events.run()  # after a process pause, a queued event may cancel the watchdog
+        if self._watchdogs.pop(endpoint, None) is None:
             return
         self._reports.warn(
             "connection failed: the peer does not speak ZeroMQ, reconnecting", endpoint
@@ -223,22 +223,22 @@ class Links:
         self._reconnect(endpoint)
 
     def _reconnect(self, endpoint: str) -> None:
-        self._trust(endpoint)
+        self._cancel_watchdog(endpoint)
         self._disconnect(endpoint)
         self._connect(endpoint)
-        self._touched()
+        self._on_socket_call()
 
 
 class Monitor(SocketReader[list[bytes]]):
     """Passes on the connection events of a socket."""
 
     def __init__(
-        self, socket: zmq.SyncSocket, watched: int, take: Callable[[list[bytes]], None]
+        self, socket: zmq.SyncSocket, watched: int, handle: Callable[[list[bytes]], None]
     ) -> None:
         self._socket = socket
         self._monitor = open_monitor(socket, watched)
         receive = functools.partial(self._monitor.recv_multipart, zmq.DONTWAIT)
-        super().__init__(self._monitor, receive, take)
+        super().__init__(self._monitor, receive, handle)
 
     def close(self) -> None:
         """Call this before the socket is closed."""

@@ -20,7 +20,7 @@ _LENGTH = 4  # bytes
 
 
 def pack(frames: Sequence[bytes]) -> bytes:
-    """Join chat frames to a parcel, each after its length; return a single frame unchanged."""
+    """Join length-prefixed chat frames into a parcel; return a single frame unchanged."""
     if len(frames) == 1:
         return frames[0]
     pieces = [_PARCEL]

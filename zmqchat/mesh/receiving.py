@@ -36,17 +36,17 @@ T = TypeVar("T")
 
 
 class SocketReader(Generic[T]):
-    """Reads a socket in the event loop, and calls ``take`` with each item.
+    """Reads a socket in the event loop, and calls ``handle`` with each item.
 
     ``receive`` returns one item without waiting, or raises `zmq.Again` if there is none.
     """
 
     def __init__(
-        self, socket: zmq.SyncSocket, receive: Callable[[], T], take: Callable[[T], None]
+        self, socket: zmq.SyncSocket, receive: Callable[[], T], handle: Callable[[T], None]
     ) -> None:
         self._descriptor = socket.fileno()
         self._receive = receive
-        self._take = take
+        self._handle = handle
         self._loop: asyncio.AbstractEventLoop | None = None
         self._scheduled = False
 
@@ -67,8 +67,8 @@ class SocketReader(Generic[T]):
             return
         empty = False
         try:
-            empty = self._take_some()
-        finally:  # also after an error of `take`, the other items must be read
+            empty = self._read_batch()
+        finally:  # also after an error of `handle`, the other items must be read
             self._scheduled = False
             if not empty:
                 self.schedule()
@@ -82,14 +82,14 @@ class SocketReader(Generic[T]):
         if not self._scheduled:
             self.run()
 
-    def _take_some(self) -> bool:
-        receive, take = self._receive, self._take
+    def _read_batch(self) -> bool:
+        receive, handle = self._receive, self._handle
         for _ in range(DRAIN_LIMIT):
             try:
                 item = receive()
             except zmq.Again:
                 return True
-            take(item)
+            handle(item)
         return False
 
 

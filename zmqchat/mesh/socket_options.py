@@ -39,7 +39,7 @@ _NO_LIMIT = 0
 _FREE_PORTS = range(20_000, 32_768)
 _BIND_ATTEMPTS = 100
 
-_EVERY_SOCKET = {
+_COMMON_OPTIONS = {
     zmq.MAXMSGSIZE: 2 * MAX_FRAME_BYTES,
     zmq.RECONNECT_IVL_MAX: 1000,
     zmq.HANDSHAKE_IVL: 1500,
@@ -57,7 +57,7 @@ _OPTIONS = {
     zmq.XSUB: {zmq.SNDHWM: _NO_LIMIT, zmq.LINGER: 0, zmq.ONLY_FIRST_SUBSCRIBE: 1},
 }
 
-_PROBLEMS = {
+_ERROR_TEXTS = {
     errno.EADDRINUSE: "the port is in use",
     errno.EADDRNOTAVAIL: "this machine has no such address",
     errno.ENODEV: "this machine has no such address",
@@ -69,7 +69,7 @@ _PROBLEMS = {
 def open_socket(context: zmq.SyncContext, kind: zmq.SocketType) -> zmq.SyncSocket:
     """Create a PUB, SUB, XPUB or XSUB socket with the options of this module."""
     socket = context.socket(kind)
-    for option, value in (_EVERY_SOCKET | _OPTIONS[kind]).items():
+    for option, value in (_COMMON_OPTIONS | _OPTIONS[kind]).items():
         socket.setsockopt(option, value)
     socket.setsockopt(zmq.RECONNECT_IVL, 100 + secrets.randbelow(201))
     return socket
@@ -80,12 +80,12 @@ def bind(socket: zmq.SyncSocket, endpoint: str) -> str:
 
     Raises `StartError`, with the endpoint in its text, if that fails.
     """
-    problem = _bind(socket, endpoint, ipv6=is_ipv6(endpoint))
-    if problem == errno.ENODEV:  # a name may have an IPv6 address only
-        problem = _bind(socket, endpoint, ipv6=True)
-    if problem is None:
+    code = _bind(socket, endpoint, ipv6=is_ipv6(endpoint))
+    if code == errno.ENODEV:  # a name may have an IPv6 address only
+        code = _bind(socket, endpoint, ipv6=True)
+    if code is None:
         return socket.getsockopt_string(zmq.LAST_ENDPOINT)
-    reason = _PROBLEMS.get(problem, zmq.strerror(problem))
+    reason = _ERROR_TEXTS.get(code, zmq.strerror(code))
     raise StartError(f"cannot listen on {endpoint}: {reason}")
 
 
@@ -93,17 +93,17 @@ def _bind(socket: zmq.SyncSocket, endpoint: str, *, ipv6: bool) -> int | None:
     """Return None, or the error number of the last attempt. An IPv6 wildcard takes IPv4, too."""
     host, _, port = endpoint.rpartition(":")
     socket.setsockopt(zmq.IPV6, ipv6)
-    problem = None
+    code = None
     for attempt in [endpoint] if port != "0" else _random_endpoints(host):
         try:
             socket.bind(attempt)
         except zmq.ZMQError as error:
-            problem = error.errno or 0
-            if problem != errno.EADDRINUSE:
+            code = error.errno or 0
+            if code != errno.EADDRINUSE:
                 break
         else:
             return None
-    return problem
+    return code
 
 
 def _random_endpoints(host: str) -> list[str]:

@@ -135,21 +135,21 @@ class _ZeroMqBus:
         raise NotImplementedError
 
     def _listen(
-        self, topics: Iterable[bytes], changed: Callable[[str, Link], None] = _ignore
+        self, topics: Iterable[bytes], on_change: Callable[[str, Link], None] = _ignore
     ) -> _Subscriber:
         socket = open_socket(self._context, zmq.SUB)
         for topic in topics:
             socket.setsockopt(zmq.SUBSCRIBE, topic)
         reader = SocketReader(socket, Unpacker(socket), self._receiver.take)
-        return _Subscriber(self._watch(socket, reader.schedule, changed), reader)
+        return _Subscriber(self._watch(socket, reader.schedule, on_change), reader)
 
     def _watch(
         self,
         socket: zmq.SyncSocket,
-        touched: Callable[[], None],
-        changed: Callable[[str, Link], None],
+        on_socket_call: Callable[[], None],
+        on_change: Callable[[str, Link], None],
     ) -> Links:
-        links = Links(socket, self.counts, touched, changed, self._names, self._keys)
+        links = Links(socket, self.counts, on_socket_call, on_change, self._names, self._keys)
         self._links.append(links)
         return links
 
@@ -295,7 +295,7 @@ class ForwardedBus(_ZeroMqBus):
         if node is None or node == self._codec.node or self._sink is None:
             return
         up = message.bytes[:1] == b"\x01"
-        if up or _came_from_a_peer(message):
+        if up or _is_from_forwarder(message):
             self._control.reader.run()  # as in a direct mesh
             self._sink.on_link(node, up=up)
 
@@ -317,7 +317,7 @@ def _never_read() -> None:
     """Do nothing after a call on a PUB, since it is never read."""
 
 
-def _came_from_a_peer(message: zmq.Frame) -> bool:
+def _is_from_forwarder(message: zmq.Frame) -> bool:
     """Whether a forwarder sent this; an XPUB also creates such messages when it loses one."""
     try:
         message.get("Peer-Address")

@@ -1,8 +1,8 @@
-"""The presence of agents: which ones keep their cases, and whether the desk is staffed.
+"""Agent availability: which agents keep their cases, and whether the desk is staffed.
 
 - An agent with an open session is **here**, unless away: set by the agent, or by a page without
   activity for a while. Accounts store that, and nodes read it regularly.
-- Agents who left less than `KEPT_S` ago keep their cases, since they may return soon.
+- Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
 - Connected bots also keep their cases, but the desk is not staffed by bots alone.
 - Customers are notified when the first agent arrives and when the last one leaves. Thousands are
   notified in batches, so that messages are not delayed.
@@ -21,11 +21,11 @@ from zmqchat.store import accounts
 from zmqchat.store.database import Store
 from zmqchat.tasks import Repeating, Tasks, in_batches
 
-KEPT_S = 120.0
+GRACE_S = 120.0
 AWAY_RECHECK_S = 3.0
 
 
-class Team:
+class AgentAvailability:
     """Sends agents the presence of their colleagues, and customers whether the desk is staffed."""
 
     def __init__(self, store: Store, hub: Hub, rng: random.Random) -> None:
@@ -43,10 +43,12 @@ class Team:
         self._bots: frozenset[str] = frozenset()
         self._working: frozenset[str] = frozenset()  # agents who are here, and bots
         self.here: frozenset[str] = frozenset()  # of these, only the agents
-        self._kept: dict[str, float] = {}  # agent who left -> until when they keep their cases
-        self._told = b""
+        self._grace_ends: dict[
+            str, float
+        ] = {}  # agent who left -> until when they keep their cases
+        self._last_event = b""
         self._tasks = Tasks()
-        self._telling: asyncio.Task[None] | None = None
+        self._notifying: asyncio.Task[None] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self.recheck.soon()
 
@@ -85,34 +87,36 @@ class Team:
         self._update()
 
     def _update(self) -> None:
-        now, before, worked = self._loop.time(), self.here, self._working
+        now, before, was_working = self._loop.time(), self.here, self._working
         self._working = self._connected - self._away
         self.here = self._working - self._bots
-        kept = self._kept | dict.fromkeys(worked - self._working, now + KEPT_S)
-        self._kept = {
-            user: until for user, until in kept.items() if until > now and user not in self._working
+        grace_ends = self._grace_ends | dict.fromkeys(was_working - self._working, now + GRACE_S)
+        self._grace_ends = {
+            user: until
+            for user, until in grace_ends.items()
+            if until > now and user not in self._working
         }
-        self._arm()
-        if (event := self._event()) != self._told:
-            self._told = event
-            for session in [one for one in self._hub.agents if one.v1]:
+        self._arm_timer()
+        if (event := self._event()) != self._last_event:
+            self._last_event = event
+            for session in [agent for agent in self._hub.agents if agent.v1]:
                 session.push(event)
         if bool(before) != bool(self.here):
-            if self._telling is not None:
-                self._telling.cancel()
-            self._telling = self._tasks.spawn(self._tell_customers())
+            if self._notifying is not None:
+                self._notifying.cancel()
+            self._notifying = self._tasks.spawn(self._notify_customers())
 
     def _event(self) -> bytes:
-        return team_frame(sorted(self._working), sorted(self._kept))
+        return team_frame(sorted(self._working), sorted(self._grace_ends))
 
-    def _arm(self) -> None:
+    def _arm_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        if self._kept:
-            self._timer = self._loop.call_at(min(self._kept.values()), self._update)
+        if self._grace_ends:
+            self._timer = self._loop.call_at(min(self._grace_ends.values()), self._update)
 
-    async def _tell_customers(self) -> None:
+    async def _notify_customers(self) -> None:
         event = desk_frame(here=bool(self.here))
         await in_batches(
             self._hub.customers,
