@@ -1,4 +1,4 @@
-"""What is said to everybody who is connected, on two nodes."""
+"""Announcements to all connected users, on two nodes."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from zmqchat.store import announcements
 
 
 def received(client: Client) -> list[str]:
-    """What a session was told."""
+    """The announcements that a session received."""
     return [one["data"]["msg"] for one in client.events if one["key"] == Key.ANNOUNCEMENT]
 
 
-async def test_everybody_who_is_meant_is_told_once(
+async def test_audience_gets_announcement_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """On each node, without the mesh as well; a client of the original hears it from the desk."""
+    """Also without the mesh; legacy clients get it as a message from the desk."""
     monkeypatch.setattr(zmqchat.chat.announcements, "CHECK_S", 0.05)
     async with two_nodes(tmp_path) as (here, there, network):
         await here.store.write(announcements.add, "before", To.ALL)

@@ -1,4 +1,4 @@
-"""The way of one message between two nodes that share a database, over a bus that can lose."""
+"""Message delivery between two nodes with a shared database and a lossy bus."""
 
 from __future__ import annotations
 
@@ -18,10 +18,9 @@ from zmqchat.protocol.client_events import MarkRead, Send
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Codec, Header
 
 
-async def test_a_message_reaches_the_other_node_and_comes_back_to_its_sender(
+async def test_message_reaches_other_node_and_sender(
     tmp_path: Path,
 ) -> None:
-    """Customer here, desk there; the sender sees it as everybody does."""
     async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "hello")
@@ -29,8 +28,7 @@ async def test_a_message_reaches_the_other_node_and_comes_back_to_its_sender(
         await desk.shows(["hello"])
 
 
-async def test_what_was_lost_on_the_way_is_read_from_the_store(tmp_path: Path) -> None:
-    """The frame after a hole brings the missing ones, in order, with one read."""
+async def test_lost_frames_are_read_from_store_in_one_read(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -43,12 +41,12 @@ async def test_what_was_lost_on_the_way_is_read_from_the_store(tmp_path: Path) -
         await customer.shows(["one", "two", "three", "four"])
 
 
-async def test_a_conversation_that_is_new_to_the_desk_begins_where_it_came(tmp_path: Path) -> None:
-    """What was written before the agent came is history; what was lost since then is not."""
+async def test_agent_feed_starts_when_the_agent_connects(tmp_path: Path) -> None:
+    """Older messages are history; messages lost since then are recovered."""
     async with two_nodes(tmp_path) as (here, there, network):
         customer = await here.enter("u1")
         await here.say(customer, "before")
-        await asyncio.sleep(0.005)  # the clock of createTime counts milliseconds
+        await asyncio.sleep(0.005)  # createTime has millisecond resolution
         desk = await there.enter(DESK)
         network.drop(1, 2, first(1))
         await here.say(customer, "lost")
@@ -56,8 +54,7 @@ async def test_a_conversation_that_is_new_to_the_desk_begins_where_it_came(tmp_p
         await desk.shows(["lost", "heard"])
 
 
-async def test_a_customer_who_opens_gets_what_comes_after(tmp_path: Path) -> None:
-    """A second session elsewhere is given what is stored from then on, not the history."""
+async def test_new_customer_session_gets_only_later_messages(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         phone = await here.enter("u1")
         await here.say(phone, "one")
@@ -67,8 +64,8 @@ async def test_a_customer_who_opens_gets_what_comes_after(tmp_path: Path) -> Non
         await laptop.shows(["two", "three"])
 
 
-async def test_a_retry_is_told_again_but_delivered_once(tmp_path: Path) -> None:
-    """The copy is published flagged: who has it drops it, who is new does not begin with it."""
+async def test_retry_is_republished_but_delivered_once(tmp_path: Path) -> None:
+    """A republished frame does not start a new feed."""
     async with two_nodes(tmp_path) as (here, there, _):
         customer = await here.enter("u1")
         await here.say(customer, "one", "c1")
@@ -81,10 +78,9 @@ async def test_a_retry_is_told_again_but_delivered_once(tmp_path: Path) -> None:
         assert acks == [False, True, False]
 
 
-async def test_a_message_whose_node_died_before_publishing_is_found_by_its_retry(
+async def test_retry_delivers_message_whose_node_died_before_publishing(
     tmp_path: Path,
 ) -> None:
-    """The retry's frame is flagged as published again, and yet it is the first that arrives."""
     async with two_nodes(tmp_path) as (here, there, network):
         desk = await there.enter(DESK)
         customer = await here.enter("u1")
@@ -96,8 +92,7 @@ async def test_a_message_whose_node_died_before_publishing_is_found_by_its_retry
         assert desk.texts() == ["one"]
 
 
-async def test_a_seq_that_nobody_stored_stops_no_conversation(tmp_path: Path) -> None:
-    """A frame that tells of more than there is costs one read; what is real goes on."""
+async def test_unknown_seq_costs_one_read_and_blocks_nothing(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -112,10 +107,10 @@ async def test_a_seq_that_nobody_stored_stops_no_conversation(tmp_path: Path) ->
         assert reads.gap_reads == 1
 
 
-async def test_a_database_that_shows_messages_late_hides_none(
+async def test_lagging_replica_loses_no_messages(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A replica knows nothing of a gap yet, and catches up after the first answer about it."""
+    """It catches up only after the first query about the gap."""
     async with two_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -141,10 +136,10 @@ async def test_a_database_that_shows_messages_late_hides_none(
         await desk.shows(["one", "two", "three", "four"])
 
 
-async def test_a_database_that_is_away_while_somebody_opens(
+async def test_database_outage_while_a_session_opens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The customer is turned away; the desk, and whoever comes back, miss nothing afterwards."""
+    """The customer is rejected; neither side misses a message afterwards."""
     monkeypatch.setattr(zmqchat.chat.heads, "OPEN_TIMEOUT_S", 0.05)
     monkeypatch.setattr(zmqchat.chat.heads, "RETRY_READ_S", 0.2)
     async with two_nodes(tmp_path) as (here, there, _):
@@ -169,10 +164,9 @@ async def test_a_database_that_is_away_while_somebody_opens(
 
 
 @pytest.mark.parametrize("sessions", ["many", "one"])
-async def test_who_opens_while_the_node_stops_is_told(
+async def test_session_opening_during_shutdown_is_rejected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, sessions: Literal["many", "one"]
 ) -> None:
-    """The client gets an answer, and tries another node."""
     config = Config(nodes=[], sessions=SessionRules(customer=sessions))
     async with two_nodes(tmp_path, config) as (_, there, __):
 
@@ -188,8 +182,8 @@ async def test_who_opens_while_the_node_stops_is_told(
             await opening
 
 
-async def test_a_message_that_is_committed_while_its_customer_opens(tmp_path: Path) -> None:
-    """An agent who is here is given it, although the customer's history has it already."""
+async def test_agent_gets_message_committed_while_its_customer_connects(tmp_path: Path) -> None:
+    """The customer gets it with the history."""
     async with two_nodes(tmp_path) as (here, there, _):
         desk, writer = await there.enter(DESK), await here.enter("u1")
         opening = asyncio.ensure_future(there.enter("u1"))
@@ -199,8 +193,7 @@ async def test_a_message_that_is_committed_while_its_customer_opens(tmp_path: Pa
         await desk.shows(["one", "two", "three"])
 
 
-async def test_copies_and_late_frames_are_not_delivered_twice(tmp_path: Path) -> None:
-    """What a second forwarder would bring again changes nothing."""
+async def test_duplicate_and_late_frames_are_dropped(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         seen: list[ChatFrame] = []
@@ -220,8 +213,7 @@ async def test_copies_and_late_frames_are_not_delivered_twice(tmp_path: Path) ->
         assert len(seen) == 3
 
 
-async def test_a_read_mark_is_told_when_it_moves(tmp_path: Path) -> None:
-    """Both sides of the conversation hear of it, on both nodes."""
+async def test_advanced_read_mark_reaches_both_sides(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -234,8 +226,7 @@ async def test_a_read_mark_is_told_when_it_moves(tmp_path: Path) -> None:
         )
 
 
-async def test_who_is_gone_leaves_nothing_tracked(tmp_path: Path) -> None:
-    """Without sessions a node follows no conversation and keeps no place in any."""
+async def test_node_without_sessions_tracks_nothing(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -248,8 +239,9 @@ async def test_who_is_gone_leaves_nothing_tracked(tmp_path: Path) -> None:
         assert desk.texts() == ["one"]
 
 
-async def test_a_full_queue_is_said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The sender gets ``busy`` and may try again; nothing is stored twice for it."""
+async def test_full_write_queue_is_reported_as_busy(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async with two_nodes(tmp_path) as (here, _, __):
         customer = await here.enter("u1")
         monkeypatch.setattr(here.store, "append", lambda _draft, _done: False)

@@ -11,12 +11,12 @@ from zmqchat.protocol.mesh_frames import Audience
 
 
 class Client:
-    """A session with what was told about its outbox."""
+    """A session that records its callbacks."""
 
     def __init__(self, number: int, user: str, *, agent: bool = False, v1: bool = False) -> None:
         self.wakes = 0
         self.overflows = 0
-        self.reads = False  # whether it takes what is written
+        self.reads = False  # whether it reads its socket
         self.session = Session(
             number,
             identity_of(user, agent=agent),
@@ -37,8 +37,7 @@ class Client:
         self.overflows += 1
 
 
-def test_an_event_reaches_the_customer_and_every_agent() -> None:
-    """All sessions of the customer and of the desk get it, other customers do not."""
+def test_event_reaches_its_customer_and_all_agents() -> None:
     hub = Hub()
     phone, laptop, other = Client(1, "u1"), Client(2, "u1"), Client(3, "u2")
     desk = Client(4, "super_admin", agent=True)
@@ -54,8 +53,7 @@ def test_an_event_reaches_the_customer_and_every_agent() -> None:
     ]
 
 
-def test_who_follows_a_conversation() -> None:
-    """Its customer's sessions or any agent; nobody when they are gone."""
+def test_conversation_is_followed_by_its_customer_or_any_agent() -> None:
     hub = Hub()
     customer, desk = Client(1, "u1").session, Client(2, "super_admin", agent=True).session
     assert not hub.follows("u1")
@@ -75,8 +73,7 @@ def test_who_follows_a_conversation() -> None:
     assert len(hub) == 0
 
 
-def test_the_writer_is_woken_once_until_the_outbox_is_taken() -> None:
-    """Several events of one wake-up cause one write."""
+def test_writer_is_woken_once_per_batch() -> None:
     client = Client(1, "u1")
     client.session.push(b"a")
     client.session.push(b"b")
@@ -86,8 +83,7 @@ def test_the_writer_is_woken_once_until_the_outbox_is_taken() -> None:
     assert client.wakes == 2
 
 
-def test_a_session_that_is_removed_while_it_overflows_harms_no_other() -> None:
-    """A slow client leaves the list in the middle of a delivery; the others still get it."""
+def test_removing_a_slow_session_during_delivery_affects_no_other() -> None:
     hub = Hub()
     slow, fast = Client(1, "u1"), Client(2, "u1")
     slow.session.end = lambda _code: hub.remove(slow.session)
@@ -100,8 +96,8 @@ def test_a_session_that_is_removed_while_it_overflows_harms_no_other() -> None:
     assert len(hub) == 1
 
 
-def test_a_client_that_reads_never_overflows() -> None:
-    """Much in one wake-up is written in between; only who does not take it has to go."""
+def test_reading_client_never_overflows() -> None:
+    """A full outbox is drained first."""
     fast, slow = Client(1, "u1"), Client(2, "u2")
     fast.reads = True
     for client in (fast, slow):
@@ -110,8 +106,8 @@ def test_a_client_that_reads_never_overflows() -> None:
     assert (fast.overflows, slow.overflows) == (0, 1)
 
 
-def test_who_catches_up_is_only_told_that_there_is_more() -> None:
-    """A live message is noted instead of pushed; other conversations, and other events, go on."""
+def test_live_message_only_flags_a_resuming_session() -> None:
+    """Other conversations and events are still pushed."""
     hub = Hub()
     desk, customer = Client(1, "super_admin", agent=True), Client(2, "u1")
     for client in (desk, customer):
@@ -133,8 +129,7 @@ def test_who_catches_up_is_only_told_that_there_is_more() -> None:
         (Audience.CUSTOMER, ["u1"]),
     ],
 )
-def test_what_is_for_one_side_reaches_no_other(audience: Audience, receivers: list[str]) -> None:
-    """An audience holds for what is told and for what is hinted at; strangers get neither."""
+def test_broadcasts_reach_only_their_audience(audience: Audience, receivers: list[str]) -> None:
     hub = Hub()
     clients = [
         Client(1, "u1", v1=True),
@@ -150,8 +145,7 @@ def test_what_is_for_one_side_reaches_no_other(audience: Audience, receivers: li
     assert got == {user: b"told,hint" if user in receivers else b"" for user in ("u1", "u2", DESK)}
 
 
-def test_who_gets_no_hints() -> None:
-    """The session it comes from, a client of the original, and one that does not read."""
+def test_ephemeral_events_skip_sender_legacy_and_slow_clients() -> None:
     hub = Hub()
     author, original, slow, other = (
         Client(number, DESK, agent=True, v1=number != 2) for number in range(1, 5)
@@ -170,8 +164,7 @@ def test_who_gets_no_hints() -> None:
     ]
 
 
-def test_events_are_taken_as_one_piece_in_order() -> None:
-    """Everything that waits is one write, and then the outbox is empty."""
+def test_take_joins_events_in_order() -> None:
     outbox = Outbox()
     assert outbox.push(b"one")
     assert outbox.push(b"two")
@@ -180,8 +173,7 @@ def test_events_are_taken_as_one_piece_in_order() -> None:
     assert len(outbox) == 0
 
 
-def test_an_event_past_the_byte_limit_is_not_taken() -> None:
-    """Overflow is told by a value, and what was queued stays as it was."""
+def test_event_over_the_byte_limit_is_rejected() -> None:
     outbox = Outbox(max_bytes=5)
     assert outbox.push(b"123")
     assert not outbox.push(b"456")
@@ -189,8 +181,7 @@ def test_an_event_past_the_byte_limit_is_not_taken() -> None:
     assert outbox.take() == b"12345"
 
 
-def test_an_event_past_the_count_limit_is_not_taken() -> None:
-    """Small events are bounded by their number; taking makes room."""
+def test_event_over_the_count_limit_is_rejected() -> None:
     outbox = Outbox(max_events=2)
     assert outbox.push(b"1")
     assert outbox.push(b"2")
@@ -199,8 +190,8 @@ def test_an_event_past_the_count_limit_is_not_taken() -> None:
     assert outbox.push(b"3")
 
 
-def test_there_is_room_for_a_page_while_less_than_a_quarter_waits() -> None:
-    """By bytes and by number; who waits for room is told once, when everything was taken."""
+def test_outbox_has_room_below_a_quarter_of_its_limits() -> None:
+    """A waiter is notified once, when the outbox is emptied."""
     told: list[bool] = []
     for outbox in (Outbox(max_bytes=8), Outbox(max_events=8)):
         assert outbox.push(b"1")

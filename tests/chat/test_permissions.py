@@ -1,4 +1,4 @@
-"""Who may write to whom, and as whom."""
+"""Permissions to send, read and type."""
 
 from __future__ import annotations
 
@@ -41,31 +41,30 @@ def test_an_agent_writes_to_a_customer_as_the_desk() -> None:
         (AGENT, "super_admin", "super_admin"),
     ],
 )
-def test_everything_else_is_forbidden(identity: Identity, sender: str, receiver: str) -> None:
-    """Another's name as sender, or somebody who is not the other side, is refused."""
+def test_wrong_sender_or_receiver_is_forbidden(
+    identity: Identity, sender: str, receiver: str
+) -> None:
     with pytest.raises(Refused) as refused:
         check_may_write(Send("hi", sender, receiver, "c1"), identity)
     assert refused.value.code is ErrorCode.FORBIDDEN
     assert refused.value.client_id == "c1"
 
 
-def test_a_receiver_must_be_a_name() -> None:
-    """An agent cannot begin a conversation with something that is no name."""
+def test_receiver_must_be_a_valid_name() -> None:
     with pytest.raises(Refused) as refused:
         check_may_write(Send("hi", "super_admin", " u1", None), AGENT)
     assert refused.value.code is ErrorCode.BAD_NAME
 
 
-def test_only_those_who_take_part_mark_as_read() -> None:
-    """A customer the own conversation, an agent any."""
+def test_only_participants_mark_as_read() -> None:
     check_may_read("u1", CUSTOMER)
     check_may_read("u2", AGENT)
     with pytest.raises(Refused):
         check_may_read("u2", CUSTOMER)
 
 
-def test_where_somebody_may_say_to_type() -> None:
-    """As for reading; a customer need not name the own conversation, an agent has to name one."""
+def test_typing_needs_read_access() -> None:
+    """Only agents must specify the conversation."""
     unnamed, own, other = (
         Typing(typing=True, viewing=False, conversation=conversation)
         for conversation in (None, "u1", "u2")

@@ -1,4 +1,4 @@
-"""A customer rates the conversation: while it is done, on whichever node, for agents to see."""
+"""Customers rate a conversation that is done, on any node, and agents see the rating."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from zmqchat.protocol.client_events import Key, Rate
 
 
 def events_with_key(client: Client, key: Key) -> list[Event]:
-    """What a client was told by events of a key."""
+    """The data of a client's events with this key."""
     return [event["data"] for event in client.events if event["key"] == key]
 
 
 async def wait_for_rate_event(client: Client, **expected: object) -> None:
-    """Wait until this is the last thing that a customer knows of rating."""
+    """Wait until the customer's last RATE event matches."""
     expected = {"mayRate": True, "rating": None, "msg": ""} | expected
     await until(
         f"{expected}", lambda: events_with_key(client, Key.RATE)[-1:] == [expected], lambda: client
     )
 
 
-async def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
-    """Pages on both nodes know it, and who comes later; clients of the original notice nothing."""
+async def test_customer_rates_a_done_conversation(tmp_path: Path) -> None:
+    """Sessions on both nodes and later ones are notified; legacy clients are not."""
     async with two_nodes(tmp_path) as (here, there, _):
         phone, original = await here.enter("u1"), await here.enter("u1", v1=False)
         desk = await there.enter(DESK)
@@ -48,7 +48,7 @@ async def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
         await there.cases.act(agent, "u1", Act.REOPEN, None, None)
         for client in (phone, laptop):
             await wait_for_rate_event(client, mayRate=False)
-        here.on_event(phone.session, Rate(Rating.GOOD))  # which was under way
+        here.on_event(phone.session, Rate(Rating.GOOD))  # it was in transit
         await until(
             "an answer", lambda: len(events_with_key(phone, Key.RATE)) == 4, lambda: phone.events
         )
@@ -56,8 +56,7 @@ async def test_a_customer_rates_what_is_done(tmp_path: Path) -> None:
         assert {event["key"] for event in original.events} == {Key.MESSAGE}
 
 
-async def test_what_is_added_at_once_is_kept(tmp_path: Path) -> None:
-    """However long the first rating takes to be stored; of several that wait the last counts."""
+async def test_last_rating_sent_during_a_write_is_stored(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "help")

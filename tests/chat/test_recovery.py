@@ -1,4 +1,4 @@
-"""What was stored but never heard of, between two nodes over a bus that loses."""
+"""Recovery of stored messages whose frames were lost."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ NEVER_S = 3600.0
 
 @pytest.fixture
 def no_periodic_recheck(monkeypatch: pytest.MonkeyPatch) -> None:
-    """No recheck comes by itself, so that what asks for one must do its work."""
+    """Disable periodic rechecks, so that only triggered ones run."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", NEVER_S)
 
 
 def run_scenario(
     folder: Path, scenario: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]
 ) -> None:
-    """Run a story of two nodes, the second of which rechecks."""
+    """Run a scenario on two nodes; the second one rechecks."""
 
     async def main() -> None:
         async with two_nodes(folder) as (here, there, network):
@@ -42,22 +42,20 @@ def run_scenario(
 
 
 def run_sql(folder: Path, sql: str) -> None:
-    """Change the database behind everybody's back."""
+    """Change the database directly."""
     with contextlib.closing(sqlite3.connect(folder / "chat.db", isolation_level=None)) as database:
         database.execute(sql)
 
 
 async def introduce(here: Node, there: Node) -> None:
-    """Let the second node get over the first word of the first one, which asks for a recheck."""
+    """Complete the recheck that the first frame of a new node triggers."""
     there.take_beat(here)
     tracker = there.recovery.tracker
     await until("the origin is known", lambda: tracker.next_due == math.inf, lambda: tracker)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_a_lost_last_message_is_found_by_the_beat(tmp_path: Path) -> None:
-    """Nothing follows it in the conversation, but its origin tells how many frames there are."""
-
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_beat_reveals_a_lost_last_message(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -71,10 +69,8 @@ def test_a_lost_last_message_is_found_by_the_beat(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_a_lost_message_is_found_by_that_of_another_conversation(tmp_path: Path) -> None:
-    """The next frame of the same origin is enough, whoever it is for."""
-
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_frame_of_another_conversation_reveals_a_loss(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         phone, other = await here.enter("u1"), await here.enter("u2")
         laptop = await there.enter("u1")
@@ -89,14 +85,14 @@ def test_a_lost_message_is_found_by_that_of_another_conversation(tmp_path: Path)
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_a_conversation_that_was_never_heard_of_is_found(tmp_path: Path) -> None:
-    """An agent is given a customer's first message though its frame was lost, and no older ones."""
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_lost_first_frame_of_a_conversation_is_recovered(tmp_path: Path) -> None:
+    """The agent gets no older messages."""
 
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         old, new = await here.enter("old"), await here.enter("new")
         await here.say(old, "before the agent came")
-        await asyncio.sleep(0.005)  # the clock of createTime counts milliseconds
+        await asyncio.sleep(0.005)  # createTime has millisecond resolution
         desk = await there.enter(DESK)
         await introduce(here, there)
         network.drop(1, 2, first(1))
@@ -107,10 +103,9 @@ def test_a_conversation_that_was_never_heard_of_is_found(tmp_path: Path) -> None
     run_scenario(tmp_path, scenario)
 
 
-def test_what_nobody_tells_of_is_found_by_the_audit(
+def test_periodic_recheck_finds_an_unpublished_message(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A node that stored a message and died says no more; the database is asked all the same."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.2)
 
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
@@ -122,9 +117,9 @@ def test_what_nobody_tells_of_is_found_by_the_audit(
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_with_no_link_at_all_messages_come_through_the_database(tmp_path: Path) -> None:
-    """A node that hears nobody asks twice a second, and stops when it hears again."""
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_partitioned_node_polls_the_database(tmp_path: Path) -> None:
+    """Twice per second, until a link is up again."""
 
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
@@ -143,9 +138,9 @@ def test_with_no_link_at_all_messages_come_through_the_database(tmp_path: Path) 
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_a_recheck_that_found_something_comes_again_soon(tmp_path: Path) -> None:
-    """A link that loses without anybody's knowledge costs half a second, not five."""
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_recheck_repeats_soon_after_finding_a_message(tmp_path: Path) -> None:
+    """Undetected loss delays messages by half a second instead of five."""
 
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
@@ -159,12 +154,10 @@ def test_a_recheck_that_found_something_comes_again_soon(tmp_path: Path) -> None
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_a_database_that_is_away_is_asked_again(
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_recheck_catches_up_after_a_database_outage(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What was written while no recheck could be made is found by the first one that can."""
-
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
@@ -187,9 +180,8 @@ def test_a_database_that_is_away_is_asked_again(
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-async def test_rows_that_are_gone_stop_no_conversation(tmp_path: Path) -> None:
-    """The head tells of messages that were deleted since: what is left is delivered."""
+@pytest.mark.usefixtures("no_periodic_recheck")
+async def test_deleted_messages_do_not_block_a_feed(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -198,7 +190,9 @@ async def test_rows_that_are_gone_stop_no_conversation(tmp_path: Path) -> None:
         for text in ("two", "three", "four"):
             await here.say(customer, text)
         run_sql(tmp_path, "DELETE FROM message WHERE seq IN (2, 4)")
-        there.repeat(there.recovery.recheck)  # not before, or it may find them while they are there
+        there.repeat(
+            there.recovery.recheck
+        )  # not earlier, or it may find them before they are deleted
         there.recovery.recheck.soon()
         await desk.shows(["one", "three"])
         network.heal(1, 2)
@@ -206,9 +200,9 @@ async def test_rows_that_are_gone_stop_no_conversation(tmp_path: Path) -> None:
         await desk.shows(["one", "three", "five"])
 
 
-@pytest.mark.usefixtures("rarely")
-def test_long_messages_that_were_missed_come_in_pieces(tmp_path: Path) -> None:
-    """Three times what an outbox holds reaches a client that reads, all of it and in order."""
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_large_backlog_is_delivered_in_pages(tmp_path: Path) -> None:
+    """The backlog is three times the size of an outbox."""
 
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
@@ -226,9 +220,9 @@ def test_long_messages_that_were_missed_come_in_pieces(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_more_than_one_page_has_changed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Pages follow each other by their stamps, also where one stamp fills more than a page."""
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_recheck_pages_through_changes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Also if more than a page of rows has the same timestamp."""
     monkeypatch.setattr(zmqchat.chat.recovery, "BATCH_ROWS", 2)
 
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
@@ -245,10 +239,10 @@ def test_more_than_one_page_has_changed(tmp_path: Path, monkeypatch: pytest.Monk
     run_scenario(tmp_path, scenario)
 
 
-def test_a_conversation_that_is_followed_is_looked_up_whatever_its_stamp(
+def test_followed_conversation_is_rechecked_whatever_its_timestamp(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A commit that took longer than a recheck looks back is found in the end."""
+    """This finds commits that took longer than the look-back period."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.1)
     monkeypatch.setattr(zmqchat.chat.recovery, "STATES_PER_RECHECK", 1)
 
@@ -263,10 +257,8 @@ def test_a_conversation_that_is_followed_is_looked_up_whatever_its_stamp(
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_a_node_without_sessions_asks_nothing(tmp_path: Path) -> None:
-    """Nobody here wants anything, so the database is left alone; who comes begins at the head."""
-
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer = await here.enter("u1")
         there.quiet.partitioned = True
@@ -281,12 +273,10 @@ def test_a_node_without_sessions_asks_nothing(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-@pytest.mark.usefixtures("rarely")
-def test_an_agent_who_left_long_ago_makes_no_audit_longer(
+@pytest.mark.usefixtures("no_periodic_recheck")
+def test_former_agent_session_does_not_widen_the_recheck(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Who comes to an idle node wants what is written from then on, not since that agent came."""
-
     async def scenario(_: Node, there: Node, __: MemoryNetwork) -> None:
         there.close((await there.enter(DESK)).session)
         there.feeds._agents_since_ms -= 3_600_000

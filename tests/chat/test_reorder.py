@@ -1,4 +1,4 @@
-"""The order of a conversation: deliver, hold, drop, read what is missing."""
+"""Reorder buffers: deliver, hold or drop items, and report gaps."""
 
 from __future__ import annotations
 
@@ -9,14 +9,13 @@ from zmqchat.chat.reorder import READ_LIMIT, REORDER_WINDOW_S, Gap, ReorderBuffe
 
 
 def started(after: int = 0, **limits: int) -> ReorderBuffers[str]:
-    """ReorderBuffers that follow conversation "c" from a seq on."""
+    """Buffers that track conversation "c" after a seq."""
     buffers: ReorderBuffers[str] = ReorderBuffers(**limits)
     assert list(buffers.start("c", after, 0.0)) == []
     return buffers
 
 
-def test_in_order_is_delivered_at_once() -> None:
-    """Each next seq comes straight out, and nothing is ever due."""
+def test_items_in_order_are_delivered_at_once() -> None:
     buffers = started()
     assert [list(buffers.offer("c", seq, f"m{seq}", 0.0)) for seq in (1, 2, 3)] == [
         ["m1"],
@@ -26,16 +25,14 @@ def test_in_order_is_delivered_at_once() -> None:
     assert buffers.next_due() is None
 
 
-def test_an_earlier_seq_is_dropped() -> None:
-    """A copy, or what lies before the start, is not delivered."""
+def test_earlier_seq_is_dropped() -> None:
     buffers = started(after=5)
     assert list(buffers.offer("c", 5, "old", 0.0)) == []
     assert list(buffers.offer("c", 6, "new", 0.0)) == ["new"]
     assert list(buffers.offer("c", 6, "copy", 0.0)) == []
 
 
-def test_what_overtook_is_held_until_the_hole_is_filled() -> None:
-    """A later seq waits, and comes out in order with what was missing."""
+def test_later_seq_is_held_until_the_gap_closes() -> None:
     buffers = started()
     assert list(buffers.offer("c", 3, "m3", 0.0)) == []
     assert list(buffers.offer("c", 2, "m2", 0.01)) == []
@@ -45,8 +42,7 @@ def test_what_overtook_is_held_until_the_hole_is_filled() -> None:
     assert buffers.gaps(9.0) == []
 
 
-def test_a_gap_is_told_once_after_the_window_and_then_filled() -> None:
-    """The hole is read once; the store's answer and what was held come out in order."""
+def test_gap_is_reported_once_after_the_window_and_filled() -> None:
     buffers = started()
     buffers.offer("c", 4, "m4", 0.0)
     assert buffers.gaps(REORDER_WINDOW_S / 2) == []
@@ -58,8 +54,7 @@ def test_a_gap_is_told_once_after_the_window_and_then_filled() -> None:
     assert list(buffers.fill(gap, found, 1.0)) == ["m1", "m2", "m3", "m4"]
 
 
-def test_what_the_store_does_not_have_is_passed_over() -> None:
-    """The store's answer is final: a seq that is gone does not stop the conversation."""
+def test_seq_missing_from_the_store_is_skipped() -> None:
     buffers = started()
     buffers.offer("c", 4, "m4", 0.0)
     (gap,) = buffers.gaps(1.0)
@@ -67,8 +62,7 @@ def test_what_the_store_does_not_have_is_passed_over() -> None:
     assert list(buffers.offer("c", 5, "m5", 1.0)) == ["m5"]
 
 
-def test_a_hole_that_fills_itself_while_it_is_read() -> None:
-    """What arrives during the read is delivered once, whoever is first."""
+def test_item_arriving_during_a_read_is_delivered_once() -> None:
     buffers = started()
     buffers.offer("c", 3, "m3", 0.0)
     (gap,) = buffers.gaps(1.0)
@@ -79,8 +73,7 @@ def test_a_hole_that_fills_itself_while_it_is_read() -> None:
     assert buffers.next_due() is None
 
 
-def test_a_failed_read_is_due_again() -> None:
-    """If the store does not answer, the same gap is told again later, unless it closed."""
+def test_failed_read_is_retried_unless_the_gap_closed() -> None:
     buffers = started()
     buffers.offer("c", 2, "m2", 0.0)
     (gap,) = buffers.gaps(1.0)
@@ -93,8 +86,7 @@ def test_a_failed_read_is_due_again() -> None:
     assert buffers.gaps(9.0) == []
 
 
-def test_above_the_hold_limit_the_store_is_asked() -> None:
-    """What is too much to hold is not lost: it is read after what was held."""
+def test_items_over_the_hold_limit_are_read_from_store() -> None:
     buffers = started(hold_limit=2)
     for seq in (2, 3, 4, 5):
         buffers.offer("c", seq, f"m{seq}", 0.0)
@@ -106,8 +98,7 @@ def test_above_the_hold_limit_the_store_is_asked() -> None:
     assert list(buffers.fill(rest, [(4, "m4"), (5, "m5")], 2.0)) == ["m4", "m5"]
 
 
-def test_an_answer_may_be_a_part_of_a_gap() -> None:
-    """The rest is due again after another window, and nothing is passed over."""
+def test_rest_of_a_partly_filled_gap_is_due_again() -> None:
     buffers: ReorderBuffers[int] = ReorderBuffers()
     buffers.start("c", 0, 0.0)
     buffers.offer("c", 6, 6, 0.0)
@@ -119,8 +110,7 @@ def test_an_answer_may_be_a_part_of_a_gap() -> None:
     assert list(buffers.fill(rest, [(3, 3), (5, 5)], 2.0)) == [3, 5, 6]
 
 
-def test_what_is_heard_of_is_due_like_what_is_passed_over() -> None:
-    """A seq that exists but was not offered is read after the window, unless it comes by itself."""
+def test_higher_head_opens_a_gap() -> None:
     buffers: ReorderBuffers[int] = ReorderBuffers()
     buffers.start("c", 3, 0.0)
     buffers.on_head("c", 3, 0.0)
@@ -136,8 +126,7 @@ def test_what_is_heard_of_is_due_like_what_is_passed_over() -> None:
     assert buffers.gaps(2.0) == [Gap("d", 2, 2)]
 
 
-def test_a_long_gap_is_read_in_pages() -> None:
-    """One gap spans at most the read limit; the next page follows."""
+def test_long_gap_is_read_in_pages() -> None:
     buffers = started()
     top = READ_LIMIT + 2
     buffers.offer("c", top, "top", 0.0)
@@ -149,8 +138,7 @@ def test_a_long_gap_is_read_in_pages() -> None:
     assert list(buffers.fill(rest, [], 2.0)) == ["top"]
 
 
-def test_a_head_below_the_gap_ends_the_waiting() -> None:
-    """Who told of more than the store has was wrong: nothing above the head is waited for."""
+def test_head_below_the_gap_closes_it() -> None:
     buffers = started()
     buffers.offer("c", 900, "forged", 0.0)
     (gap,) = buffers.gaps(1.0)
@@ -159,8 +147,8 @@ def test_a_head_below_the_gap_ends_the_waiting() -> None:
     assert list(buffers.offer("c", 2, "m2", 1.0)) == ["m2"]
 
 
-def test_what_comes_during_a_read_is_above_the_head_it_found() -> None:
-    """It was stored after the store answered: it stays, and what is missing before it is read."""
+def test_item_newer_than_the_read_head_is_kept() -> None:
+    """It was stored after the query; the gap before it is read next."""
     buffers = started()
     buffers.offer("c", 3, "forged", 0.0)
     (gap,) = buffers.gaps(1.0)
@@ -171,8 +159,7 @@ def test_what_comes_during_a_read_is_above_the_head_it_found() -> None:
     assert list(buffers.fill(gap, [(2, "m2"), (3, "m3")], 2.0)) == ["m2", "m3", "m4"]
 
 
-def test_an_answer_from_before_a_conversation_was_forgotten_is_not_taken() -> None:
-    """The read belongs to the place that was, not to the one begun since."""
+def test_read_from_before_forget_is_ignored() -> None:
     buffers = started()
     buffers.offer("c", 2, "m2", 0.0)
     (old,) = buffers.gaps(1.0)
@@ -184,8 +171,7 @@ def test_an_answer_from_before_a_conversation_was_forgotten_is_not_taken() -> No
     assert list(buffers.fill(new, [(6, "m6"), (7, "m7")], 2.0)) == ["m6", "m7", "m8"]
 
 
-def test_an_unknown_start_holds_everything() -> None:
-    """Until the start is known nothing comes out; then what lies above it does."""
+def test_items_are_held_until_the_start_is_known() -> None:
     buffers: ReorderBuffers[str] = ReorderBuffers()
     buffers.expect("c")
     for seq in (7, 6, 8):
@@ -216,10 +202,9 @@ arrivals = st.lists(
 
 
 @given(arrivals, st.integers(0, 10), st.integers(1, 6), st.sets(st.integers(1, 30)))
-def test_any_arrival_is_delivered_once_and_in_order(
+def test_delivery_is_ordered_despite_loss_duplicates_and_reordering(
     steps: list[tuple[int, str]], after: int, hold_limit: int, gone: set[int]
 ) -> None:
-    """Whatever is lost, doubled or reordered, the outcome is the conversation without its holes."""
     buffers: ReorderBuffers[int] = ReorderBuffers(hold_limit=hold_limit)
     buffers.start("c", after, 0.0)
     now, seen = 0.0, 0

@@ -1,4 +1,4 @@
-"""Two nodes that share a database: who may not stay, and what is seen of the erased."""
+"""Revocation of sessions on two nodes: disabled, signed-out and erased users."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Scenario = Callable[["Site"], Awaitable[None]]
 
 
 class Site:
-    """Two nodes that watch people, and the database an operator works on."""
+    """Two nodes and their database."""
 
     def __init__(self, folder: Path, here: Node, there: Node) -> None:
         self.here = here
@@ -37,7 +37,7 @@ class Site:
         self._url = f"sqlite:///{folder}/chat.db"
 
     async def run_command(self, work: Callable[[Transactions], Any]) -> Any:
-        """Do what a command does, and have both nodes look at once."""
+        """Change the database as a command would, and trigger a recheck on both nodes."""
 
         def run() -> Any:
             with open_database(self._url) as transactions:
@@ -49,29 +49,26 @@ class Site:
         return answer
 
     async def add(self, *names: str, role: Role = Role.AGENT) -> None:
-        """Make accounts."""
         for name in names:
             await self.run_command(
                 functools.partial(accounts.add_user, name=name, role=role, password=None)
             )
 
     async def disable(self, name: str) -> None:
-        """Shut somebody out."""
         await self.run_command(lambda it: accounts.disable_user(it, name))
 
     async def erase(self, name: str) -> None:
-        """Erase a person."""
         await self.run_command(lambda it: privacy.erase(it, name, desk=DESK))
 
     async def audit_entries(self, action: str) -> list[AuditEntry]:
-        """Read entries of the audit, the oldest first."""
+        """Read the audit log, oldest entry first."""
         tasks = [node.revocation._tasks for node in (self.here, self.there)]
         await until("all is noted", lambda: not any(one._running for one in tasks), lambda: tasks)
         entries = await self.run_command(lambda it: audit_log.read(it.database))
         return [one for one in reversed(entries) if one.action == action]
 
     async def rechecked(self) -> None:
-        """Wait until the nodes that have sessions have asked the database, from now on."""
+        """Wait for a new recheck on each node that has sessions."""
         for node in (self.here, self.there):
             for _ in range(2 if len(node.hub) else 0):  # one may be under way
                 await _next_recheck(node)
@@ -90,12 +87,12 @@ async def _next_recheck(node: Node) -> None:
 
 @pytest.fixture(autouse=True)
 def _no_periodic_recheck(monkeypatch: pytest.MonkeyPatch) -> None:
-    """No recheck comes by itself, so that what asks for one must do its work."""
+    """Disable periodic rechecks, so that only triggered ones run."""
     monkeypatch.setattr(zmqchat.chat.revocation, "ACCOUNT_RECHECK_S", NEVER_S)
 
 
 def run_scenario(folder: Path, scenario: Scenario) -> None:
-    """Run a story of two nodes that watch people."""
+    """Run a scenario on two nodes that check for revoked sessions."""
 
     async def main() -> None:
         async with two_nodes(folder) as (here, there, _):
@@ -107,20 +104,19 @@ def run_scenario(folder: Path, scenario: Scenario) -> None:
 
 
 async def wait_closed(client: Client, code: CloseCode) -> None:
-    """Wait until a client was closed with this code."""
     await until(f"{code!r}", lambda: client.ended_with is code, lambda: client.ended_with)
 
 
 def erased(client: Client) -> list[str | None]:
-    """The conversations it was told to drop."""
+    """The conversations in a client's ERASED events."""
     return [event["data"]["conversation"] for event in client.events if event["key"] == 12]
 
 
 # -- accounts -----------------------------------------------------------------------------------
 
 
-def test_sessions_of_a_disabled_account_end_everywhere(tmp_path: Path) -> None:
-    """Of an agent and of a customer, on both nodes, with a note of each node; others stay."""
+def test_disabling_an_account_closes_its_sessions_on_all_nodes(tmp_path: Path) -> None:
+    """Each node writes an audit entry."""
 
     async def scenario(site: Site) -> None:
         await site.add("Ann")
@@ -143,9 +139,7 @@ def test_sessions_of_a_disabled_account_end_everywhere(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_other_nodes_are_told_to_look_at_once(tmp_path: Path) -> None:
-    """What an admin changes at one node ends sessions at all."""
-
+def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         await site.add("Ann")
         anns = [await node.enter("Ann", agent=True) for node in (site.here, site.there)]
@@ -158,9 +152,7 @@ def test_other_nodes_are_told_to_look_at_once(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_who_writes_though_disabled_is_seen_at_once(tmp_path: Path) -> None:
-    """The store refuses the message, and the node need not wait until it looks again."""
-
+def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         await site.add("u1", role=Role.CUSTOMER)
         customer = await site.here.enter("u1")
@@ -174,8 +166,8 @@ def test_who_writes_though_disabled_is_seen_at_once(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_a_new_password_ends_sessions_of_the_old_one(tmp_path: Path) -> None:
-    """Who has signed in with the new one stays, and so does whose node does not check."""
+def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
+    """Except on a node that does not check passwords."""
 
     async def scenario(site: Site) -> None:
         await site.run_command(
@@ -195,9 +187,7 @@ def test_a_new_password_ends_sessions_of_the_old_one(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_signing_out_ends_what_a_sign_in_has_opened(tmp_path: Path) -> None:
-    """On both nodes, and nothing that the same person has opened by another sign-in."""
-
+def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         await site.add("Ann")
         halves = (site.here, site.there)
@@ -220,10 +210,9 @@ def test_signing_out_ends_what_a_sign_in_has_opened(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_what_changed_while_the_database_was_away_is_found_later(
+def test_changes_during_a_database_outage_are_found_later(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """A node that could not ask looks back to when it last could, however long ago."""
     monkeypatch.setattr(zmqchat.chat.revocation, "LOOK_BACK_MS", 0)
 
     async def scenario(site: Site) -> None:
@@ -253,12 +242,10 @@ def test_what_changed_while_the_database_was_away_is_found_later(
     assert caplog.text.count("cannot check for revoked sessions") == 1
 
 
-# -- the erased ---------------------------------------------------------------------------------
+# -- erased users -------------------------------------------------------------------------------
 
 
-def test_an_erased_person_is_dropped_everywhere(tmp_path: Path) -> None:
-    """Own pages and those of agents are told, sessions end, and other conversations go on."""
-
+def test_erasure_notifies_pages_and_closes_sessions_on_all_nodes(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         desk = await site.there.enter(DESK)
         customer, other = await site.here.enter("u1"), await site.here.enter("u2")
@@ -282,14 +269,14 @@ def test_an_erased_person_is_dropped_everywhere(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_agents_read_their_lists_anew_where_nobody_knows_who_it_was(tmp_path: Path) -> None:
-    """The customer wrote before any agent came, and has no session here."""
+def test_erasure_of_an_unknown_name_makes_agents_reload(tmp_path: Path) -> None:
+    """The customer wrote before any agent connected, and has no session here."""
 
     async def scenario(site: Site) -> None:
         customer = await site.here.enter("u1")
         await site.here.say(customer, "one")
         customer.leave()
-        await asyncio.sleep(0.005)  # the clock of createTime counts milliseconds
+        await asyncio.sleep(0.005)  # createTime has millisecond resolution
         desk = await site.there.enter(DESK)
         await site.erase("u1")
         await until("the desk is told", lambda: erased(desk) != [], lambda: desk.events)
@@ -298,10 +285,10 @@ def test_agents_read_their_lists_anew_where_nobody_knows_who_it_was(tmp_path: Pa
     run_scenario(tmp_path, scenario)
 
 
-def test_a_customer_is_erased_and_never_disabled(
+def test_customer_never_appears_disabled_during_erasure(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whatever a node finds while the messages are looked for: their page would stay shut."""
+    """Their page would stay blocked."""
 
     async def scenario(site: Site) -> None:
         await site.add("u1", role=Role.CUSTOMER)
@@ -322,8 +309,8 @@ def test_a_customer_is_erased_and_never_disabled(
     run_scenario(tmp_path, scenario)
 
 
-def test_an_erased_agent_has_to_go(tmp_path: Path) -> None:
-    """Their sessions end; other agents read their lists anew, and no conversation is dropped."""
+def test_erased_agent_is_disconnected(tmp_path: Path) -> None:
+    """Other agents reload their lists, and no conversation is dropped."""
 
     async def scenario(site: Site) -> None:
         await site.add("Ann")
@@ -336,9 +323,7 @@ def test_an_erased_agent_has_to_go(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_who_was_erased_does_not_get_in_again(tmp_path: Path) -> None:
-    """Nor does who was disabled, on any node; agents are told once."""
-
+def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         desk, customer = await site.here.enter(DESK), await site.here.enter("u1")
         await site.here.say(customer, "one")
@@ -359,9 +344,7 @@ def test_who_was_erased_does_not_get_in_again(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_a_frame_that_was_long_under_way_is_dropped(tmp_path: Path) -> None:
-    """Its conversation is not followed any more, and is not followed anew because of it."""
-
+def test_late_frame_about_an_erased_user_is_dropped(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         desk, customer = await site.there.enter(DESK), await site.here.enter("u1")
         await site.here.say(customer, "one")
@@ -377,16 +360,14 @@ def test_a_frame_that_was_long_under_way_is_dropped(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_an_agent_who_is_being_sent_the_conversation_is_told_it_is_not_whole(
+def test_erasure_makes_a_running_resume_read_again(
     tmp_path: Path,
 ) -> None:
-    """Pages of it that were read before the erasure are followed by a look that finds nothing."""
-
     async def scenario(site: Site) -> None:
         desk, customer = await site.here.enter(DESK), await site.here.enter("u1")
         await site.here.say(customer, "one")
         behind = desk.session.resuming
-        behind |= {"u1": False, "u2": False}  # as a resume that waits for the client leaves it
+        behind |= {"u1": False, "u2": False}  # the state of a resume that waits for the client
         await site.erase("u1")
         await wait_closed(customer, CloseCode.BANNED)
         assert behind == {"u1": True, "u2": False}
@@ -394,9 +375,7 @@ def test_an_agent_who_is_being_sent_the_conversation_is_told_it_is_not_whole(
     run_scenario(tmp_path, scenario)
 
 
-def test_nobody_asks_where_nobody_is(tmp_path: Path) -> None:
-    """A node without sessions leaves the database alone."""
-
+def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         customer = await site.here.enter("u1")
         await site.add("u1", role=Role.CUSTOMER)

@@ -1,4 +1,4 @@
-"""Messages to come, on two nodes of which one may die at any step."""
+"""Scheduled and held messages on two nodes, one of which may crash at any step."""
 
 from __future__ import annotations
 
@@ -22,19 +22,18 @@ HOUR_MS = 3600 * 1000
 
 
 async def hold(node: Node, client_id: str) -> None:
-    """Begin a transaction."""
+    """Send a held message."""
     send = Send("held", "u1", DESK, client_id)
     receipt = await node.scheduled.send(send, U1, now_ms() + HOUR_MS, is_held=True)
     assert receipt.held_until is not None
 
 
 def now_ms() -> int:
-    """The clock of a file is that of the machine."""
+    """The store's time: SQLite uses the system clock."""
     return time.time_ns() // 1_000_000
 
 
-async def test_a_message_comes_at_its_time(tmp_path: Path) -> None:
-    """To both nodes, through the one that took it."""
+async def test_scheduled_message_reaches_both_nodes_when_due(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         for node in (here, there):
@@ -55,8 +54,8 @@ async def test_a_message_comes_at_its_time(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("step", ["held", "on its way", "stored"])
-async def test_a_transaction_outlives_its_node(tmp_path: Path, step: str) -> None:
-    """Wherever it died, the next one that is asked has the message, once, and nothing is left."""
+async def test_held_message_survives_a_node_crash(tmp_path: Path, step: str) -> None:
+    """Another node delivers it exactly once."""
     async with two_nodes(tmp_path) as (here, there, network):
         desk = await there.enter(DESK)
         await hold(here, "c1")
@@ -75,8 +74,7 @@ async def test_a_transaction_outlives_its_node(tmp_path: Path, step: str) -> Non
         assert desk.texts() == ["held"]
 
 
-async def test_who_was_disabled_sends_nothing_more(tmp_path: Path) -> None:
-    """What they had to come is gone; a transaction is told why."""
+async def test_pending_messages_of_a_disabled_user_are_dropped(tmp_path: Path) -> None:
     async with two_nodes(tmp_path) as (here, there, _):
         desk = await there.enter(DESK)
         await hold(here, "c1")
@@ -93,7 +91,7 @@ async def test_who_was_disabled_sends_nothing_more(tmp_path: Path) -> None:
 
 
 async def nothing_left(folder: Path) -> None:
-    """Wait until no message is to come."""
+    """Wait until no message is pending."""
 
     def rows() -> list[Any]:
         with contextlib.closing(sqlite3.connect(folder / "chat.db")) as connection:

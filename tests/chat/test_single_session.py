@@ -1,4 +1,4 @@
-"""Two nodes that share a database and a bus: who may stay when a user logs in again."""
+"""Single session on two nodes: a newer login closes the older ones."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from zmqchat.errors import CloseCode
 from zmqchat.protocol.mesh_frames import Control, Header, Takeover
 from zmqchat.store import logins
 
-TOLD = 3  # how often a login is told
+TOLD = 3  # how often a login is published
 
 
 @contextlib.asynccontextmanager
 async def single_sessions(
     folder: Path, *, customer: str = "many"
 ) -> AsyncIterator[tuple[Node, Node, MemoryNetwork]]:
-    """Two nodes, on which agents may have one session, and look for newer logins."""
+    """Two nodes that allow one session per agent, and check for newer logins."""
     rules = SessionRules(agent="one", customer="one" if customer == "one" else "many")
     async with two_nodes(folder, Config(nodes=[], sessions=rules)) as (here, there, network):
         for node in (here, there):
@@ -36,17 +36,15 @@ async def single_sessions(
 async def log_in(
     node: Node, user: str = "Ann", proof: str | None = None, *, agent: bool = True
 ) -> Client:
-    """Open a session."""
     return await node.enter(user, agent=agent, proof=proof)
 
 
 async def wait_closed(client: Client, code: CloseCode) -> None:
-    """Wait until it was closed with this code."""
     await until(f"{code}", lambda: client.ended_with is code, lambda: client.ended_with)
 
 
 def record_takeovers(node: Node) -> list[Takeover]:
-    """The logins that a node is told of from now on."""
+    """Record the takeover frames that a node receives."""
     heard: list[Takeover] = []
     take = node.on_control
 
@@ -59,8 +57,7 @@ def record_takeovers(node: Node) -> list[Takeover]:
     return heard
 
 
-async def test_an_older_session_elsewhere_is_told_once_and_closed(tmp_path: Path) -> None:
-    """Where the user logged in stands in the event; the repeated news changes nothing."""
+async def test_older_session_on_another_node_is_notified_once_and_closed(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         heard_here, heard_there = record_takeovers(here), record_takeovers(there)
         old = await log_in(here)
@@ -71,11 +68,10 @@ async def test_an_older_session_elsewhere_is_told_once_and_closed(tmp_path: Path
         assert (told["key"], told["data"]["node"]) == (4, "n2")
         assert old.ended_with is CloseCode.LOGGED_IN_ELSEWHERE
         assert (new.events, new.ended_with) == ([], None)
-        assert heard_there == []  # a first login is no news
+        assert heard_there == []  # a first login is not published
 
 
-async def test_lost_news_is_repeated(tmp_path: Path) -> None:
-    """The first two frames of a login may be lost."""
+async def test_takeover_survives_two_lost_frames(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, network):
         old, heard = await log_in(here), record_takeovers(here)
         network.drop(2, 1, first(2))
@@ -84,10 +80,9 @@ async def test_lost_news_is_repeated(tmp_path: Path) -> None:
         assert len(heard) == 1
 
 
-async def test_what_no_frame_told_is_found_in_the_database(
+async def test_recheck_finds_a_login_whose_frames_were_lost(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A node that hears nothing looks for newer logins again and again, and when it is asked to."""
     monkeypatch.setattr(zmqchat.chat.single_session, "LOGIN_RECHECK_S", 0.05)
     async with single_sessions(tmp_path) as (here, there, network):
         heard = record_takeovers(here)
@@ -106,8 +101,7 @@ async def test_what_no_frame_told_is_found_in_the_database(
         await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
-async def test_a_page_that_comes_back_takes_nothing_over(tmp_path: Path) -> None:
-    """Its older session closes without a word, here as there, however often it comes back."""
+async def test_reconnect_closes_the_older_session_silently(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         one = await log_in(here)
         two = await log_in(there, proof=one.proof)
@@ -120,8 +114,8 @@ async def test_a_page_that_comes_back_takes_nothing_over(tmp_path: Path) -> None
         assert [client.events for client in (one, two, three, four)] == [[]] * 4
 
 
-async def test_a_page_that_was_replaced_while_it_was_away_stays_out(tmp_path: Path) -> None:
-    """It missed the news, comes back by itself, and is told; without its proof it gets in."""
+async def test_page_replaced_while_offline_cannot_reconnect(tmp_path: Path) -> None:
+    """Without its proof it is a new login, which succeeds."""
     async with single_sessions(tmp_path) as (here, there, _):
         away = await log_in(here)
         here.close(away.session)
@@ -136,16 +130,14 @@ async def test_a_page_that_was_replaced_while_it_was_away_stays_out(tmp_path: Pa
         assert used_here.ended_with is None
 
 
-async def test_a_proof_of_somebody_else_proves_nothing(tmp_path: Path) -> None:
-    """It is a login like any other, and takes over."""
+async def test_proof_of_another_user_is_ignored(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         ann, bob = await log_in(here), await log_in(here, "Bob")
         await log_in(there, "Bob", ann.proof)
         await wait_closed(bob, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
-async def test_who_may_have_many_sessions_keeps_them_all(tmp_path: Path) -> None:
-    """No login is taken, no proof given, and nothing is told."""
+async def test_role_with_many_sessions_needs_no_login(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         clients = [await log_in(half, "u1", agent=False) for half in (here, there, here)]
         assert [client.proof for client in clients] == [None] * 3
@@ -153,16 +145,14 @@ async def test_who_may_have_many_sessions_keeps_them_all(tmp_path: Path) -> None
         assert await here.store.read(logins.newest, ["u1"]) == []
 
 
-async def test_customers_may_be_limited_to_one(tmp_path: Path) -> None:
-    """Each role has a rule of its own."""
+async def test_customers_can_be_limited_to_one_session(tmp_path: Path) -> None:
     async with single_sessions(tmp_path, customer="one") as (here, there, _):
         old = await log_in(here, "u1", agent=False)
         await log_in(there, "u1", agent=False)
         await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
-async def test_logins_of_the_same_moment_leave_one(tmp_path: Path) -> None:
-    """Twenty at once, next door and elsewhere: the last one stays."""
+async def test_concurrent_logins_leave_one_session(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         clients = await asyncio.gather(*(log_in(half) for half in (here, there) for _ in range(10)))
         newest = max(clients, key=lambda client: client.session.login_epoch or 0)

@@ -1,4 +1,4 @@
-"""One session a user: who has to go, and that it is said once."""
+"""ExclusiveSessions: which sessions a login closes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from zmqchat.store.records import Login
 
 
 def make_session(number: int, user: str = "Ann") -> Session:
-    """A session whose connection nobody looks at."""
     return Session(
         number,
         identity_of(user, agent=True),
@@ -29,8 +28,8 @@ def login(epoch: int, session: str, user: str = "Ann") -> Login:
     return Login(user, epoch, session, 1)
 
 
-def test_a_newer_login_sends_the_older_session_away_once() -> None:
-    """The news may come again, and old news after it: nobody is told twice, and not the newest."""
+def test_newer_login_closes_the_older_session_once() -> None:
+    """Duplicate and late notifications have no effect."""
     held = ExclusiveSessions()
     old = make_session(1)
     assert held.add(old, login(4, "old")) == []
@@ -41,8 +40,7 @@ def test_a_newer_login_sends_the_older_session_away_once() -> None:
     assert held.users == []
 
 
-def test_the_same_rule_next_door() -> None:
-    """Two sessions of this node: the older goes, even if it is noted last."""
+def test_older_local_session_is_closed_even_if_added_last() -> None:
     held = ExclusiveSessions()
     old, new = make_session(1), make_session(2)
     held.add(new, login(6, "new"))
@@ -52,8 +50,7 @@ def test_the_same_rule_next_door() -> None:
     assert held.users == ["Ann"]
 
 
-def test_a_page_that_comes_back_is_not_told_of_itself() -> None:
-    """Its own older session closes quietly, somebody else's is told."""
+def test_reconnect_is_not_reported_as_a_takeover() -> None:
     held = ExclusiveSessions()
     own, other = make_session(1), make_session(2)
     held.add(own, login(5, "page"))
@@ -62,8 +59,7 @@ def test_a_page_that_comes_back_is_not_told_of_itself() -> None:
     assert held.on_login(login(9, "page")) == [(other, CloseCode.LOGGED_IN_ELSEWHERE)]
 
 
-def test_other_users_stay() -> None:
-    """A login is about one user; who has closed already is not told."""
+def test_other_users_and_closed_sessions_are_unaffected() -> None:
     held = ExclusiveSessions()
     ann, bob = make_session(1), make_session(2, "Bob")
     held.add(ann, login(1, "a"))
@@ -75,10 +71,7 @@ def test_other_users_stay() -> None:
 
 
 @given(st.permutations(range(1, 7)), st.data())
-def test_in_whatever_order_the_news_comes_the_highest_epoch_stays(
-    epochs: list[int], data: st.DataObject
-) -> None:
-    """Local logins and news of remote ones, mixed, doubled: one session is left, or none."""
+def test_highest_epoch_wins_in_any_order(epochs: list[int], data: st.DataObject) -> None:
     local = data.draw(st.sets(st.sampled_from(epochs)))
     doubled = data.draw(st.permutations(epochs * 2))
     held = ExclusiveSessions()

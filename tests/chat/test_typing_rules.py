@@ -1,4 +1,4 @@
-"""What is news of what a session types and views."""
+"""Activities: which typing and viewing updates are forwarded."""
 
 from __future__ import annotations
 
@@ -15,16 +15,15 @@ NOTHING = Activity("u1", typing=False, viewing=False)
 ELSEWHERE = Activity("u2", typing=False, viewing=True)
 
 
-def test_a_repetition_is_passed_on_after_a_second() -> None:
-    """Not sooner, however often it comes: that is what a flood is made of."""
+def test_repeated_status_is_forwarded_once_per_second() -> None:
     statuses = Activities()
     moments = [0.0, 0.1, 0.9, REPEAT_AFTER_S, 1.1, 4.0]
     told = [bool(statuses.update(1, TYPES, now)) for now in moments]
     assert told == [True, False, False, True, False, True]
 
 
-def test_a_change_is_told_at_once() -> None:
-    """And whether the customer is to hear of it: typing and its end, never viewing alone."""
+def test_change_is_forwarded_at_once() -> None:
+    """Customers see typing start and stop, but never viewing."""
     statuses = Activities()
     assert statuses.update(1, LOOKS, 0.0) == [ActivityUpdate(LOOKS, about_typing=False)]
     assert statuses.update(1, TYPES, 0.0) == [ActivityUpdate(TYPES, about_typing=True)]
@@ -32,8 +31,7 @@ def test_a_change_is_told_at_once() -> None:
     assert statuses.update(1, NOTHING, 0.0) == [ActivityUpdate(NOTHING, about_typing=False)]
 
 
-def test_nothing_is_told_once() -> None:
-    """Who does nothing has no more to say, and is not kept."""
+def test_idle_status_is_forwarded_once_and_forgotten() -> None:
     statuses = Activities()
     assert statuses.update(1, NOTHING, 0.0) == []
     statuses.update(1, TYPES, 0.0)
@@ -42,8 +40,7 @@ def test_nothing_is_told_once() -> None:
     assert len(statuses) == 0
 
 
-def test_another_conversation_ends_the_first() -> None:
-    """The first is told to be left; what comes late about it is no news."""
+def test_switching_conversation_ends_the_previous_activity() -> None:
     statuses = Activities()
     statuses.update(1, TYPES, 0.0)
     assert statuses.update(1, ELSEWHERE, 0.0) == [
@@ -56,8 +53,7 @@ def test_another_conversation_ends_the_first() -> None:
     ]
 
 
-def test_sessions_do_not_know_of_each_other() -> None:
-    """The same conversation in two of them is two things to tell, and to end."""
+def test_sessions_are_independent() -> None:
     statuses = Activities()
     assert statuses.update(1, TYPES, 0.0) == statuses.update(2, TYPES, 0.0) != []
     assert statuses.end(1) == [ActivityUpdate(NOTHING, about_typing=True)]
@@ -71,8 +67,7 @@ def test_sessions_do_not_know_of_each_other() -> None:
         max_size=20,
     )
 )
-def test_others_know_the_truth_after_each_step(steps: list[Activity]) -> None:
-    """Whatever a session says, those who heard all know where it is, and after its end nothing."""
+def test_updates_always_reflect_the_current_activity(steps: list[Activity]) -> None:
     statuses = Activities()
     desk: dict[str, Activity] = {}
     customers = {"u1": False, "u2": False}

@@ -1,4 +1,4 @@
-"""Who types and who looks, between two nodes: who is told what, and what nobody is told."""
+"""Typing and viewing indicators on two nodes."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ TYPES = Typing(typing=True, viewing=True, conversation="u1")
 LOOKS = Typing(typing=False, viewing=True, conversation="u1")
 NOTHING = Typing(typing=False, viewing=False, conversation="u1")
 
-# Of what each sender says, what agents see, and what the customer's sessions see: every field.
+# For each sender: all fields that agents see, and all that the customer sees.
 FROM_CUSTOMER = {"conversation": "u1", "user": "u1", "displayName": "u1"}
 FROM_AGENT = {"conversation": "u1", "user": "anna", "displayName": "anna"}
 FROM_DESK = {"conversation": "u1", "user": DESK, "displayName": DESK}
@@ -41,7 +41,7 @@ AGENTS = ("agent", "desk")
 def run_scenario(
     folder: Path, scenario: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]
 ) -> None:
-    """Run a story of two nodes."""
+    """Run a scenario on two nodes."""
 
     async def main() -> None:
         async with two_nodes(folder) as (here, there, network):
@@ -51,7 +51,7 @@ def run_scenario(
 
 
 async def settle(here: Node, there: Node) -> None:
-    """Let everything that is under way arrive: a message of another conversation is behind it."""
+    """Flush frames in transit, by waiting for a later message in another conversation."""
     for origin, target in ((here, there), (there, here)):
         watcher = await target.enter("marker")
         await origin.say(await origin.enter("marker"), "mark")
@@ -59,7 +59,6 @@ async def settle(here: Node, there: Node) -> None:
 
 
 def typing_events(client: Client) -> list[Event]:
-    """What a client was told of typing."""
     return [event["data"] for event in client.events if event["key"] == 7]
 
 
@@ -71,14 +70,14 @@ def typing_events(client: Client) -> list[Event]:
     SEEN,
     ids=[f"{sender} {'types' if typing.typing else 'looks'}" for sender, typing, *_ in SEEN],
 )
-def test_everybody_sees_what_is_theirs_and_nothing_else(
+def test_each_role_sees_only_its_fields(
     tmp_path: Path,
     sender: str,
     typing: Typing,
     by_agents: Event | None,
     by_customer: Event | None,
 ) -> None:
-    """Every role on both nodes, the sender's among them; clients of the original get nothing."""
+    """Legacy clients get nothing."""
     sees = {"agent": by_agents, "desk": by_agents, "customer": by_customer, "stranger": None}
 
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
@@ -99,9 +98,7 @@ def test_everybody_sees_what_is_theirs_and_nothing_else(
     run_scenario(tmp_path, scenario)
 
 
-def test_a_customer_never_learns_of_agents_but_that_the_desk_types(tmp_path: Path) -> None:
-    """Through a whole story, with closing, the bytes hold no agent's name and no viewing."""
-
+def test_customer_never_sees_agent_names_or_viewing(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customers = [await here.enter("u1"), await there.enter("u1")]
         anna = await here.enter("anna", agent=True)
@@ -127,9 +124,7 @@ def test_a_customer_never_learns_of_agents_but_that_the_desk_types(tmp_path: Pat
     run_scenario(tmp_path, scenario)
 
 
-def test_a_customer_types_in_the_own_conversation_only(tmp_path: Path) -> None:
-    """It need not be named; another one is forbidden, and nobody hears of it."""
-
+def test_customer_types_only_in_their_own_conversation(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         with pytest.raises(Refused) as refused:
@@ -144,11 +139,10 @@ def test_a_customer_types_in_the_own_conversation_only(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-# -- when ----------------------------------------------------------------------------------------
+# -- timing -------------------------------------------------------------------------------------
 
 
-def test_a_flood_is_one_frame(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What is repeated within a second goes nowhere, here or elsewhere."""
+def test_flood_is_throttled_to_one_frame(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zmqchat.chat.typing_status, "REPEAT_AFTER_S", 60.0)
 
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
@@ -163,9 +157,7 @@ def test_a_flood_is_one_frame(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     run_scenario(tmp_path, scenario)
 
 
-def test_who_goes_while_typing_has_ended_to_type(tmp_path: Path) -> None:
-    """Others are told at once; of who did nothing there is nothing to tell."""
-
+def test_disconnect_ends_typing(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, mate = await there.enter("u1"), await there.enter("bob", agent=True)
         anna, carl = await here.enter("anna", agent=True), await here.enter("carl", agent=True)
@@ -183,9 +175,7 @@ def test_who_goes_while_typing_has_ended_to_type(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_nothing_is_published_that_nobody_can_want(tmp_path: Path) -> None:
-    """Neither for agents nor for a customer that other nodes do not have."""
-
+def test_nothing_is_published_without_a_remote_audience(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         anna, mate = await here.enter("anna", agent=True), await there.enter(DESK)
         customer = await here.enter("u1")
@@ -206,9 +196,7 @@ def test_nothing_is_published_that_nobody_can_want(tmp_path: Path) -> None:
 # -- the mesh ------------------------------------------------------------------------------------
 
 
-def test_a_lost_frame_is_nothing_to_recover(tmp_path: Path) -> None:
-    """Neither what follows nor a beat sends anybody to the database; a lost message still does."""
-
+def test_lost_typing_frame_triggers_no_recovery(tmp_path: Path) -> None:
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -219,7 +207,7 @@ def test_a_lost_frame_is_nothing_to_recover(tmp_path: Path) -> None:
             lambda: desk.events,
         )
         tracker = there.recovery.tracker
-        tracker.missed(tracker.next_due)  # the first word of a newcomer asks for a recheck
+        tracker.missed(tracker.next_due)  # the first frame of a new node triggers a recheck
         network.drop(1, 2, first(2))
         here.typing.on_typing(customer.session, TYPES)
         here.typing.on_typing(customer.session, NOTHING)
@@ -238,8 +226,6 @@ def test_a_lost_frame_is_nothing_to_recover(tmp_path: Path) -> None:
 
 
 def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
-    """It goes the way of messages: who writes and goes on to type is shown in that order."""
-
     async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
@@ -252,8 +238,8 @@ def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
     run_scenario(tmp_path, scenario)
 
 
-def test_copies_and_what_was_overtaken_are_dropped(tmp_path: Path) -> None:
-    """Two forwarders bring each frame twice; a node that starts again counts from one again."""
+def test_duplicate_and_late_frames_are_dropped(tmp_path: Path) -> None:
+    """A restarted node numbers its frames from one again."""
 
     async def scenario(_here: Node, there: Node, __: MemoryNetwork) -> None:
         desk = await there.enter(DESK)
@@ -272,9 +258,7 @@ def test_copies_and_what_was_overtaken_are_dropped(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("place", [0, 1], ids=["kind", "audience"])
-def test_what_a_newer_node_may_send_is_counted_and_dropped(tmp_path: Path, place: int) -> None:
-    """A kind or an audience that is not known reaches nobody, and chat goes on."""
-
+def test_unknown_kind_or_audience_is_counted_and_dropped(tmp_path: Path, place: int) -> None:
     async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
         desk = await there.enter(DESK)
         chat = ChatFrame(ChatKind.TYPING, Audience.DESK, "u1", 1, b'{"key":7,"data":{}}')

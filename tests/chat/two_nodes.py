@@ -1,4 +1,4 @@
-"""Two nodes without sockets: two stores on one database, and a bus that can lose between them."""
+"""Two nodes without sockets: two stores on one database, and a lossy bus."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ MANY = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
 
 
 class Client:
-    """A session that keeps its events; like a socket it takes them once a turn of the loop."""
+    """Records the events of a session; like a socket, it reads once per event-loop iteration."""
 
     def __init__(
         self,
@@ -44,7 +44,7 @@ class Client:
     ) -> None:
         self.events: list[dict[str, Any]] = []
         self.ended_with: CloseCode | None = None
-        self.proof: str | None = None  # by which its page may go on with the login
+        self.proof: str | None = None  # lets its page continue the login
         self.leave: Callable[[], None] = lambda: None
         self.session = Session(
             number,
@@ -75,16 +75,16 @@ class Client:
             piece = piece[start + size :]
 
     def texts(self) -> list[str]:
-        """The messages it was given, in order."""
+        """The received messages, in order."""
         return [event["data"]["msg"] for event in self.events if event["key"] == 3]
 
     async def shows(self, texts: list[str]) -> None:
-        """Wait until it was given these messages."""
+        """Wait until it has received these messages."""
         await until(f"{texts}", lambda: self.texts() == texts, self.texts)
 
 
 class QuietCluster(Cluster):
-    """Nobody gossips: tests say whom this node cannot hear, and who is nowhere else."""
+    """A cluster without gossip: tests set its partition state and its remote audiences."""
 
     partitioned = False
 
@@ -93,12 +93,12 @@ class QuietCluster(Cluster):
         self.nowhere: set[tuple[str, Audience]] = set()
 
     def may_be_elsewhere(self, conversation: str, audience: Audience) -> bool:
-        """Everywhere, but for what a test has named."""
+        """True unless a test has excluded the audience."""
         return (conversation, audience) not in self.nowhere
 
 
 class Node(Chat):
-    """One of two nodes that share a database; what is repeated begins when a test says so."""
+    """One of two nodes that share a database; tests start its periodic tasks."""
 
     def __init__(self, config: Config, store: Store, bus: MemoryBus, record: NodeRecord) -> None:
         self.quiet = QuietCluster(store, bus, record)
@@ -110,7 +110,7 @@ class Node(Chat):
         self._sessions = 0
 
     def repeat(self, part: Repeating) -> None:
-        """Begin what a node does for as long as it runs."""
+        """Start periodic tasks."""
         self._loops.spawn(part.run())
 
     def take_beat(self, other: Node) -> None:
@@ -119,7 +119,7 @@ class Node(Chat):
         self.recovery.on_beat(record.number, record.incarnation, other.bus.chat_oseq)
 
     async def end(self) -> None:
-        """End all that runs."""
+        """Stop all tasks."""
         await self._loops.cancel()
         await self.stop()
         await self.store.close()
@@ -134,7 +134,7 @@ class Node(Chat):
         proof: str | None = None,
         **identity: Any,
     ) -> Client:
-        """Open a session of a user; ``identity`` is what else its identity tells."""
+        """Open a session; ``identity`` sets further fields of the user's identity."""
         self._sessions += 1
         client = Client(self._sessions, user, agent=agent, v1=v1, **identity)
 
@@ -157,7 +157,7 @@ class Node(Chat):
 async def two_nodes(
     folder: Path, config: Config = MANY
 ) -> AsyncIterator[tuple[Node, Node, MemoryNetwork]]:
-    """Two nodes that hear each other."""
+    """Two connected nodes."""
     network = MemoryNetwork()
     loop = asyncio.get_running_loop()
     both = []

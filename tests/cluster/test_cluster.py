@@ -24,7 +24,7 @@ USERS = 1500  # more than one frame holds
 
 
 class Node:
-    """A bus and the cluster as seen from it; nobody reads the list of nodes."""
+    """A bus and its cluster, without peer discovery."""
 
     def __init__(self, number: int, bus: Bus, folder: Path) -> None:
         self.number = number
@@ -40,22 +40,19 @@ class Node:
         )
 
     def on_chat(self, header: Header, chat: ChatFrame) -> None:
-        """Never called: nobody chats here."""
+        """Unused: these tests send no chat frames."""
         raise NotImplementedError
 
     def on_control(self, header: Header, control: Control) -> None:
-        """Hand a frame on."""
         self.cluster.on_control(header, control)
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
-        """Hand on what became of a link."""
         self.cluster.on_link(node, up=up, refused=refused)
 
     def on_connected(self) -> None:
-        """Follow whom the test names, and nobody else."""
+        """Do nothing: the test sets the peers."""
 
     def on_forwarders(self, *, up: bool) -> None:
-        """Hand on what became of the links to forwarders."""
         self.cluster.on_forwarders(up=up)
 
     def open(self, number: int, user: str) -> int:
@@ -64,12 +61,12 @@ class Node:
         return number
 
     def shows(self, user: str) -> OnlineStatus:
-        """What a user is to this node."""
+        """A user's online status on this node."""
         return self.cluster.online.users.get(user, OnlineStatus.OFFLINE)
 
 
 def start(*nodes: Node) -> None:
-    """Let nodes hear each other, and beat."""
+    """Connect the nodes and start their heartbeats."""
     peers = [Peer(node.number, f"n{node.number}", node.bus.endpoint) for node in nodes]
     for node in nodes:
         node.bus.start(node)
@@ -79,7 +76,7 @@ def start(*nodes: Node) -> None:
 
 
 async def close(*nodes: Node) -> None:
-    """Let nodes say goodbye, and close what they use."""
+    """Leave the cluster and release all resources."""
     for node in nodes:
         node.cluster.leave()
     for node in nodes:
@@ -96,8 +93,8 @@ def _over_zeromq() -> Callable[[int], Bus]:
     return lambda number: DirectBus(Codec("c", number, INCARNATION), "tcp://127.0.0.1:0")
 
 
-async def test_a_newcomer_learns_of_those_who_were_there_before_it(tmp_path: Path) -> None:
-    """A log of more than one frame is asked for and arrives whole; and a reload is no news."""
+async def test_new_node_syncs_existing_sessions(tmp_path: Path) -> None:
+    """The log spans several frames; a page reload causes no change."""
     make = _over_zeromq()
     first = Node(1, make(1), tmp_path)
     sessions = [first.open(number, f"u{number}") for number in range(USERS)]
@@ -116,8 +113,8 @@ async def test_a_newcomer_learns_of_those_who_were_there_before_it(tmp_path: Pat
     await close(first, second)
 
 
-async def test_a_node_that_is_cut_off_is_doubted_and_comes_back(tmp_path: Path) -> None:
-    """Its users are unknown to the others until it is heard again; a broken link tells at once."""
+async def test_partitioned_node_is_suspect_and_recovers(tmp_path: Path) -> None:
+    """Its users are unknown from the moment the link breaks."""
     network = MemoryNetwork()
     nodes = [
         Node(number, network.bus(Codec("c", number, INCARNATION)), tmp_path) for number in (1, 2)
@@ -140,8 +137,7 @@ async def test_a_node_that_is_cut_off_is_doubted_and_comes_back(tmp_path: Path) 
     await close(*nodes)
 
 
-async def test_without_forwarders_others_are_unknown(tmp_path: Path) -> None:
-    """And online again as soon as one is back and they beat."""
+async def test_remote_users_are_unknown_while_forwarders_are_down(tmp_path: Path) -> None:
     make = _in_memory()
     first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
     start(first, second)
@@ -154,8 +150,7 @@ async def test_without_forwarders_others_are_unknown(tmp_path: Path) -> None:
     await close(first, second)
 
 
-async def test_who_may_be_elsewhere(tmp_path: Path) -> None:
-    """A lone node has nobody to tell; in a cluster it is agents, or the conversation's customer."""
+async def test_may_be_elsewhere_depends_on_peers_and_audience(tmp_path: Path) -> None:
     make = _in_memory()
     first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
 
@@ -172,8 +167,7 @@ async def test_who_may_be_elsewhere(tmp_path: Path) -> None:
     await close(first, second)
 
 
-async def test_who_says_goodbye_is_gone_at_once_and_is_silent(tmp_path: Path) -> None:
-    """Nothing is published after the last word, whatever still arrives."""
+async def test_leaving_node_is_removed_at_once_and_stays_silent(tmp_path: Path) -> None:
     make = _in_memory()
     first, second = Node(1, make(1), tmp_path), Node(2, make(2), tmp_path)
     start(first, second)

@@ -1,4 +1,4 @@
-"""When to look at what again."""
+"""The queue of keys by deadline."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ import math
 from zmqchat.cluster.deadlines import Deadlines
 
 
-def test_keys_are_told_once_in_the_order_of_their_moments() -> None:
-    """The earliest first, and none before its time."""
+def test_keys_are_due_once_in_deadline_order() -> None:
     deadlines: Deadlines[str] = Deadlines()
     assert deadlines.next == math.inf
     for key, at in (("c", 3.0), ("a", 1.0), ("b", 2.0)):
@@ -19,8 +18,7 @@ def test_keys_are_told_once_in_the_order_of_their_moments() -> None:
     assert list(deadlines.due(3.0)) == ["c"]
 
 
-def test_the_earlier_of_two_moments_counts() -> None:
-    """Adding a key again with a later moment changes nothing."""
+def test_earlier_deadline_wins() -> None:
     deadlines: Deadlines[str] = Deadlines()
     deadlines.add("a", 5.0)
     deadlines.add("a", 1.0)
@@ -29,8 +27,7 @@ def test_the_earlier_of_two_moments_counts() -> None:
     assert list(deadlines.due(99.0)) == []
 
 
-def test_a_key_may_be_added_again_while_the_due_ones_are_walked() -> None:
-    """What is due again at once is told again; what is discarded is not told."""
+def test_keys_can_be_added_and_discarded_during_iteration() -> None:
     deadlines: Deadlines[str] = Deadlines()
     deadlines.add("a", 1.0)
     deadlines.add("b", 2.0)

@@ -53,17 +53,17 @@ def entry(session: int, user: str) -> SessionEntry:
 
 
 def beat(number: int, *, version: int = 0, state: State = State.UP, log_hash: int = 0) -> Beat:
-    """A beat of half a second's interval."""
+    """A beat with an interval of 0.5 s."""
     return Beat(500, number, version, 0, state, 0, log_hash)
 
 
 def published(effects: Iterable[Effect]) -> list[tuple[Control, int | None]]:
-    """What is to be sent."""
+    """The frames to publish."""
     return [(one.control, one.to_node) for one in effects if isinstance(one, Publish)]
 
 
 def run(one: Engine, until: float, *, peer_beats: bool = False) -> list[Effect]:
-    """Wake a node whenever it wants to be woken; return all effects."""
+    """Tick at each requested wake-up; return all effects."""
     effects: list[Effect] = []
     number, at = 1000, one.next_wakeup
     while (now := one.next_wakeup) <= until:
@@ -76,7 +76,7 @@ def run(one: Engine, until: float, *, peer_beats: bool = False) -> list[Effect]:
 
 
 def changes(effects: Sequence[Effect]) -> list[OnlineChange]:
-    """What agents are told."""
+    """The presence changes for agents."""
     return [effect for effect in effects if isinstance(effect, OnlineChange)]
 
 
@@ -93,8 +93,7 @@ def test_the_interval_grows_with_the_cluster() -> None:
     ]
 
 
-def test_beats_come_fast_at_first_and_then_at_the_interval() -> None:
-    """So that a newcomer is soon known."""
+def test_first_beats_have_shorter_intervals() -> None:
     one = make_engine()
     times = []
     while one.next_wakeup < 3.0:
@@ -106,8 +105,7 @@ def test_beats_come_fast_at_first_and_then_at_the_interval() -> None:
     assert all(0.45 <= pause <= 0.55 for pause in pauses)
 
 
-def test_changes_are_told_to_peers_together_and_then_to_agents() -> None:
-    """Two sessions of one moment are one delta, and the beat tells its version."""
+def test_changes_are_batched_for_peers_and_then_agents() -> None:
     one = make_engine()
     run(one, 0.0)
     one.open(entry(1, "u1"), 0.0)
@@ -120,16 +118,14 @@ def test_changes_are_told_to_peers_together_and_then_to_agents() -> None:
     assert (beats[-1].version, beats[-1].hash) == (2, deltas[0].hash)
 
 
-def test_agents_are_in_no_list() -> None:
-    """They are sessions of the log, but nobody's news."""
+def test_agents_are_logged_but_not_listed_as_customers() -> None:
     one = make_engine()
     one.open(AGENT, 0.0)
     assert changes(run(one, 1.0)) == []
     assert one.own_log.version == 1
 
 
-def test_a_hole_is_asked_for_after_a_moment_and_filled() -> None:
-    """A beat tells of a version that was missed; the answer is applied, and agents are told."""
+def test_missed_log_version_is_requested_and_applied() -> None:
     one, origin = make_engine(), Engine(7, 100, random.Random(2), 0.0)
     origin.open(entry(1, "u1"), 0.0)
     run(origin, PUBLISH_AFTER_S)
@@ -149,8 +145,7 @@ def test_a_hole_is_asked_for_after_a_moment_and_filled() -> None:
     assert len(one.sync.requester) == 0
 
 
-def test_a_question_about_an_older_life_is_not_answered() -> None:
-    """Whoever asks will hear of the new one."""
+def test_sync_request_for_an_older_incarnation_is_ignored() -> None:
     one = make_engine()
     one.open(entry(1, "u1"), 0.0)
     run(one, 1.0)
@@ -159,13 +154,12 @@ def test_a_question_about_an_older_life_is_not_answered() -> None:
     assert [to for _, to in published(run(one, 1.4)) if to is not None] == []
 
 
-def test_a_probe_is_answered_to_whoever_sent_it() -> None:
-    """With its own number."""
+def test_probe_is_acknowledged_to_its_sender() -> None:
     assert published(make_engine().on_frame(PEER, Probe(9), 0.0)) == [(ProbeAck(9), 7)]
 
 
-def test_a_newcomers_probe_is_answered_the_way_it_came_and_with_a_beat() -> None:
-    """Who probes the way of chat joins, and learns at once how things stand here."""
+def test_chat_probe_gets_a_chat_ack_and_a_beat() -> None:
+    """Its sender is joining, and needs this node's state at once."""
     (ack, to), (news, also_to) = published(
         make_engine().on_frame(PEER, Probe(9, with_chat=True), 0.0)
     )
@@ -173,8 +167,8 @@ def test_a_newcomers_probe_is_answered_the_way_it_came_and_with_a_beat() -> None
     assert isinstance(news, Beat)
 
 
-def test_a_node_says_that_it_joins_until_it_is_opened() -> None:
-    """Then two more beats follow soon, since one may be lost."""
+def test_node_reports_joining_until_it_is_up() -> None:
+    """Two extra beats follow the change, since one may be lost."""
     one = Engine(1, 100, random.Random(1), 0.0, state=State.JOINING)
     said = [
         one.on_tick(0.0),
@@ -187,8 +181,8 @@ def test_a_node_says_that_it_joins_until_it_is_opened() -> None:
     assert states == [State.JOINING, State.UP, State.UP, State.UP]
 
 
-def test_who_is_suspected_beats_at_once() -> None:
-    """But however many suspect it, not more than ten times a second."""
+def test_suspected_node_beats_at_once() -> None:
+    """At most ten times per second."""
     one = make_engine()
     run(one, 2.0)
     beats = 0
@@ -199,8 +193,7 @@ def test_who_is_suspected_beats_at_once() -> None:
     assert 9 <= beats <= 11
 
 
-def test_a_suspicion_of_an_older_life_moves_nobody() -> None:
-    """That one is over."""
+def test_suspicion_of_an_older_incarnation_is_ignored() -> None:
     one = make_engine()
     run(one, 2.2)
     one.on_frame(PEER, beat(1), 2.2)
@@ -210,8 +203,7 @@ def test_a_suspicion_of_an_older_life_moves_nobody() -> None:
     assert len(published(run(one, 2.25))) == 1
 
 
-def test_a_newcomer_is_answered_with_a_beat_of_its_own() -> None:
-    """A node that has been up for a while does not let it wait for the next."""
+def test_new_node_gets_a_direct_beat() -> None:
     one = make_engine()
     run(one, 10.0)
     answers = [
@@ -220,8 +212,8 @@ def test_a_newcomer_is_answered_with_a_beat_of_its_own() -> None:
     assert [to for _, to in answers] == [7]
 
 
-def test_the_sessions_of_a_dead_node_are_unknown_then_gone_and_come_back_with_it() -> None:
-    """Suspect, down, and 5 s later offline; kept meanwhile, so that a beat is enough."""
+def test_users_of_a_dead_node_go_unknown_then_offline_and_recover() -> None:
+    """Its log is retained, so one beat restores them."""
     one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)
@@ -238,8 +230,7 @@ def test_the_sessions_of_a_dead_node_are_unknown_then_gone_and_come_back_with_it
     assert one.online.users == {"u1": ONLINE}
 
 
-def test_users_of_a_draining_node_have_longer() -> None:
-    """Its peers let them linger for 30 s, and so does the node itself."""
+def test_users_of_a_draining_node_linger_longer() -> None:
     one = make_engine()
     one.on_frame(PEER, beat(1, state=State.DRAINING), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)
@@ -250,8 +241,8 @@ def test_users_of_a_draining_node_have_longer() -> None:
     assert one.online.users == {}
 
 
-def test_draining_is_said_three_times_and_leaving_is_the_last_word() -> None:
-    """A beat may be lost; what was not published yet goes out before the goodbye."""
+def test_draining_is_repeated_and_leaving_is_sent_last() -> None:
+    """A beat may be lost. Pending deltas are published first."""
     one = make_engine()
     run(one, 2.0)
     effects = [*one.change_state(State.DRAINING, 2.0), *run(one, 2.3)]
@@ -265,8 +256,8 @@ def test_draining_is_said_three_times_and_leaving_is_the_last_word() -> None:
     ] * LEAVING_BEATS
 
 
-def test_without_links_all_others_are_unknown_and_nobody_goes_offline() -> None:
-    """Our own users stay; who lingered is unknown; afterwards all are as they were."""
+def test_no_user_goes_offline_without_links() -> None:
+    """Remote and lingering users are unknown; local ones stay online."""
     one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "there")], [], 0), 0.0)
@@ -289,7 +280,7 @@ def test_without_links_all_others_are_unknown_and_nobody_goes_offline() -> None:
 
 
 def after_outage(until: float) -> Engine:
-    """Somebody with a user of their own, and two on a peer, who was without links for a while."""
+    """An engine with one local and two remote users, after an outage of all links."""
     one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     opened = [entry(1, "stays"), entry(2, "goes")]
@@ -301,8 +292,8 @@ def after_outage(until: float) -> Engine:
     return one
 
 
-def test_after_a_long_absence_who_is_gone_is_offline_soon() -> None:
-    """Once every log is in step, nobody can have come back anywhere else."""
+def test_departed_users_go_offline_soon_after_a_long_outage() -> None:
+    """Once all logs are in sync, they cannot be on another node."""
     one = after_outage(40.0)
     one.on_frame(PEER, beat(80, version=2), 40.3)
     run(one, 41.5)
@@ -315,8 +306,8 @@ def test_after_a_long_absence_who_is_gone_is_offline_soon() -> None:
     assert [user for change in changes(effects) for user in change.closed] == ["goes"]
 
 
-def test_after_a_short_absence_users_linger_as_ever() -> None:
-    """A page may have been reloaded in it."""
+def test_users_linger_normally_after_a_short_outage() -> None:
+    """A page may have been reloading."""
     one = after_outage(4.0)
     one.on_frame(PEER, beat(8, version=2), 4.3)
     one.on_frame(PEER, Delta(1, 2, [], [2], 0), 4.4)
@@ -324,8 +315,7 @@ def test_after_a_short_absence_users_linger_as_ever() -> None:
     assert set(one.online.users) == {"stays", "goes"}
 
 
-def test_after_a_pause_nobody_is_judged_before_what_waits_was_taken() -> None:
-    """A tick that comes a minute late is our own fault."""
+def test_process_pause_defers_failure_detection() -> None:
     one = make_engine()
     one.on_frame(PEER, beat(1), 0.0)
     one.on_frame(PEER, Delta(0, 1, [entry(1, "u1")], [], 0), 0.0)

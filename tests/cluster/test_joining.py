@@ -1,4 +1,4 @@
-"""When a node that starts may take sessions."""
+"""Joining: when a starting node may accept sessions."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 from zmqchat.cluster.joining import MAX_PAUSE_S, TIMEOUT_S, JoinState
 from zmqchat.protocol.mesh_frames import Beat, Control, Header, Probe, ProbeAck, State
 
-INCARNATION = 100  # number of the probes of the node that joins
+INCARNATION = 100  # also the number of the joining node's probes
 BEAT = Beat(500, 1, 0, 0, State.UP, 0)
 CONTROL_ACK = ProbeAck(INCARNATION)
 CHAT_ACK = ProbeAck(INCARNATION, with_chat=True)
@@ -17,26 +17,25 @@ ALL: tuple[Control, ...] = (BEAT, CONTROL_ACK, CHAT_ACK)
 
 
 def joining(*expected: int) -> JoinState:
-    """One that begins at 0 and waits for some."""
+    """A join that starts at time 0 and expects these nodes."""
     one = JoinState(INCARNATION, 0.0)
     one.expect(expected)
     return one
 
 
 def receive(one: JoinState, node: int, *controls: Control, incarnation: int = 1) -> list[bool]:
-    """Hand it frames of a node; whether each was wanted."""
+    """Pass in frames of a node; return whether each was required."""
     return [one.on_control(Header(node, incarnation, 0), control) for control in controls]
 
 
-def test_who_is_alone_need_not_wait() -> None:
-    """It is over at once, and nobody is probed."""
+def test_single_node_does_not_wait() -> None:
     one = joining()
     assert one.is_done(0.0)
     assert one.probes(0.0) == []
 
 
-def test_it_is_over_when_all_have_beaten_and_answered_both_ways() -> None:
-    """Every node, every sign; what came before a node was expected counts."""
+def test_join_needs_a_beat_and_both_acks_from_every_node() -> None:
+    """Frames received before a node was expected count, too."""
     one = joining(7)
     assert receive(one, 7, *ALL) == [True, True, True]
     assert one.is_done(0.1)
@@ -47,8 +46,7 @@ def test_it_is_over_when_all_have_beaten_and_answered_both_ways() -> None:
     assert one.is_done(0.2)
 
 
-def test_who_is_online_elsewhere_is_to_be_known() -> None:
-    """A node of whose sessions something is missing is waited for, as long as for any other."""
+def test_join_waits_for_complete_session_logs() -> None:
     one = joining(7)
     receive(one, 7, *ALL)
     one.expect([7], out_of_sync=[7, 8])
@@ -60,24 +58,21 @@ def test_who_is_online_elsewhere_is_to_be_known() -> None:
 
 
 @pytest.mark.parametrize("lacking", range(3))
-def test_one_sign_of_three_is_missing(lacking: int) -> None:
-    """A beat, an answer among control frames and one among chat: none stands for another."""
+def test_each_of_the_three_replies_is_required(lacking: int) -> None:
     one = joining(7)
     receive(one, 7, *(sign for number, sign in enumerate(ALL) if number != lacking))
     assert one.missing() == [7]
     assert not one.is_done(TIMEOUT_S - 0.01)
 
 
-def test_nobody_is_waited_for_longer_than_three_seconds() -> None:
-    """Then it is over, and says who did not answer."""
+def test_join_times_out_and_reports_missing_nodes() -> None:
     one = joining(7, 8)
     receive(one, 8, *ALL)
     assert one.is_done(TIMEOUT_S)
     assert one.missing() == [7]
 
 
-def test_probes_are_repeated_ever_more_slowly_to_those_who_did_not_answer() -> None:
-    """The first follow each other fast; each way that was answered is left alone."""
+def test_unanswered_probes_are_retried_with_backoff() -> None:
     one = joining(7, 8)
     control, chat = Probe(INCARNATION), Probe(INCARNATION, with_chat=True)
     assert one.probes(0.0) == [(control, 7), (chat, 7), (control, 8), (chat, 8)]
@@ -96,8 +91,7 @@ def test_probes_are_repeated_ever_more_slowly_to_those_who_did_not_answer() -> N
     assert one.next == TIMEOUT_S
 
 
-def test_answers_to_others_and_to_an_earlier_life_do_not_count() -> None:
-    """Only the number of this life does."""
+def test_acks_with_another_probe_number_are_ignored() -> None:
     one = joining(7)
     assert receive(
         one, 7, BEAT, ProbeAck(INCARNATION - 1), ProbeAck(3, with_chat=True), Probe(INCARNATION)
@@ -110,8 +104,7 @@ def test_answers_to_others_and_to_an_earlier_life_do_not_count() -> None:
     assert one.missing() == [7]
 
 
-def test_a_node_that_starts_again_has_to_answer_again() -> None:
-    """What its earlier life said proves nothing of the links to the new one."""
+def test_restarted_node_must_answer_again() -> None:
     one = joining(7)
     receive(one, 7, *ALL, incarnation=1)
     receive(one, 7, BEAT, incarnation=2)

@@ -1,4 +1,4 @@
-"""Who is alive: each transition, with times by hand."""
+"""Failure detection: every transition, with explicit times."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ D = 5.0  # of a node that beats every half second
 def beat(
     number: int, *, sessions: int = 0, state: State = State.UP, relays: tuple[Relay, ...] = ()
 ) -> Beat:
-    """A beat of half a second's interval."""
+    """A beat with an interval of 0.5 s."""
     return Beat(500, number, 0, sessions, state, 0, relays=list(relays))
 
 
 def cluster(*nodes: int, now: float = 0.0) -> Members:
-    """The members as seen by a node that has just heard these, each in incarnation 100."""
+    """Members after a first beat of these nodes, each in incarnation 100."""
     members = Members()
     for node in nodes:
         members.on_beat(node, 100, beat(1), now)
@@ -34,27 +34,25 @@ def cluster(*nodes: int, now: float = 0.0) -> Members:
 
 
 def events_of(members: Members) -> list[tuple[Transition, int]]:
-    """Take what happened."""
+    """Return and clear the events."""
     events, members.events = members.events, []
     return [(event.transition, event.node) for event in events]
 
 
 def health(members: Members, node: int) -> Health | None:
-    """What is thought of a node."""
     member = members.get(node)
     return member.health if member is not None else None
 
 
 def keep_beating(members: Members, nodes: range, until: float) -> None:
-    """Let some nodes beat, and judge, every half second."""
+    """Send beats of these nodes, and tick, every half second."""
     for step in range(int(until * 2) + 1):
         for node in nodes:
             members.on_beat(node, 100, beat(2 + step), step / 2)
         members.on_tick(step / 2)
 
 
-def test_a_node_is_new_once_and_then_known() -> None:
-    """The first sign of life is news."""
+def test_node_appears_once() -> None:
     members = Members()
     assert members.on_beat(7, 100, beat(1), 0.0)
     assert events_of(members) == [(Transition.APPEARED, 7)]
@@ -63,8 +61,7 @@ def test_a_node_is_new_once_and_then_known() -> None:
     assert members.alive[7].beat.sessions == 3
 
 
-def test_a_silent_node_is_suspect_and_then_down() -> None:
-    """At 60 % of D it is suspect and told once; past D it is down, and then forgotten."""
+def test_silent_node_is_suspect_then_down_then_forgotten() -> None:
     members = cluster(7, 8, 9)
     keep_beating(members, range(8, 10), 2.9)
     assert events_of(members) == []
@@ -96,8 +93,7 @@ def test_a_suspect_is_probed_three_times_half_a_second_apart() -> None:
     assert health(members, 7) is Health.ALIVE
 
 
-def test_a_node_that_was_down_comes_back_in_the_same_life() -> None:
-    """A newer beat is enough; a late one is not."""
+def test_down_node_recovers_only_with_a_newer_beat() -> None:
     members = cluster(7)
     members.on_tick(3.0)
     members.on_tick(D)
@@ -108,8 +104,8 @@ def test_a_node_that_was_down_comes_back_in_the_same_life() -> None:
     assert events_of(members) == [(Transition.RECOVERED, 7)]
 
 
-def test_a_relayed_beat_keeps_a_node_alive_but_never_makes_one_known() -> None:
-    """It counts from when it was heard, and only in the same incarnation."""
+def test_relayed_beat_keeps_a_node_alive_but_never_adds_one() -> None:
+    """It counts from its original arrival, and only for the same incarnation."""
     members = cluster(7, 8)
     members.on_beat(8, 100, beat(2, relays=((7, 100, 5, 500), (9, 100, 5, 0), (7, 99, 9, 0))), 2.5)
     assert members.get(9) is None
@@ -123,8 +119,7 @@ def test_a_relayed_beat_keeps_a_node_alive_but_never_makes_one_known() -> None:
     assert health(members, 7) is Health.ALIVE
 
 
-def test_doubted_nodes_are_relayed_first() -> None:
-    """Who has heard more than the doubter relays that with the next beat, once."""
+def test_beats_of_suspected_nodes_are_relayed_first() -> None:
     members = cluster(*range(1, 21))
     members.on_beat(7, 100, beat(9), 1.0)
     members.on_suspicion(8, Suspicion(7, 100, 3), 1.1)
@@ -136,8 +131,7 @@ def test_doubted_nodes_are_relayed_first() -> None:
     assert 20 not in [node for node, *_ in again], "we know no more than the doubter"
 
 
-def test_a_new_life_replaces_the_old_one_for_good() -> None:
-    """Frames of the old incarnation, still on their way, are ignored."""
+def test_new_incarnation_replaces_the_old_one_permanently() -> None:
     members = cluster(7)
     assert members.on_beat(7, 200, beat(1), 1.0)
     assert events_of(members) == [(Transition.APPEARED, 7)]
@@ -146,8 +140,7 @@ def test_a_new_life_replaces_the_old_one_for_good() -> None:
     assert members.alive[7].incarnation == 200
 
 
-def test_who_said_goodbye_does_not_come_back_in_the_same_life() -> None:
-    """A late frame of a node that left is ignored; its next life is welcome."""
+def test_node_that_left_returns_only_as_a_new_incarnation() -> None:
     members = cluster(7)
     members.on_beat(7, 100, beat(2, state=State.LEAVING), 1.0)
     assert events_of(members) == [(Transition.LEFT, 7)]
@@ -157,8 +150,7 @@ def test_who_said_goodbye_does_not_come_back_in_the_same_life() -> None:
     assert members.on_beat(7, 101, beat(1), 2.0)
 
 
-def test_a_forgotten_life_comes_back_only_if_it_beats_on() -> None:
-    """What is left in some queue of it is ignored."""
+def test_forgotten_incarnation_returns_only_with_a_newer_beat() -> None:
     members = cluster(7)
     for now in (3.0, 5.0, 700.0):
         members.on_tick(now)
@@ -168,16 +160,15 @@ def test_a_forgotten_life_comes_back_only_if_it_beats_on() -> None:
     assert members.on_beat(7, 100, beat(1300), 702.0)
 
 
-def test_an_overtaken_beat_changes_no_count() -> None:
-    """With two forwarders beats may arrive late: the newest number counts."""
+def test_late_beat_is_ignored() -> None:
+    """Two forwarders may reorder beats."""
     members = Members()
     members.on_beat(7, 100, beat(5, sessions=50), 0.0)
     members.on_beat(7, 100, beat(4, sessions=40), 0.1)
     assert members.alive[7].beat.sessions == 50
 
 
-def test_a_slow_node_has_more_time() -> None:
-    """D is three and a half of the intervals that the node itself tells."""
+def test_timeout_scales_with_the_reported_interval() -> None:
     members = Members()
     members.on_beat(7, 100, Beat(4000, 1, 0, 0, State.UP, 0), 0.0)
     members.on_tick(3.0)
@@ -191,8 +182,8 @@ def test_a_slow_node_has_more_time() -> None:
     assert health(members, 7) is Health.DOWN
 
 
-def test_a_broken_link_and_enough_reporters_are_a_death_within_a_second() -> None:
-    """With five nodes all three others have to say so."""
+def test_broken_link_with_enough_reporters_is_down_in_a_second() -> None:
+    """With five nodes, all three others must report it."""
     members = cluster(1, 2, 3, 7)
     members.on_link(7, 1.0, up=False)
     assert events_of(members) == [(Transition.SUSPECT, 7)]
@@ -207,8 +198,7 @@ def test_a_broken_link_and_enough_reporters_are_a_death_within_a_second() -> Non
     assert health(members, 7) is Health.DOWN
 
 
-def test_no_verdict_falls_within_a_second_of_the_break() -> None:
-    """However many report it."""
+def test_node_is_not_down_within_a_second_of_a_link_loss() -> None:
     members = cluster(1, 2, 3, 4, 7)
     for reporter in (1, 2, 3, 4):
         members.on_suspicion(reporter, Suspicion(7, 100, 1), 0.9)
@@ -219,8 +209,7 @@ def test_no_verdict_falls_within_a_second_of_the_break() -> None:
     assert health(members, 7) is Health.DOWN
 
 
-def test_a_beat_after_the_break_clears_a_node_and_one_from_before_does_not() -> None:
-    """A relayed beat that was sent before the link broke proves nothing."""
+def test_only_a_beat_sent_after_the_link_loss_clears_suspicion() -> None:
     members = cluster(1, 2, 7)
     members.on_link(7, 1.0, up=False)
     members.on_beat(1, 100, beat(2, relays=((7, 100, 2, 300),)), 1.2)
@@ -229,8 +218,7 @@ def test_a_beat_after_the_break_clears_a_node_and_one_from_before_does_not() -> 
     assert health(members, 7) is Health.ALIVE
 
 
-def test_reporters_alone_kill_nobody() -> None:
-    """Whose own link works waits for D."""
+def test_reports_without_a_link_loss_do_not_shorten_the_timeout() -> None:
     members = cluster(1, 2, 3, 4, 7)
     for reporter in (1, 2, 3, 4):
         members.on_suspicion(reporter, Suspicion(7, 100, 1), 0.5)
@@ -238,8 +226,7 @@ def test_reporters_alone_kill_nobody() -> None:
     assert health(members, 7) is Health.ALIVE
 
 
-def test_two_that_die_at_once_need_only_the_others() -> None:
-    """Of five nodes two are gone: the two that are left confirm it to each other."""
+def test_survivors_confirm_two_simultaneous_failures() -> None:
     members = cluster(1, 2, 6, 7)
     for node in (6, 7):
         members.on_link(node, 1.0, up=False)
@@ -249,8 +236,8 @@ def test_two_that_die_at_once_need_only_the_others() -> None:
     assert (health(members, 6), health(members, 7)) == (Health.DOWN, Health.DOWN)
 
 
-def test_who_loses_all_links_kills_nobody_quickly() -> None:
-    """Nobody confirms it: more likely the switch is dead."""
+def test_unconfirmed_loss_of_all_links_waits_for_the_timeout() -> None:
+    """A failed switch is more likely."""
     members = cluster(1, 2, 3)
     for node in (1, 2, 3):
         members.on_link(node, 1.0, up=False)
@@ -258,8 +245,7 @@ def test_who_loses_all_links_kills_nobody_quickly() -> None:
     assert {health(members, node) for node in (1, 2, 3)} == {Health.SUSPECT}
 
 
-def test_of_two_nodes_the_other_is_down_when_its_port_is_closed() -> None:
-    """Two seconds after the break if it refuses; if it only says nothing, after D."""
+def test_only_peer_is_down_sooner_if_its_port_is_closed() -> None:
     members = cluster(7)
     members.on_link(7, 1.0, up=False)
     members.on_link(7, 1.3, up=False, refused=True)
@@ -275,8 +261,8 @@ def test_of_two_nodes_the_other_is_down_when_its_port_is_closed() -> None:
     assert health(silent, 7) is Health.DOWN
 
 
-def test_a_link_that_is_up_again_waits_for_a_beat() -> None:
-    """It is no proof of life, but takes the fast path away."""
+def test_restored_link_waits_for_a_beat() -> None:
+    """It does not prove that the node is alive, but restores the full timeout."""
     members = cluster(7)
     members.on_link(7, 1.0, up=False, refused=True)
     members.on_link(7, 1.5, up=True)
@@ -286,8 +272,7 @@ def test_a_link_that_is_up_again_waits_for_a_beat() -> None:
     assert health(members, 7) is Health.ALIVE
 
 
-def test_a_pause_of_our_own_counts_against_nobody() -> None:
-    """Every deadline moves by it, and for a while nobody is judged."""
+def test_process_pause_shifts_all_deadlines() -> None:
     members = cluster(7, 8)
     members.pause(60.0, 62.0, 61.0)
     members.on_tick(61.0)
@@ -297,8 +282,8 @@ def test_a_pause_of_our_own_counts_against_nobody() -> None:
     assert events_of(members) == [(Transition.SUSPECT, 7), (Transition.SUSPECT, 8)]
 
 
-def test_without_any_link_nobody_is_judged() -> None:
-    """All are suspect at once; when a link is back, everybody has D to be heard again."""
+def test_no_node_is_marked_down_while_frozen() -> None:
+    """All are suspect at once; their timeouts restart when a link is up."""
     members = cluster(7, 8)
     members.freeze(1.0)
     assert events_of(members) == [(Transition.SUSPECT, 7), (Transition.SUSPECT, 8)]
@@ -315,8 +300,8 @@ def test_without_any_link_nobody_is_judged() -> None:
     assert events_of(members) == [(Transition.DOWN, 8)]
 
 
-def test_who_suspects_nearly_all_doubts_itself_first() -> None:
-    """With eight nodes or more, and nobody who confirms, verdicts wait for up to ten seconds."""
+def test_isolated_node_defers_marking_others_down() -> None:
+    """For up to ten seconds, with at least eight nodes and no confirmation."""
     members = cluster(*range(1, 9))
     for now in (3.0, D, D + 1.0, D + ISOLATION_GRACE_S - 0.1):
         members.on_tick(now)
@@ -325,8 +310,7 @@ def test_who_suspects_nearly_all_doubts_itself_first() -> None:
     assert {health(members, node) for node in range(1, 9)} == {Health.DOWN}
 
 
-def test_deaths_that_others_confirm_are_no_reason_for_doubt() -> None:
-    """Four of nine die, and somebody says so of each."""
+def test_confirmed_failures_are_not_deferred() -> None:
     members = cluster(*range(1, 9))
     keep_beating(members, range(5, 9), 3.0)
     for node in range(1, 5):
@@ -335,8 +319,8 @@ def test_deaths_that_others_confirm_are_no_reason_for_doubt() -> None:
     assert {health(members, node) for node in range(1, 5)} == {Health.DOWN}
 
 
-def test_in_a_small_cluster_nobody_doubts_itself() -> None:
-    """Or one crash of three would freeze everything."""
+def test_small_cluster_never_assumes_isolation() -> None:
+    """Otherwise one crash among three nodes would delay detection."""
     members = cluster(1, 2)
     members.on_tick(3.0)
     members.on_tick(D)

@@ -1,4 +1,4 @@
-"""What agents are told of who is online."""
+"""The online status of users, and the changes reported to agents."""
 
 from __future__ import annotations
 
@@ -27,8 +27,7 @@ def disconnect(online: Online, *users: str, now: float = 0.0, linger_s: float = 
     online.move(users, now, Certainty.SURE, None, linger_s)
 
 
-def test_changes_are_gathered_into_one() -> None:
-    """Two who came and one who went are one change with the next version."""
+def test_changes_are_batched_into_one_version() -> None:
     online = Online()
     connect(online, "u3")
     online.take()
@@ -40,8 +39,7 @@ def test_changes_are_gathered_into_one() -> None:
     assert list(online.users) == ["u1", "u2"]
 
 
-def test_who_came_and_went_is_not_told() -> None:
-    """A change that came to nothing costs no version."""
+def test_changes_that_cancel_out_are_not_reported() -> None:
     online = Online()
     connect(online, "u1")
     disconnect(online, "u1")
@@ -51,8 +49,7 @@ def test_who_came_and_went_is_not_told() -> None:
     assert online.version == 0
 
 
-def test_a_user_is_online_from_the_first_session_to_the_last() -> None:
-    """Two tabs of one user are one coming and one going."""
+def test_user_is_online_from_first_session_to_last() -> None:
     online = Online()
     connect(online, "u1")
     connect(online, "u1")
@@ -65,8 +62,7 @@ def test_a_user_is_online_from_the_first_session_to_the_last() -> None:
     assert online.take() == OnlineChange([], ["u1"], [], 2, list_changed=True)
 
 
-def test_two_hundred_reloads_make_no_noise() -> None:
-    """A session that closes and comes again within the linger is no news, on whatever node."""
+def test_reloads_within_the_linger_cause_no_change() -> None:
     online = Online()
     connect(online, "u1")
     online.take()
@@ -95,8 +91,7 @@ def test_a_linger_ends_on_time() -> None:
     assert online.take() == OnlineChange([], ["long"], [], 3, list_changed=True)
 
 
-def test_a_user_of_a_suspect_node_is_unknown_and_still_listed() -> None:
-    """Doubt and its end change what a user is shown as, not whether it is in the list."""
+def test_user_of_a_suspect_node_is_unknown_but_listed() -> None:
     online = Online()
     connect(online, "u1", "both")
     connect(online, "both")
@@ -121,8 +116,8 @@ def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
     assert online.take() == OnlineChange(["moved"], ["gone"], [], 2, list_changed=True)
 
 
-def test_nobody_goes_offline_while_lingers_are_held() -> None:
-    """Who would have is unknown, and its linger begins anew when they are released."""
+def test_no_user_goes_offline_while_lingers_are_held() -> None:
+    """Such users are unknown, and their lingers restart on release."""
     online = Online()
     connect(online, "u1")
     online.take()
@@ -150,10 +145,7 @@ moves = st.tuples(
 def test_changes_add_up_to_the_list(
     steps: list[tuple[str, Certainty | None, Certainty | None, float, bool, bool]],
 ) -> None:
-    """Applied in order, what was taken gives the list as it is, whenever it was taken.
-
-    And a user with a sure session is online, one with only unsure ones unknown.
-    """
+    """A user with a sure session is online; one with only unsure ones is unknown."""
     online, seen, now = Online(), dict[str, OnlineStatus](), 0.0
     counts = {user: {Certainty.SURE: 0, Certainty.UNSURE: 0} for user in "abc"}
     for user, was, becomes, passes, hold, take in steps:

@@ -1,4 +1,4 @@
-"""The list of nodes: who is expected, who is followed, and who is marked as gone."""
+"""Peer discovery: which nodes are expected, followed, or marked as gone."""
 
 from __future__ import annotations
 
@@ -19,17 +19,16 @@ from zmqchat.store.records import NodeRecord
 
 
 class FollowingBus(MemoryBus):
-    """A bus that tells whom it follows."""
+    """A bus that records the peers it follows."""
 
     names: frozenset[str] = frozenset()
 
     def follow(self, peers: Iterable[Peer]) -> None:
-        """Keep the names."""
         self.names = frozenset(peer.name for peer in peers)
 
 
 class Registry:
-    """A store with the nodes n1, whose list is looked at, and n2; time stands still."""
+    """A store with the nodes n1 (under test) and n2, and a manual clock."""
 
     def __init__(self, store: Store, own: NodeRecord, other: NodeRecord) -> None:
         self.store = store
@@ -52,17 +51,17 @@ class Registry:
 
     @property
     def followed(self) -> frozenset[str]:
-        """Names of those the bus hears."""
+        """The names of the followed peers."""
         assert isinstance(self.bus, FollowingBus)
         return self.bus.names
 
     def hear(self, state: State, number: int) -> None:
-        """Hear a beat of n2."""
+        """Receive a beat of n2."""
         beat = Beat(500, number, 0, 0, state, 0)
         self.members.on_beat(self.other.number, self.other.incarnation, beat, self.now)
 
     async def http_of(self, number: int) -> str:
-        """What the table says where a node listens."""
+        """A node's HTTP address in the table."""
         return {one.number: one.http for one in await self.store.read(nodes.registered)}[number]
 
 
@@ -79,10 +78,9 @@ async def open_registry(folder: Path) -> AsyncIterator[Registry]:
         await store.close()
 
 
-async def test_who_left_is_neither_expected_nor_followed_once_it_said_goodbye(
+async def test_node_that_left_is_followed_only_until_its_last_beat(
     tmp_path: Path,
 ) -> None:
-    """Its last frames are still heard; a node that comes later does not know it at all."""
     async with open_registry(tmp_path) as one:
         await one.peers.refresh()
         assert one.peers.expected() == [one.other.number]
@@ -96,8 +94,7 @@ async def test_who_left_is_neither_expected_nor_followed_once_it_said_goodbye(
         assert one.followed == frozenset()
 
 
-async def test_who_is_not_heard_of_for_long_is_marked_as_gone(tmp_path: Path) -> None:
-    """Ten minutes after it was first missed; who is heard in between is not."""
+async def test_node_silent_for_ten_minutes_is_marked_as_gone(tmp_path: Path) -> None:
     async with open_registry(tmp_path) as one:
         await one.peers.refresh()
         one.now = FORGET_AFTER_S - 1
@@ -114,8 +111,8 @@ async def test_who_is_not_heard_of_for_long_is_marked_as_gone(tmp_path: Path) ->
         assert await one.http_of(one.other.number) == ""
 
 
-async def test_who_is_marked_as_gone_and_lives_takes_the_mark_away(tmp_path: Path) -> None:
-    """Others may have taken it for dead, behind a net that was cut; but not when it leaves."""
+async def test_live_node_marked_as_gone_registers_again(tmp_path: Path) -> None:
+    """This happens after a partition. A node that is leaving keeps the mark."""
     async with open_registry(tmp_path) as one:
         await one.store.write(nodes.leave, one.own.number, one.own.incarnation)
         await one.peers.refresh()

@@ -1,4 +1,4 @@
-"""PeerLogs logs: the journal of an origin, and what its peers make of it."""
+"""Session logs: the owner's log, and the copies of its peers."""
 
 from __future__ import annotations
 
@@ -19,29 +19,28 @@ from zmqchat.protocol.mesh_frames import Delta, SessionEntry, Snapshot, SyncRequ
 
 
 def entry(session: int, user: str, *, agent: bool = False) -> SessionEntry:
-    """A session's line in a log."""
     return SessionEntry(session, user, agent)
 
 
 def users(peer_logs: PeerLogs) -> list[str]:
-    """Who is on node 7, as far as a peer knows."""
+    """The users of node 7 in a peer's copy."""
     return sorted(one.user for one in peer_logs.sessions(7))
 
 
 def apply(peer: PeerLogs, frame: Delta | Snapshot) -> SessionChanges:
-    """Let a peer take a frame of node 7's life 100."""
+    """Apply a frame of node 7, incarnation 100."""
     if isinstance(frame, Delta):
         return peer.on_delta(7, 100, frame)
     return peer.on_snapshot(7, 100, frame)
 
 
 def request(peer: PeerLogs) -> SyncRequest:
-    """What a peer asks node 7 for."""
+    """A peer's sync request to node 7."""
     return SyncRequest(100, *peer.version(7))
 
 
 def knows(peer: PeerLogs, origin: SessionLog) -> bool:
-    """Whether a peer that hears a beat of the origin misses nothing."""
+    """Whether a peer's copy is up to date."""
     return peer.knows(7, 100, origin.version, origin.hash)
 
 
@@ -56,8 +55,7 @@ def test_a_delta_is_applied_once() -> None:
     assert peer.version(7) == (1, origin.hash)
 
 
-def test_whether_there_are_agents() -> None:
-    """Counted by deltas, by a snapshot of the whole log, and no more when the node is dropped."""
+def test_has_agents_follows_deltas_snapshots_and_drops() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     for delta in origin.take_deltas():
@@ -77,8 +75,8 @@ def test_whether_there_are_agents() -> None:
     assert not peer.has_agents()
 
 
-def test_a_delta_that_does_not_fit_is_a_gap() -> None:
-    """It is not applied; the origin answers with what is missing, and with nothing else."""
+def test_delta_after_a_gap_is_not_applied() -> None:
+    """The owner answers with exactly the missing changes."""
     origin, peer = SessionLog(), PeerLogs()
     for number in range(3):
         origin.open(entry(number, f"u{number}"))
@@ -94,8 +92,8 @@ def test_a_delta_that_does_not_fit_is_a_gap() -> None:
     assert origin.answer(request(peer)) == ()
 
 
-def test_who_came_and_went_between_two_deltas_is_in_none() -> None:
-    """The version still counts both, and a later answer tells only the net change."""
+def test_delta_contains_only_net_changes() -> None:
+    """The version still counts every change."""
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     origin.close(1)
@@ -113,8 +111,7 @@ def test_who_came_and_went_between_two_deltas_is_in_none() -> None:
     assert peer.version(7) == (4, 0)
 
 
-def test_what_the_ring_no_longer_holds_is_a_snapshot() -> None:
-    """Who misses more than is kept gets the whole log, and only the difference comes out."""
+def test_gap_larger_than_the_ring_gets_a_snapshot() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "stays"))
     origin.open(entry(2, "goes"))
@@ -133,8 +130,7 @@ def test_what_the_ring_no_longer_holds_is_a_snapshot() -> None:
     assert users(peer) == ["comes", "stays"]
 
 
-def test_another_log_at_the_same_version_is_mended() -> None:
-    """An equal version with another hash is found out, and the whole log is sent."""
+def test_hash_mismatch_is_repaired_by_a_snapshot() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     (delta,) = origin.take_deltas()
@@ -147,8 +143,7 @@ def test_another_log_at_the_same_version_is_mended() -> None:
     assert knows(peer, origin)
 
 
-def test_a_snapshot_is_applied_when_all_chunks_are_there_in_any_order() -> None:
-    """A large log comes in chunks; half of one is nobody."""
+def test_snapshot_is_applied_once_all_chunks_arrive_in_any_order() -> None:
     origin, peer = SessionLog(), PeerLogs()
     for number in range(2 * ENTRIES_PER_FRAME + 1):
         origin.open(entry(number, f"u{number}"))
@@ -163,15 +158,13 @@ def test_a_snapshot_is_applied_when_all_chunks_are_there_in_any_order() -> None:
     assert knows(peer, origin)
 
 
-def test_a_chunk_past_the_end_is_ignored() -> None:
-    """A snapshot that says it has one chunk has no second."""
+def test_chunk_past_the_end_is_ignored() -> None:
     peer = PeerLogs()
     assert apply(peer, Snapshot(5, 1, 1, [entry(1, "u1")])) == NO_CHANGES
     assert users(peer) == []
 
 
-def test_a_snapshot_speaks_of_what_was_published() -> None:
-    """A session that no delta has told yet is in the next delta, not in the snapshot."""
+def test_snapshot_contains_only_published_sessions() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     origin.take_deltas()
@@ -186,8 +179,7 @@ def test_a_snapshot_speaks_of_what_was_published() -> None:
     assert users(peer) == ["u2"]
 
 
-def test_a_new_life_begins_with_nothing() -> None:
-    """What the older one left is handed out when it is dropped, and its versions mean nothing."""
+def test_new_incarnation_starts_with_an_empty_log() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))
     for delta in origin.take_deltas():
@@ -209,14 +201,10 @@ steps = st.lists(
 
 
 @given(steps, st.randoms(use_true_random=False))
-def test_a_peer_is_its_origin_as_of_the_version_it_knows(
+def test_copy_always_matches_the_owner_at_its_version(
     script: list[tuple[int, str]], rng: random.Random
 ) -> None:
-    """Whatever is lost, doubled, late or out of order, what a peer has is what was there then.
-
-    The trivial reference is a list of the whole log at each version; an answer to the last
-    question brings the peer to the newest.
-    """
+    """Despite loss, duplicates and reordering; the reference stores every version in full."""
     origin, peer = SessionLog(), PeerLogs()
     reference: list[dict[int, SessionEntry]] = [{}]
     open_sessions: dict[int, int] = {}

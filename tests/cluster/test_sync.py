@@ -1,4 +1,4 @@
-"""Whom to ask for what is missing of a log, and answers at a bounded rate."""
+"""Log synchronization: request scheduling, and rate-limited answers."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ TARGET = (5, 99)
 
 
 def requester() -> SyncRequester:
-    """One that always waits the shortest time, 50 ms."""
+    """A requester that always uses the minimum delay, 50 ms."""
     return SyncRequester(lambda low, _high: low)
 
 
 def ask(one: SyncRequester, now: float, max_s: float = 8.0) -> list[int]:
-    """Whom to ask at a moment."""
+    """The nodes to ask at this time."""
     return one.due(now, lambda _node: max_s)
 
 
-def test_a_hole_is_left_alone_for_a_moment() -> None:
-    """What fills it may be on its way; then its origin is asked once."""
+def test_first_request_is_delayed() -> None:
+    """The missing frames may still be in transit."""
     one = requester()
     one.open(7, TARGET, 1.0)
     assert one.next == 1.05
@@ -34,24 +34,21 @@ def test_a_hole_is_left_alone_for_a_moment() -> None:
     assert ask(one, 1.5) == []
 
 
-def test_an_origin_that_is_silent_is_asked_after_one_two_four_and_eight_seconds() -> None:
-    """Not more often, and never less often than that."""
+def test_retries_back_off_up_to_eight_seconds() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     asked = [now / 10 for now in range(400) if ask(one, now / 10)]
     assert asked == [0.1, 1.1, 3.1, 7.1, 15.1, 23.1, 31.1, 39.1]
 
 
-def test_an_origin_is_asked_at_least_every_two_of_its_beats() -> None:
-    """When a link is back, nobody waits long."""
+def test_backoff_is_capped_at_two_beats_of_the_owner() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     asked = [now / 10 for now in range(60) if ask(one, now / 10, max_s=2.0)]
     assert asked == [0.1, 1.1, 3.1, 5.1]
 
 
-def test_no_more_than_eight_questions_are_open_and_a_place_is_given_on() -> None:
-    """The ninth is asked when one of the eight has been answered or has timed out."""
+def test_at_most_eight_requests_are_in_flight() -> None:
     one = requester()
     for node in range(10):
         one.open(node, TARGET, 0.0)
@@ -61,8 +58,7 @@ def test_no_more_than_eight_questions_are_open_and_a_place_is_given_on() -> None
     assert 9 in ask(one, 1.1)
 
 
-def test_a_question_is_not_repeated_while_its_answer_comes_in() -> None:
-    """Each chunk of a long answer moves the moment on."""
+def test_each_chunk_extends_the_timeout() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     assert ask(one, 0.1) == [7]
@@ -71,8 +67,7 @@ def test_a_question_is_not_repeated_while_its_answer_comes_in() -> None:
     assert ask(one, 2.0) == [7]
 
 
-def test_an_answer_that_is_not_enough_is_followed_by_a_question_soon() -> None:
-    """More has changed meanwhile."""
+def test_incomplete_answer_is_soon_followed_by_a_request() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     assert ask(one, 0.1) == [7]
@@ -82,8 +77,7 @@ def test_an_answer_that_is_not_enough_is_followed_by_a_question_soon() -> None:
     assert ask(one, 0.26) == [7]
 
 
-def test_a_filled_hole_is_not_asked_about() -> None:
-    """Nothing is left of it."""
+def test_closed_gap_is_not_requested() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     one.close(7, 0.01)
@@ -96,8 +90,7 @@ LARGE = Snapshot(1, 0, 1, [SessionEntry(number, "u" * 52, agent=False) for numbe
 CHUNKS = 16  # about 1 MiB
 
 
-def test_a_small_answer_is_sent_at_once() -> None:
-    """And then there is nothing to wake up for."""
+def test_small_answer_is_sent_at_once() -> None:
     small = Snapshot(1, 0, 1, [])
     answers = SyncResponder(lambda _request: [small])
     answers.on_request(7, QUESTION, 1.0)
@@ -106,8 +99,7 @@ def test_a_small_answer_is_sent_at_once() -> None:
     assert answers.due(99.0) == []
 
 
-def test_a_large_answer_takes_its_time() -> None:
-    """After the first burst no more than the rate is sent."""
+def test_large_answer_is_rate_limited() -> None:
     answers = SyncResponder(lambda _request: [LARGE] * CHUNKS)
     answers.on_request(7, QUESTION, 0.0)
     sent, now = 0, 0.0
@@ -120,8 +112,7 @@ def test_a_large_answer_takes_its_time() -> None:
     assert 0.8 * expected < now < 1.2 * expected
 
 
-def test_a_question_asked_again_while_it_waits_is_answered_once() -> None:
-    """A peer that asks in a hurry cannot fill the queue."""
+def test_repeated_request_is_answered_once() -> None:
     asked = []
 
     def answer(request: SyncRequest) -> list[Snapshot]:

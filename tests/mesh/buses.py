@@ -1,7 +1,7 @@
-"""Every kind of bus, made ready for the contract suite: nodes that join, and strangers.
+"""Every bus implementation, set up for the contract tests.
 
-A `Mesh` makes `Node`s of one kind of bus. A node's sink keeps what it got; frames of the warm-up,
-by which `Mesh.meet` waits until every link is up, are left out.
+A `Mesh` creates `Node`s with one kind of bus. A node's sink records its frames, except for the
+warm-up frames with which `Mesh.meet` waits until every link is up.
 """
 
 from __future__ import annotations
@@ -41,22 +41,22 @@ _WARM_UP_INTERVAL_MS = 0
 
 
 def chat(number: int, body: bytes = b"{}") -> ChatFrame:
-    """An event of a conversation, told from others by its number."""
+    """A numbered chat frame."""
     return ChatFrame(ChatKind.MESSAGE, Audience.ALL, "customer", number, body)
 
 
 def beat(number: int) -> Beat:
-    """A control frame for everybody, told from others by its number."""
+    """A numbered control frame for all nodes."""
     return Beat(500, number, 1, 0, State.UP, 0)
 
 
 def request(number: int) -> SyncRequest:
-    """A control frame for one node, told from others by its number."""
+    """A numbered control frame for one node."""
     return SyncRequest(1, number)
 
 
 class Recorder:
-    """A sink that keeps what it got."""
+    """A sink that records its calls."""
 
     def __init__(self) -> None:
         self.chats: list[tuple[int, ChatFrame]] = []
@@ -70,7 +70,6 @@ class Recorder:
         self._numbers: dict[tuple[int, type], dict[int, None]] = {}
 
     def on_chat(self, header: Header, chat: ChatFrame) -> None:
-        """Keep it, with its origin."""
         if chat.conversation == _WARM_UP:
             self.warm_ups.append((header.node, chat.seq, ChatFrame))
             return
@@ -79,7 +78,6 @@ class Recorder:
         self.on_event()
 
     def on_control(self, header: Header, control: Control) -> None:
-        """Keep it, with its origin."""
         if isinstance(control, Beat):
             if control.interval_ms == _WARM_UP_INTERVAL_MS:
                 self.warm_ups.append((header.node, control.number, Beat))
@@ -89,28 +87,25 @@ class Recorder:
         self.on_event()
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
-        """Keep it."""
         self.links.append((node, up, refused))
 
     def on_connected(self) -> None:
-        """Count it."""
         self.connections += 1
 
     def on_forwarders(self, *, up: bool) -> None:
-        """Keep it."""
         self.forwarders.append(up)
 
     def chat_numbers(self, origin: int) -> list[int]:
-        """Numbers of the chats of one origin as they arrived, without second copies."""
+        """The chat numbers of one origin in order of arrival, without duplicates."""
         return list(self._numbers.get((origin, ChatFrame), ()))
 
     def beat_numbers(self, origin: int) -> list[int]:
-        """The same of its beats."""
+        """Like `chat_numbers`, for beats."""
         return list(self._numbers.get((origin, Beat), ()))
 
 
 class Node:
-    """One node's bus and what it got."""
+    """A bus and its recorder."""
 
     def __init__(self, number: int, bus: Bus) -> None:
         self.number = number
@@ -129,7 +124,7 @@ class Node:
         self.bus.publish_control(Beat(_WARM_UP_INTERVAL_MS, number, 0, 0, State.UP, 0))
 
     async def gets_chat(self, origin: Node, count: int) -> None:
-        """Wait until so many different chats of an origin have arrived."""
+        """Wait for this many distinct chat frames of an origin."""
         await until(
             f"{count} chats of {origin.peer.name} at {self.peer.name}",
             lambda: len(self.sink.chat_numbers(origin.number)) >= count,
@@ -168,23 +163,22 @@ class Mesh:
         self._warm_up_numbers = itertools.count(1)
 
     def join(self, number: int) -> Node:
-        """Make one more node; it is closed with the mesh, unless it was before."""
+        """Add a node; it is closed with the mesh at the latest."""
         node = Node(number, self._make(Codec(CLUSTER, number, 1)))
         self._closing.callback(node.bus.close)
         return node
 
     def stranger(self) -> Stranger:
-        """Make somebody who is no node and sends what it likes."""
+        """Create a sender of raw bytes."""
         stranger = self._strangers()
         self._closing.callback(stranger.close)
         return stranger
 
     def close(self) -> None:
-        """Close whatever was made."""
         self._closing.close()
 
     async def meet(self, *nodes: Node) -> None:
-        """Make nodes follow each other, and wait until each hears each over every link."""
+        """Connect the nodes, and wait until every link carries frames."""
         for node in nodes:
             node.bus.follow(other.peer for other in nodes if other is not node)
 
@@ -192,7 +186,7 @@ class Mesh:
         newest = first
 
         def deaf() -> list[tuple[int, int, type]]:
-            # A frame that arrives as often as there are ways to come has come by each of them.
+            # One copy per path shows that all paths work.
             return [
                 (node.number, other.number, kind)
                 for node in nodes
@@ -218,18 +212,16 @@ class Mesh:
 
 
 class Stranger:
-    """Sends raw bytes to a node; by default over a PUB of its own."""
+    """Sends raw bytes to a node, by default over a separate PUB."""
 
     def __init__(self, socket: zmq.SyncSocket, peer: Peer | None = None) -> None:
         self.peer = peer
         self._socket = socket
 
     def send(self, frame: bytes, to: Node) -> None:  # noqa: ARG002 - it cannot choose
-        """Publish bytes to whoever subscribes to their beginning."""
         self._socket.send(frame)
 
     def close(self) -> None:
-        """Close the socket."""
         self._socket.close()
 
 
@@ -241,7 +233,6 @@ class MemoryStranger(Stranger):
         self._network = network
 
     def send(self, frame: bytes, to: Node) -> None:
-        """Bring bytes to one node."""
         self._network.inject(frame, to.number)
 
     def close(self) -> None:
@@ -275,7 +266,7 @@ def direct(keys: Keys = NO_KEYS) -> Iterator[Mesh]:
 
 @contextlib.contextmanager
 def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
-    """Nodes connected through so many real forwarders; strangers have the keys too."""
+    """Nodes connected through real forwarders; strangers have the keys too."""
     with contextlib.ExitStack() as stack:
         forwarders = [stack.enter_context(running_forwarder(keys=keys)) for _ in range(count)]
         context = stack.enter_context(zmq.Context())
@@ -301,7 +292,7 @@ def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
 def running_forwarder(
     xsub: str = ANY_PORT, xpub: str = ANY_PORT, keys: Keys = NO_KEYS
 ) -> Iterator[Forwarder]:
-    """Run a forwarder in a thread of this process; fail if it does not stop when told to."""
+    """Run a forwarder in a thread; fail if it does not stop."""
     forwarder = Forwarder(xsub, xpub, keys)
     forwarder.bind()
     thread = threading.Thread(target=forwarder.run)
@@ -321,7 +312,7 @@ KINDS: dict[str, Kind] = {
     "one forwarder": lambda: forwarded(1),
     "two forwarders": lambda: forwarded(2),
 }
-# With CURVE below, the same holds; a test that runs over these too says why it does.
+# CURVE gives the same guarantees; a test that also uses these explains why.
 KINDS_WITH_KEYS: dict[str, Kind] = {
     "direct with keys": lambda: direct(KEYS),
     "a forwarder with keys": lambda: forwarded(1, KEYS),

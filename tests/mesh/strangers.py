@@ -1,4 +1,4 @@
-"""Raw sockets that speak to the mesh as no node would."""
+"""Raw sockets that send invalid traffic to the mesh."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HUGE = b"m/" + bytes(10_000_000)
 
 @contextlib.contextmanager
 def raw_socket(kind: zmq.SocketType) -> Iterator[zmq.SyncSocket]:
-    """A ZeroMQ socket with a context and default options of its own."""
+    """A ZeroMQ socket with a separate context and default options."""
     with zmq.Context() as context, context.socket(kind) as raw:
         raw.setsockopt(zmq.LINGER, 0)
         yield raw
@@ -29,7 +29,7 @@ def bind_anywhere(raw: zmq.SyncSocket) -> str:
 
 @contextlib.contextmanager
 def watching_losses(raw: zmq.SyncSocket) -> Iterator[Callable[[], bool]]:
-    """Tell, when called, whether a connection of a socket was lost."""
+    """Yield a function that returns whether the socket has lost a connection."""
     monitor = raw.get_monitor_socket(zmq.EVENT_DISCONNECTED)
     yield lambda: bool(monitor.poll(0))
     raw.disable_monitor()
@@ -37,7 +37,7 @@ def watching_losses(raw: zmq.SyncSocket) -> Iterator[Callable[[], bool]]:
 
 
 async def wait_for_subscription(publisher: zmq.SyncSocket, topic: bytes) -> None:
-    """Wait until somebody subscribes to a topic at an XPUB."""
+    """Wait until an XPUB receives a subscription to a topic."""
     heard = []
     async with asyncio.timeout(5):
         while b"\x01" + topic not in heard:

@@ -1,4 +1,4 @@
-"""Strangers at the ports of a mesh with keys: nothing goes in, nothing comes out, and few words."""
+"""Peers without a mesh key can neither send nor receive, and cannot flood the log."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ from zmqchat.protocol.mesh_frames import Codec
 OURS = KeyPair.from_secret("5e" * 32)
 THEIRS = KeyPair.from_secret("7f" * 32)
 
-# What somebody without our secret may show, and whom they may expect.
+# The key settings that are possible without the mesh secret.
 Approach = Callable[[zmq.SyncSocket], None]
 
 
 def _without_curve(_socket: zmq.SyncSocket) -> None:
-    """Speak without CURVE."""
+    """Leave CURVE off."""
 
 
 def _with_another_key(socket: zmq.SyncSocket) -> None:
@@ -79,20 +79,18 @@ async def _refused(counts: BusCounts, times: int, *reasons: str) -> None:
 
 
 async def _refused_at(counts: BusCounts, approach: Approach, ports: int) -> None:
-    """Wait until a stranger was refused at each of so many ports."""
-    if (
-        approach is _without_curve
-    ):  # each end sees that the other speaks differently, and one is first
+    """Wait until a stranger was rejected at this many ports."""
+    if approach is _without_curve:  # either end may notice the mechanism mismatch first
         await _refused(counts, ports, NO_KEY, UNFINISHED)
     else:
         await _refused(counts, 2 * ports, WRONG_KEY)
 
 
 @pytest.mark.parametrize("approach", STRANGERS)
-async def test_a_stranger_at_the_port_of_a_node_hears_nothing(
+async def test_stranger_receives_nothing_from_a_node(
     approach: Approach, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """It tries and tries while the nodes talk; it is counted each time and told of once."""
+    """Every attempt is counted, but only one is logged."""
     with direct(KEYS) as mesh:
         a, b = await _connected_nodes(mesh)
         with _stranger(zmq.SUB, approach, a.peer.mesh) as listening:
@@ -104,10 +102,9 @@ async def test_a_stranger_at_the_port_of_a_node_hears_nothing(
 
 
 @pytest.mark.parametrize("approach", STRANGERS)
-async def test_a_stranger_at_a_forwarder_neither_hears_nor_is_heard(
+async def test_stranger_cannot_send_or_receive_through_a_forwarder(
     approach: Approach, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Its frames, right in all but the key, reach nobody, and it gets no subscription to see."""
     forged = Codec(CLUSTER, 9, 1).encode_chat(chat(1))
     with running_forwarder(keys=KEYS) as forwarder:
         ends = [(forwarder.xsub, forwarder.xpub)]
@@ -153,8 +150,7 @@ def _assert_logged_once(caplog: pytest.LogCaptureFixture, approach: Approach) ->
     assert all("rejected a connection" in line and "127.0.0.1" in line for line in lines)
 
 
-async def test_a_node_with_plain_frames_hears_nothing_of_one_with_keys() -> None:
-    """Nor the other way round; once both have the keys, they find each other by themselves."""
+async def test_nodes_connect_only_once_both_have_keys() -> None:
     plain = Node(1, DirectBus(Codec(CLUSTER, 1, 1), ANY_PORT)).start()
     keyed = Node(2, DirectBus(Codec(CLUSTER, 2, 1), ANY_PORT, KEYS)).start()
     plain.bus.follow([keyed.peer])
@@ -185,8 +181,7 @@ async def _hears(node: Node, other: Node) -> None:
     await until("a frame", heard, lambda: vars(node.bus.counts))
 
 
-async def test_a_thousand_half_open_connections_keep_nobody_out() -> None:
-    """They say nothing, and end by the time limit; meanwhile frames flow and a node joins."""
+async def test_half_open_connections_time_out_and_block_no_peer() -> None:
     with direct(KEYS) as mesh, contextlib.ExitStack() as stack:
         a, b = await _connected_nodes(mesh)
         host, _, port = a.peer.mesh.removeprefix("tcp://").partition(":")
@@ -205,7 +200,7 @@ async def test_a_thousand_half_open_connections_keep_nobody_out() -> None:
 
 @contextlib.contextmanager
 def _zap_client(keys: Keys = KEYS) -> Iterator[tuple[zmq.SyncSocket, BusCounts]]:
-    """Ask an authenticator as libzmq does."""
+    """Send ZAP requests as libzmq does."""
     counts = BusCounts()
     with (
         zmq.Context() as context,
@@ -232,8 +227,8 @@ def _request(key: bytes, **other: bytes) -> list[bytes]:
 GOOD = _request(next(iter(KEYS.public)))
 
 
-def test_the_authenticator_knows_its_keys() -> None:
-    """Both keys are let in; another is told to try again later, and counted."""
+def test_both_mesh_keys_are_accepted() -> None:
+    """Any other key gets a temporary error, and is counted."""
     both = Keys(["5e" * 32, "7f" * 32])
     with _zap_client(both) as (asking, counts):
         for key in both.public:
@@ -259,8 +254,7 @@ def test_the_authenticator_knows_its_keys() -> None:
         _request(b"", address=b"\xff\xfe"),
     ],
 )
-def test_what_is_no_proper_request_lets_nobody_in(bad: list[bytes]) -> None:
-    """None is answered with 200, and the next proper one is answered as ever."""
+def test_malformed_zap_request_is_never_accepted(bad: list[bytes]) -> None:
     with _zap_client() as (asking, _):
         asking.send_multipart(bad or [b""])
         asking.send_multipart(_request(GOOD[-1], number=b"8"))
@@ -269,8 +263,7 @@ def test_what_is_no_proper_request_lets_nobody_in(bad: list[bytes]) -> None:
         assert answer[3] == b"200"
 
 
-def test_a_busy_event_loop_keeps_nobody_out() -> None:
-    """A peer is let in by a node whose main thread does something else all the while."""
+def test_busy_event_loop_does_not_block_authentication() -> None:
     bus = DirectBus(Codec(CLUSTER, 1, 1), ANY_PORT, KEYS)
     with raw_socket(zmq.SUB) as peer:
         _set_curve_keys(peer, OURS, OURS.public)
@@ -281,8 +274,8 @@ def test_a_busy_event_loop_keeps_nobody_out() -> None:
     bus.close()
 
 
-def test_without_its_authenticator_a_socket_lets_nobody_in() -> None:
-    """CURVE alone would take any key; the enforced domain takes none."""
+def test_socket_without_authenticator_rejects_all_peers() -> None:
+    """Without the enforced ZAP domain, CURVE would accept any key."""
     with zmq.Context() as context, open_socket(context, zmq.PUB) as publisher:
         KEYS.serve(publisher)
         endpoint = bind(publisher, ANY_PORT)

@@ -1,4 +1,4 @@
-"""What every bus promises, whatever carries the frames."""
+"""Contract tests for every bus implementation."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ def mesh(request: pytest.FixtureRequest) -> Iterator[Mesh]:
             mesh.close()
 
 
-# For what encryption could change: frames that are cut or mixed up, links that do not come about
-# or come late, and what is closed.
+# For behaviour that encryption could affect: frame integrity and order, connection setup,
+# and closing.
 with_keys_too = pytest.mark.parametrize("mesh", [*KINDS, *KINDS_WITH_KEYS], indirect=True)
 
 
@@ -49,8 +49,7 @@ async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:
 
 
 @with_keys_too
-async def test_frames_of_an_origin_and_class_arrive_in_order_and_whole(mesh: Mesh) -> None:
-    """Two nodes publish at once; a third gets all of each in the order published."""
+async def test_frames_of_one_origin_and_class_arrive_intact_and_in_order(mesh: Mesh) -> None:
     a, b, c = await _connected_nodes(mesh, 1, 2, 3)
     for number in range(500):
         for node in (a, b):
@@ -69,8 +68,7 @@ async def test_frames_of_an_origin_and_class_arrive_in_order_and_whole(mesh: Mes
     )
 
 
-async def test_a_frame_comes_as_often_as_there_are_ways(mesh: Mesh) -> None:
-    """Duplicates are not removed: through two forwarders every frame arrives twice."""
+async def test_frame_arrives_once_per_path(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(7))
     a.bus.publish_control(beat(7))
@@ -81,8 +79,7 @@ async def test_a_frame_comes_as_often_as_there_are_ways(mesh: Mesh) -> None:
     )
 
 
-async def test_own_frames_never_come_back(mesh: Mesh) -> None:
-    """A node hears the answer of another to its own frames, and never those."""
+async def test_own_frames_are_not_received(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(1))
     a.bus.publish_control(beat(1))
@@ -96,8 +93,8 @@ async def test_own_frames_never_come_back(mesh: Mesh) -> None:
 
 
 @with_keys_too
-async def test_a_frame_for_one_node_reaches_no_other(mesh: Mesh) -> None:
-    """What is for node 1 does not reach node 10, though the names begin alike."""
+async def test_addressed_frame_reaches_only_its_node(mesh: Mesh) -> None:
+    """The topic of node 1 must not match node 10 by prefix."""
     one, ten, sender = await _connected_nodes(mesh, 1, 10, 2)
     sender.bus.publish_control(request(1), to_node=1)
     sender.bus.publish_control(request(10), to_node=10)
@@ -108,8 +105,7 @@ async def test_a_frame_for_one_node_reaches_no_other(mesh: Mesh) -> None:
         assert asked == {node.number}
 
 
-async def test_news_for_everybody_reaches_everybody(mesh: Mesh) -> None:
-    """Beats, presence and logins, each under a topic of its own."""
+async def test_broadcast_control_frames_reach_all_nodes(mesh: Mesh) -> None:
     news = (beat(1), Delta(1, 2, [], [7]), Takeover("u1", 3, "s"))
     sender, *others = await _connected_nodes(mesh, 1, 2, 10)
     for control in (*news, beat(2)):  # the last one comes after the others in its class
@@ -121,8 +117,7 @@ async def test_news_for_everybody_reaches_everybody(mesh: Mesh) -> None:
 
 
 @with_keys_too
-async def test_a_node_that_joins_late_hears_and_is_heard(mesh: Mesh) -> None:
-    """A third node comes while two talk; nobody misses what is published once it is in."""
+async def test_late_joiner_sends_and_receives(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(1))
     await b.gets_chat(a, 1)
@@ -137,8 +132,8 @@ async def test_a_node_that_joins_late_hears_and_is_heard(mesh: Mesh) -> None:
     await b.gets_chat(a, 2)
 
 
-async def test_a_peer_that_is_not_followed_is_not_heard(mesh: Mesh) -> None:
-    """Unfollowed, a peer is silent; followed again, it is heard. Forwarders bring all anyway."""
+async def test_only_followed_peers_are_received(mesh: Mesh) -> None:
+    """Forwarders deliver the frames of all nodes anyway."""
     a, b, c = await _connected_nodes(mesh, 1, 2, 3)
     b.bus.follow([c.peer])
     for number in range(100):
@@ -156,8 +151,7 @@ async def test_a_peer_that_is_not_followed_is_not_heard(mesh: Mesh) -> None:
 
 
 @with_keys_too
-async def test_a_peer_that_moved_is_heard_at_its_new_place(mesh: Mesh) -> None:
-    """A node dies and comes back as another life at another endpoint."""
+async def test_peer_is_received_at_its_new_endpoint(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.close()
     a = mesh.join(1).start()
@@ -184,8 +178,7 @@ async def test_large_frames_are_compressed_and_arrive_whole(mesh: Mesh) -> None:
     assert all(event.body == bodies[event.seq] for _, event in b.sink.chats)
 
 
-async def test_a_body_past_the_limit_is_refused_and_uses_no_number(mesh: Mesh) -> None:
-    """Too large is an error at the sender; the next frame takes the number, and is counted."""
+async def test_oversized_body_is_rejected_without_using_a_number(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     newest, sent = a.bus.chat_oseq, a.bus.counts.sent
     with pytest.raises(ValueError, match=f"{MAX_FRAME_BYTES + 1} bytes exceeds"):
@@ -198,7 +191,6 @@ async def test_a_body_past_the_limit_is_refused_and_uses_no_number(mesh: Mesh) -
 
 @with_keys_too
 async def test_hostile_frames_are_counted_by_reason_and_dropped(mesh: Mesh) -> None:
-    """Bytes of every bad kind reach a node; its sink gets none, and a peer is heard on."""
     good = Codec(CLUSTER, 7, 1).encode_chat(chat(1))
     flagged_as_compressed = good[:4] + b"\x01" + good[5:]
     hostile = {
@@ -236,8 +228,7 @@ async def test_a_burst_of_chat_does_not_delay_a_beat(mesh: Mesh) -> None:
     assert len(b.sink.chat_numbers(1)) < 1500
 
 
-async def test_a_probe_may_go_the_way_of_chat(mesh: Mesh) -> None:
-    """It reaches the one it is for, behind the chats that were published before it."""
+async def test_chat_probe_arrives_after_earlier_chat_frames(mesh: Mesh) -> None:
     sender, one, ten = await _connected_nodes(mesh, 2, 1, 10)
     one.sink.on_event = lambda: time.sleep(0.0002)
     for number in range(1000):
@@ -251,8 +242,7 @@ async def test_a_probe_may_go_the_way_of_chat(mesh: Mesh) -> None:
     assert ten.sink.controls == []
 
 
-async def test_publishing_never_waits_and_early_frames_wait(mesh: Mesh) -> None:
-    """Nobody reads 30,000 frames: the sender goes on, and the first are handed out at the start."""
+async def test_publishing_never_blocks_and_frames_queue_until_start(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     deaf = mesh.join(3)
     deaf.bus.follow([a.peer])
@@ -276,8 +266,7 @@ async def test_publishing_never_waits_and_early_frames_wait(mesh: Mesh) -> None:
     await until("the newest", heard_again, lambda: (deaf.sink.chats[-1], b.sink.chats[-1]))
 
 
-async def test_other_work_gets_its_turn_between_frames(mesh: Mesh) -> None:
-    """In one round of the loop at most `DRAIN_LIMIT` frames of a class are taken."""
+async def test_reads_per_loop_iteration_are_limited(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     rounds: list[int] = [0]
     b.sink.on_event = lambda: rounds.__setitem__(-1, rounds[-1] + 1)
@@ -292,8 +281,7 @@ async def test_other_work_gets_its_turn_between_frames(mesh: Mesh) -> None:
 
 
 @with_keys_too
-async def test_close_sends_what_is_queued(mesh: Mesh) -> None:
-    """A node publishes and closes in the same breath; everything arrives."""
+async def test_close_sends_queued_frames(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     for number in range(1000):
         a.bus.publish_chat(chat(number, bytes(1000)))
@@ -303,8 +291,8 @@ async def test_close_sends_what_is_queued(mesh: Mesh) -> None:
 
 @with_keys_too
 async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
-    """Three nodes that talked, one that nobody answers, and one never started leave nothing."""
-    gc.collect()  # what earlier tests left to it
+    """Covers connected, unconnected and never started buses."""
+    gc.collect()  # garbage of earlier tests
     before = _open_resources()
     nodes = await _connected_nodes(mesh, 1, 2, 3)
     lonely = mesh.join(4).start()
@@ -313,9 +301,9 @@ async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
     for node in (*nodes, lonely, mesh.join(5)):
         began = time.monotonic()
         node.bus.close()
-        node.bus.close()  # a second time is one time too many, and harmless
+        node.bus.close()  # closing twice is harmless
         assert time.monotonic() - began < 10
-    # A forwarder lives on, and closes its ends a moment later.
+    # A forwarder keeps running, and closes its ends a moment later.
     wait_until(lambda: not _open_resources() - before, "nothing is left", state=_open_resources)
 
 

@@ -1,4 +1,4 @@
-"""Forwarders: what passes, what does not, and how they start and stop."""
+"""Forwarders: start, stop, failover and invalid traffic."""
 
 from __future__ import annotations
 
@@ -45,13 +45,12 @@ def test_a_signal_ends_a_forwarder_process(number: signal.Signals) -> None:
         assert process.wait(PATIENCE_S) == 0
 
 
-def test_a_signal_ends_a_forwarder_that_was_stopped() -> None:
-    """A signal that comes while the process is frozen ends it as soon as it goes on."""
+def test_signal_to_a_suspended_forwarder_ends_it_on_resume() -> None:
     for _ in range(8):  # which thread takes the signal is up to the kernel
         with subprocess.Popen([sys.executable, "-c", _PROGRAM], stdout=subprocess.PIPE) as process:
             assert process.stdout is not None
             assert process.stdout.readline() == b"ready\n"
-            _await_threads(process.pid, "SSSS")  # main, copying, and libzmq's two
+            _await_threads(process.pid, "SSSS")  # main, proxy, and libzmq's two
             process.send_signal(signal.SIGSTOP)
             _await_threads(process.pid, "TTTT")
             process.send_signal(signal.SIGTERM)
@@ -71,8 +70,7 @@ def _await_threads(pid: int, states: str) -> None:
     wait_until(lambda: seen() == states, f"threads in the states {states}", state=seen)
 
 
-def test_a_stop_before_the_run_ends_it_as_it_begins() -> None:
-    """A signal that comes early is not lost."""
+def test_stop_before_run_is_not_lost() -> None:
     forwarder = Forwarder(ANY_PORT, ANY_PORT)
     forwarder.bind()
     forwarder.stop()
@@ -96,8 +94,7 @@ def test_a_taken_endpoint_is_a_start_error_and_leaves_nothing_open(taken: str) -
         assert (forwarder.xsub, forwarder.xpub) != (ANY_PORT, ANY_PORT)
 
 
-async def test_nodes_come_back_to_a_forwarder_that_restarts() -> None:
-    """The same ports, another process: nodes publish and subscribe again by themselves."""
+async def test_nodes_reconnect_to_a_restarted_forwarder() -> None:
     with running_forwarder() as forwarder:
         endpoints = forwarder.xsub, forwarder.xpub
         mesh = Mesh(lambda codec: ForwardedBus(codec, [endpoints]), _no_strangers)
@@ -119,8 +116,8 @@ async def test_nodes_come_back_to_a_forwarder_that_restarts() -> None:
 
 
 @pytest.mark.parametrize("keys", [NO_KEYS, KEYS], ids=["open", "with keys"])
-async def test_one_forwarder_of_two_is_enough(keys: Keys) -> None:
-    """The loss of a node is told, not that of a forwarder while a whole way is left."""
+async def test_one_of_two_forwarders_is_enough(keys: Keys) -> None:
+    """A lost node is reported; a lost forwarder is not while the other one works."""
 
     def lost_nodes(node: Node) -> list[int]:
         return [number for number, up, _ in node.sink.links if not up]
@@ -131,7 +128,7 @@ async def test_one_forwarder_of_two_is_enough(keys: Keys) -> None:
             mesh = Mesh(lambda codec: ForwardedBus(codec, both, keys), _no_strangers, copies=2)
             a, b, c = (mesh.join(number).start() for number in (1, 2, 3))
             await mesh.meet(a, b, c)
-        await asyncio.sleep(0.2)  # a loss is told within milliseconds
+        await asyncio.sleep(0.2)  # a loss is reported within milliseconds
         assert a.sink.forwarders == [True]
         assert lost_nodes(a) == []
         c.bus.close()
@@ -150,8 +147,7 @@ def _no_strangers() -> Stranger:
     raise AssertionError("nobody asked for one")
 
 
-async def test_a_huge_frame_costs_its_sender_the_connection() -> None:
-    """10 MB to the XSUB, and 10 MB to the XPUB: cut off, while nodes talk on."""
+async def test_oversized_frame_disconnects_only_its_sender() -> None:
     with running_forwarder() as forwarder:
         endpoints = forwarder.xsub, forwarder.xpub
         mesh = Mesh(lambda codec: ForwardedBus(codec, [endpoints]), _no_strangers)
@@ -178,8 +174,7 @@ async def _lose_by_size(stranger: zmq.SyncSocket, endpoint: str) -> None:
         await until("the cut", cut, lambda: endpoint)
 
 
-async def test_only_the_first_part_of_a_message_can_be_a_subscription() -> None:
-    """A later part that looks like one passes upstream as bytes, and subscribes nobody."""
+async def test_only_the_first_message_part_can_subscribe() -> None:
     with (
         running_forwarder() as forwarder,
         raw_socket(zmq.XPUB) as publisher,

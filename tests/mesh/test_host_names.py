@@ -33,7 +33,7 @@ def named(forwarder: Forwarder, host: str) -> tuple[str, str]:
 
 
 def none() -> Stranger:
-    """Nobody else is on this network."""
+    """These tests need no strangers."""
     raise AssertionError("there are no strangers")
 
 
@@ -62,8 +62,7 @@ async def hears(one: Node, other: Node) -> None:
     await until("a beat", heard, lambda: one.sink.controls)
 
 
-async def test_a_name_that_hangs_stops_no_other_link(caplog: pytest.LogCaptureFixture) -> None:
-    """Nodes hear each other through the forwarder with an address; the other follows later."""
+async def test_hanging_lookup_blocks_no_other_link(caplog: pytest.LogCaptureFixture) -> None:
     answered = threading.Event()
 
     def look_up(_host: str) -> list[str]:
@@ -83,10 +82,9 @@ async def test_a_name_that_hangs_stops_no_other_link(caplog: pytest.LogCaptureFi
     assert not caplog.records
 
 
-async def test_a_name_that_cannot_be_resolved_is_tried_again(
+async def test_failed_lookup_is_logged_once_and_retried(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    """The log says so once, with what happens next."""
     tries = []
 
     def look_up(host: str) -> list[str]:
@@ -102,10 +100,9 @@ async def test_a_name_that_cannot_be_resolved_is_tried_again(
     ]
 
 
-async def test_a_lookup_without_a_thread_is_tried_again(
+async def test_lookup_is_retried_at_the_thread_limit(
     caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As in a container that limits them."""
     starts = []
 
     class Limited(threading.Thread):
@@ -165,7 +162,7 @@ def test_a_name_that_changes_moves_a_link_that_is_up() -> None:
 
 
 async def test_all_addresses_of_a_name_are_tried(caplog: pytest.LogCaptureFixture) -> None:
-    """Nobody listens at the first; the second is that of an IPv6 loopback. The log stays quiet."""
+    """The first refuses connections, the second is the IPv6 loopback. Nothing is logged."""
     caplog.set_level(logging.INFO)
     with (
         running_forwarder("tcp://[::1]:0", "tcp://[::1]:0") as one,
@@ -180,8 +177,7 @@ def test_a_lookup_returns_addresses_with_ipv4_first() -> None:
     assert host_names.look_up("localhost")[0] == "127.0.0.1"
 
 
-async def test_nodes_meet_by_ipv6() -> None:
-    """Their machines may have no other address."""
+async def test_nodes_connect_over_ipv6() -> None:
     with contextlib.closing(Mesh(lambda codec: DirectBus(codec, "tcp://[::1]:0"), none)) as mesh:
         a, b = mesh.join(1).start(), mesh.join(2).start()
         assert a.peer.mesh.startswith("tcp://[::1]:")

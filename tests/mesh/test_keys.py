@@ -1,4 +1,4 @@
-"""Which key a link expects, and how keys are replaced one node at a time."""
+"""The key that a link expects, and rolling key rotation."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ OLD, NEW = "01" * 32, "02" * 32
 PHASES = ([OLD], [OLD, NEW], [NEW, OLD], [NEW])
 
 
-def test_the_other_key_is_tried_after_two_failures_in_turn() -> None:
-    """A handshake that succeeds begins the count anew, for its own link alone."""
+def test_other_key_is_tried_after_two_consecutive_failures() -> None:
+    """A successful handshake resets the count of its link only."""
     server_keys = ServerKeys(Keys([OLD, NEW]))
     failures = [server_keys.failed("a") for _ in range(3 * MAX_FAILURES)]
     assert failures == [False, True] * 3
@@ -29,14 +29,12 @@ def test_the_other_key_is_tried_after_two_failures_in_turn() -> None:
 
 
 @pytest.mark.parametrize("keys", [NO_KEYS, Keys([OLD])])
-def test_without_another_key_nothing_is_tried(keys: Keys) -> None:
-    """Trying again is left to libzmq."""
+def test_single_key_leaves_retries_to_libzmq(keys: Keys) -> None:
     server_keys = ServerKeys(keys)
     assert not any(server_keys.failed("a") for _ in range(10))
 
 
-async def test_neighbouring_phases_of_a_replacement_hear_each_other() -> None:
-    """Two nodes, of which one is a phase ahead, in both directions; phases apart do not."""
+async def test_only_adjacent_rotation_phases_can_connect() -> None:
     nodes = [
         Node(number, DirectBus(Codec(CLUSTER, number, 1), ANY_PORT, Keys(phase))).start()
         for number, phase in enumerate(PHASES, 1)
@@ -62,8 +60,7 @@ async def test_neighbouring_phases_of_a_replacement_hear_each_other() -> None:
         node.bus.close()
 
 
-async def test_a_forwarder_that_comes_back_with_the_other_key_is_found() -> None:
-    """Nodes with both keys go on over it within seconds, in every phase."""
+async def test_nodes_reconnect_to_a_forwarder_with_the_other_key() -> None:
     with running_forwarder(keys=Keys([OLD, NEW])) as forwarder:
         ends = [(forwarder.xsub, forwarder.xpub)]
         a, b = (

@@ -1,4 +1,4 @@
-"""Links that libzmq gives up on are made again; others are left to it."""
+"""Reconnection of links that libzmq has given up."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ TOPIC = b"m/"
 
 
 class Listener:
-    """A SUB with its links and its reader, as a bus has two of."""
+    """A SUB with its links and reader, as in a bus."""
 
     def __init__(self) -> None:
         self.counts = BusCounts()
@@ -73,23 +73,23 @@ class Listener:
         await until(f"{frame!r} to arrive", heard, lambda: (self.taken[-3:], vars(self.counts)))
 
     async def counts_broken(self, count: int = 1) -> None:
-        """Wait until so many links were given up."""
+        """Wait for this number of broken links."""
         await until(
             "broken links", lambda: self.counts.broken_links == count, lambda: vars(self.counts)
         )
 
     async def counts_repaired(self, count: int = 1) -> None:
-        """Wait until so many links were made again."""
+        """Wait for this number of repaired links."""
         await until(
             "repaired links", lambda: self.counts.repaired_links == count, lambda: vars(self.counts)
         )
 
     async def changes_to(self, *changes: Link) -> None:
-        """Wait until exactly these changes were told."""
+        """Wait until exactly these changes were reported."""
         await until("changes", lambda: self.changes == list(changes), lambda: self.changes)
 
     def stop_reading(self) -> None:
-        """Take neither frames nor events any more; the socket stays."""
+        """Stop reading frames and events, but leave the socket open."""
         self._listening.close()
 
     def close(self) -> None:
@@ -103,7 +103,7 @@ class Listener:
 
 @pytest.fixture
 def listener(monkeypatch: pytest.MonkeyPatch) -> Iterator[Listener]:
-    """A listener that soon takes a link for lost, and must be released within a deadline."""
+    """A listener with a short watchdog timeout."""
     monkeypatch.setattr(links, "GIVEN_UP_AFTER_S", 0.15)
     listener = Listener()
     yield listener
@@ -117,10 +117,9 @@ def publisher() -> Iterator[zmq.SyncSocket]:
         yield raw
 
 
-async def test_a_link_cut_for_a_huge_frame_is_made_again(
+async def test_link_closed_by_an_oversized_frame_is_reconnected(
     listener: Listener, publisher: zmq.SyncSocket, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """10 MB cost the sender its connection and nobody memory; twice, and it is heard each time."""
     endpoint = bind_anywhere(publisher)
     listener.start(endpoint)
     for count in (1, 2):
@@ -136,10 +135,9 @@ async def test_a_link_cut_for_a_huge_frame_is_made_again(
     assert endpoint in caplog.text
 
 
-async def test_a_proper_publisher_in_the_place_of_a_hostile_one_is_heard(
+async def test_valid_publisher_replacing_a_hostile_one_is_received(
     listener: Listener,
 ) -> None:
-    """The hostile one is gone when the link is mended; whoever listens there then is heard."""
     with raw_socket(zmq.XPUB) as hostile:
         endpoint = bind_anywhere(hostile)
         listener.start(endpoint)
@@ -157,10 +155,9 @@ async def test_a_proper_publisher_in_the_place_of_a_hostile_one_is_heard(
     [b"\xff" * 64, b"\xff\0\0\0\0\0\0\0\1\x7f\3\0CURVE" + bytes(47)],
     ids=["not ZMTP", "another mechanism"],
 )
-async def test_a_peer_that_speaks_something_else_is_tried_again(
+async def test_link_is_retried_after_a_protocol_error(
     listener: Listener, publisher: zmq.SyncSocket, greeting: bytes
 ) -> None:
-    """After a greeting that libzmq gives up on, the right one is heard at that endpoint."""
     with listening() as (server, endpoint):
         listener.start(endpoint)
         near, _ = await asyncio.get_running_loop().sock_accept(server)
@@ -180,10 +177,10 @@ async def test_a_socket_of_the_wrong_type_counts_as_broken(listener: Listener) -
     assert listener.counts.repaired_links == 0
 
 
-async def test_a_peer_that_restarts_is_no_broken_link(
+async def test_peer_restart_is_not_a_broken_link(
     listener: Listener, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """An ordinary loss is told, and mended by libzmq, topics included."""
+    """The loss is reported; libzmq reconnects and resubscribes."""
     with raw_socket(zmq.XPUB) as first:
         endpoint = bind_anywhere(first)
         listener.start(endpoint)
@@ -198,8 +195,7 @@ async def test_a_peer_that_restarts_is_no_broken_link(
     assert not caplog.records
 
 
-async def test_a_link_by_name_is_made_again(listener: Listener) -> None:
-    """``localhost`` is connected after a restart, and after libzmq gave up."""
+async def test_link_to_a_host_name_is_reconnected(listener: Listener) -> None:
     with raw_socket(zmq.XPUB) as first:
         endpoint = bind_anywhere(first)
         listener.start(endpoint.replace("127.0.0.1", "localhost"))
@@ -214,8 +210,7 @@ async def test_a_link_by_name_is_made_again(listener: Listener) -> None:
         await listener.hears(second, b"m/third")
 
 
-async def test_a_peer_that_is_followed_no_more_is_left_in_peace(listener: Listener) -> None:
-    """Its link is not mended, and a dead endpoint is not tried any more."""
+async def test_unfollowed_peer_is_not_reconnected(listener: Listener) -> None:
     with raw_socket(zmq.XPUB) as hostile, raw_socket(zmq.XPUB) as dead:
         endpoints = bind_anywhere(hostile), bind_anywhere(dead)
         listener.start(*endpoints)
@@ -234,10 +229,9 @@ async def test_a_peer_that_is_followed_no_more_is_left_in_peace(listener: Listen
     assert listener.counts.broken_links == 0
 
 
-async def test_an_endpoint_that_cannot_be_connected_harms_no_other(
+async def test_invalid_endpoint_is_logged_once_and_affects_no_other(
     listener: Listener, publisher: zmq.SyncSocket, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """A mistake in somebody's registration is told once, and can be unfollowed."""
     endpoint = bind_anywhere(publisher)
     listener.start("nonsense", endpoint)
     listener.links.follow(["nonsense", endpoint])
@@ -249,8 +243,9 @@ async def test_an_endpoint_that_cannot_be_connected_harms_no_other(
     ]
 
 
-async def test_a_loss_after_the_watch_ended_stops_nothing(listener: Listener) -> None:
-    """Nobody takes events any more; the thread that moves all frames must not wait for that."""
+async def test_link_loss_after_monitor_close_does_not_block_the_io_thread(
+    listener: Listener,
+) -> None:
     with raw_socket(zmq.XPUB) as first:
         endpoint = bind_anywhere(first)
         listener.start(endpoint)
@@ -266,12 +261,11 @@ async def test_a_loss_after_the_watch_ended_stops_nothing(listener: Listener) ->
         await until("the socket to connect again", connected, lambda: endpoint)
 
 
-async def test_a_link_that_was_never_up_is_not_told_of(listener: Listener) -> None:
-    """Where nobody listens yet nothing is lost; the first that is told is that somebody does."""
+async def test_link_is_not_reported_before_it_is_first_up(listener: Listener) -> None:
     with raw_socket(zmq.XPUB) as absent:
         endpoint = bind_anywhere(absent)
     listener.start(endpoint)
-    await asyncio.sleep(0.5)  # some tries
+    await asyncio.sleep(0.5)  # several attempts
     with raw_socket(zmq.XPUB) as publisher:
         publisher.bind(endpoint)
         await listener.changes_to(Link.UP)
@@ -285,5 +279,5 @@ async def test_a_link_of_a_frozen_peer_is_lost_but_not_refused(listener: Listene
         await listener.changes_to(Link.UP)
     with listening(endpoint):
         await listener.changes_to(Link.UP, Link.LOST)
-        await asyncio.sleep(1.0)  # some tries
+        await asyncio.sleep(1.0)  # several attempts
         assert Link.REFUSED not in listener.changes

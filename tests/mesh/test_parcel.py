@@ -12,8 +12,8 @@ frames = st.lists(st.binary(max_size=300).map(b"m/\1".__add__), min_size=1, max_
 
 
 @given(frames)
-def test_what_was_packed_comes_out_in_its_order(given_frames: list[bytes]) -> None:
-    """One alone travels as it is."""
+def test_pack_and_unpack_round_trip(given_frames: list[bytes]) -> None:
+    """A single frame is sent unchanged."""
     part = pack(given_frames)
     if len(given_frames) == 1:
         assert not is_parcel(part)
@@ -24,10 +24,9 @@ def test_what_was_packed_comes_out_in_its_order(given_frames: list[bytes]) -> No
 
 
 @given(frames, st.integers(0), st.binary(max_size=40))
-def test_a_damaged_one_gives_pieces_and_ends(
+def test_damaged_parcel_is_not_read_past_its_end(
     given_frames: list[bytes], cut: int, rest: bytes
 ) -> None:
-    """However long a frame says it is, no more is taken than there is."""
     part = pack([*given_frames, b"m/\1last"])
     damaged = part[: 3 + cut % (len(part) - 3)] + rest
     assert sum(map(len, unpack(damaged))) <= len(damaged)

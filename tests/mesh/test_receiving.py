@@ -1,4 +1,4 @@
-"""Reading a socket whose descriptor tells of changes and not of states."""
+"""Reading a socket with an edge-triggered descriptor."""
 
 from __future__ import annotations
 
@@ -51,11 +51,9 @@ async def _rounds(count: int = 5) -> None:
 
 
 @pytest.mark.parametrize("new_loop", LOOPS.values(), ids=LOOPS)
-def test_frames_are_taken_as_they_come(
+def test_frames_before_and_after_start_are_read(
     pipe: Pipe, new_loop: Callable[[], asyncio.AbstractEventLoop]
 ) -> None:
-    """Frames from before the start, and after it one at a time, on both kinds of loop."""
-
     async def main() -> None:
         pipe.near.send(b"early")
         pipe.reader.start()
@@ -70,11 +68,9 @@ def test_frames_are_taken_as_they_come(
 
 
 @pytest.mark.parametrize("new_loop", LOOPS.values(), ids=LOOPS)
-def test_frames_whose_signal_another_call_took_are_not_stranded(
+def test_schedule_reads_frames_after_the_edge_was_consumed(
     pipe: Pipe, new_loop: Callable[[], asyncio.AbstractEventLoop]
 ) -> None:
-    """Asking the socket for its state silences the descriptor; `schedule` brings the frames."""
-
     async def main() -> None:
         pipe.reader.start()
         await _rounds()
@@ -92,8 +88,7 @@ def test_frames_whose_signal_another_call_took_are_not_stranded(
         runner.run(main())
 
 
-async def test_one_reading_takes_no_more_than_the_limit(pipe: Pipe) -> None:
-    """Of 1,000 waiting frames a round takes `DRAIN_LIMIT`; all come without another signal."""
+async def test_one_iteration_reads_at_most_the_drain_limit(pipe: Pipe) -> None:
     for number in range(1000):
         pipe.near.send(b"%d" % number)
     pipe.reader.start()
@@ -106,8 +101,7 @@ async def test_one_reading_takes_no_more_than_the_limit(pipe: Pipe) -> None:
     pipe.reader.stop()
 
 
-async def test_an_error_of_the_taker_strands_no_other_frame(pipe: Pipe) -> None:
-    """The loop hears of the error, and the frames behind the bad one are taken."""
+async def test_handler_error_does_not_strand_later_frames(pipe: Pipe) -> None:
     taken: list[bytes] = []
 
     def take(frame: bytes) -> None:
@@ -126,8 +120,7 @@ async def test_an_error_of_the_taker_strands_no_other_frame(pipe: Pipe) -> None:
     reader.stop()
 
 
-async def test_nothing_is_taken_after_the_stop(pipe: Pipe) -> None:
-    """A reading that was scheduled before the stop does nothing."""
+async def test_nothing_is_read_after_stop(pipe: Pipe) -> None:
     pipe.reader.start()
     pipe.near.send(b"late")
     pipe.reader.stop()

@@ -33,15 +33,13 @@ def opened() -> Iterator[Open]:
         context.destroy(linger=0)
 
 
-def test_a_free_port_is_one_that_no_connection_starts_from(opened: Open) -> None:
-    """Every port given out lies below the range that Linux takes for near ends."""
+def test_free_port_is_below_the_ephemeral_range(opened: Open) -> None:
     endpoints = {bind(opened(zmq.PUB), ANY_PORT) for _ in range(50)}
     assert len(endpoints) == 50
     assert all(int(endpoint.rpartition(":")[2]) < FIRST_EPHEMERAL_PORT for endpoint in endpoints)
 
 
-def test_a_port_in_use_is_told_in_one_line(opened: Open) -> None:
-    """The second to bind learns which endpoint it could not have, and why."""
+def test_port_in_use_is_reported_in_one_line(opened: Open) -> None:
     endpoint = bind(opened(zmq.PUB), ANY_PORT)
     with pytest.raises(StartError) as caught:
         bind(opened(zmq.PUB), endpoint)
@@ -58,10 +56,9 @@ def test_a_port_in_use_is_told_in_one_line(opened: Open) -> None:
         ("tcp://nowhere.invalid:7001", "this machine has no such address"),
     ],
 )
-def test_an_endpoint_that_cannot_be_is_told_with_what_was_expected(
+def test_invalid_endpoint_is_reported_with_the_reason(
     opened: Open, endpoint: str, problem: str
 ) -> None:
-    """Each mistake names the endpoint and what is wrong with it."""
     with pytest.raises(StartError) as caught:
         bind(opened(zmq.PUB), endpoint)
     assert str(caught.value) == f"cannot listen on {endpoint}: {problem}"

@@ -1,4 +1,4 @@
-"""What only buses over real sockets can do wrong; the rest is in the contract suite."""
+"""Behaviour specific to the ZeroMQ buses; the rest is in the contract tests."""
 
 from __future__ import annotations
 
@@ -31,14 +31,13 @@ async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:
 
 
 def _restarted(node: Node) -> Node:
-    """Another life of a node at the endpoint it had."""
+    """A new incarnation of a node at the same endpoint."""
     node.bus.close()
     again = DirectBus(Codec(CLUSTER, node.number, 2), node.peer.mesh)
     return Node(node.number, again).start()
 
 
-async def test_a_node_that_restarts_on_its_port_is_heard_and_hears() -> None:
-    """Topics are subscribed again at the successor: all classes, and frames for one node alone."""
+async def test_all_topics_are_resubscribed_after_a_peer_restart() -> None:
     with direct() as mesh:
         a, b = await _connected_nodes(mesh, 1, 2)
         assert b.sink.links == [(1, True, False)]
@@ -53,8 +52,7 @@ async def test_a_node_that_restarts_on_its_port_is_heard_and_hears() -> None:
         mesh.close()
 
 
-async def test_who_connects_is_noticed_before_it_is_known() -> None:
-    """A node that follows another need not be followed for that."""
+async def test_connection_from_an_unknown_node_is_reported() -> None:
     with direct() as mesh:
         known, newcomer = (mesh.join(number).start() for number in (1, 2))
         assert known.sink.connections == 0
@@ -64,8 +62,7 @@ async def test_who_connects_is_noticed_before_it_is_known() -> None:
         mesh.close()
 
 
-async def test_a_hostile_node_costs_its_link_and_its_successor_is_heard() -> None:
-    """10 MB on the chat link of a node: cut, counted, mended; others are heard all the while."""
+async def test_oversized_frame_breaks_one_link_which_is_repaired() -> None:
     with direct() as mesh:
         a, b = await _connected_nodes(mesh, 1, 2)
         with raw_socket(zmq.XPUB) as hostile:
@@ -111,8 +108,7 @@ def test_a_taken_endpoint_is_a_start_error_and_leaves_nothing_open() -> None:
     first.close()
 
 
-async def test_who_has_no_endpoint_and_the_node_itself_are_not_followed() -> None:
-    """A peer that did not announce its endpoint yet is left out, without a word."""
+async def test_own_node_and_peers_without_endpoint_are_not_followed() -> None:
     with direct() as mesh:
         a, b = await _connected_nodes(mesh, 1, 2)
         b.bus.follow([a.peer, b.peer, Peer(3, "n3", "")])
@@ -138,8 +134,7 @@ def test_buses_run_on_uvloop(kind: Kind) -> None:
         runner.run(main())
 
 
-def test_closing_does_not_wait_for_ever_for_a_forwarder_that_is_gone() -> None:
-    """Nobody is there to take what is queued; after a second the node leaves all the same."""
+def test_close_times_out_if_the_forwarder_is_gone() -> None:
     bus = ForwardedBus(Codec(CLUSTER, 1, 1), [("tcp://127.0.0.1:20001", "tcp://127.0.0.1:20002")])
     bus.publish_chat(chat(1))
     began = time.monotonic()
@@ -147,8 +142,7 @@ def test_closing_does_not_wait_for_ever_for_a_forwarder_that_is_gone() -> None:
     assert 0.9 < time.monotonic() - began < 10
 
 
-async def test_closing_does_not_wait_for_ever_for_a_peer_that_does_not_read() -> None:
-    """A peer that keeps its connection and takes nothing cannot hold a node."""
+async def test_close_times_out_if_a_peer_does_not_read() -> None:
     with direct() as mesh:
         a = mesh.join(1).start()
         with raw_socket(zmq.SUB) as frozen:

@@ -1,4 +1,4 @@
-"""Which chat frames of other nodes have come."""
+"""FrameTracker: detection of missed chat frames."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ LATER = WINDOW_S + 0.001
 
 
 def tracker_after(*oseqs: int) -> FrameTracker:
-    """What is known after these frames of node 1, whose first was looked up already."""
+    """A tracker that already knows node 1, after these frames."""
     tracker = FrameTracker()
     tracker.on_beat(1, 7, 0, now=-10.0)
     assert tracker.missed(0.0)
@@ -28,17 +28,16 @@ def tracker_after(*oseqs: int) -> FrameTracker:
         ((1, 2, 3), 3, False),
         ((1, 2, 3), 4, True),  # the last one is lost
         ((1, 3), 3, True),  # one in between is lost
-        ((2, 1, 3), 3, False),  # they overtook each other
-        ((1, 3, 2, 2, 1, 3), 3, False),  # and came twice, through two forwarders
+        ((2, 1, 3), 3, False),  # out of order
+        ((1, 3, 2, 2, 1, 3), 3, False),  # and duplicated by two forwarders
         ((1, 2, 3), 2, False),  # a beat that is older than the frame
         ((), 1, True),
         ((), 0, False),
     ],
 )
-def test_what_is_missing_for_longer_than_the_window(
+def test_frame_missing_after_the_window_is_reported_once(
     oseqs: tuple[int, ...], told: int, missed: bool
 ) -> None:
-    """A frame that was passed over, or told of, and does not come, is missed; once."""
     tracker = tracker_after(*oseqs)
     tracker.on_beat(1, 7, told, now=0.0)
     assert not tracker.missed(WINDOW_S / 2)
@@ -47,8 +46,7 @@ def test_what_is_missing_for_longer_than_the_window(
     assert tracker.next_due == math.inf
 
 
-def test_what_was_given_up_and_what_follows_it_are_not_missed_again() -> None:
-    """After a loss the count goes on behind it."""
+def test_tracking_continues_after_a_loss() -> None:
     tracker = tracker_after(1, 4)
     assert tracker.missed(LATER)
     tracker.on_frame(1, 7, 3, now=LATER)  # late
@@ -59,8 +57,7 @@ def test_what_was_given_up_and_what_follows_it_are_not_missed_again() -> None:
     assert tracker.missed(4 * LATER)
 
 
-def test_a_hole_that_closes_in_time_leaves_the_next_its_own_window() -> None:
-    """A second hole is not judged by the age of the first."""
+def test_each_gap_gets_a_full_window() -> None:
     tracker = tracker_after(2)
     tracker.on_frame(1, 7, 1, now=WINDOW_S / 2)
     tracker.on_frame(1, 7, 4, now=WINDOW_S / 2)
@@ -69,8 +66,8 @@ def test_a_hole_that_closes_in_time_leaves_the_next_its_own_window() -> None:
     assert tracker.missed(1.5 * WINDOW_S)
 
 
-def test_a_newcomer_may_have_spoken_before() -> None:
-    """The first word of a node, or of a new life of one, asks for a look; an old life does not."""
+def test_new_node_or_incarnation_triggers_a_recheck() -> None:
+    """It may have published before. An older incarnation triggers none."""
     tracker = tracker_after(1)
     tracker.on_frame(2, 1, 50, now=0.0)
     tracker.on_frame(2, 1, 51, now=0.0)
@@ -82,8 +79,7 @@ def test_a_newcomer_may_have_spoken_before() -> None:
     assert not tracker.missed(4 * LATER)
 
 
-def test_a_forgotten_node_is_a_newcomer_again() -> None:
-    """Nothing is left of a node that is gone."""
+def test_forgotten_node_is_new_again() -> None:
     tracker = tracker_after(1)
     tracker.forget(1)
     tracker.forget(5)
@@ -91,8 +87,7 @@ def test_a_forgotten_node_is_a_newcomer_again() -> None:
     assert tracker.missed(LATER)
 
 
-def test_any_mixture_of_order_loss_and_copies_is_told_rightly() -> None:
-    """Missed exactly if something is missing, whatever the order and the copies."""
+def test_loss_is_detected_despite_reordering_and_duplicates() -> None:
     for seed in range(300):
         rng = random.Random(seed)
         told = rng.randint(1, 12)
