@@ -63,8 +63,8 @@ function scriptTag({ site, ...look }) {
   const attributes = [["src", `${location.origin}/widget.js`]].concat(
     given.map(([name, value]) => [`data-${name}`, value]),
   );
-  const markup = attributes.map(([name, value]) => `${name}="${escaped(value)}"`).join("\n  ");
-  return `<script async ${markup}></script>`;
+  const written = attributes.map(([name, value]) => `${name}="${escaped(value)}"`).join("\n  ");
+  return `<script async ${written}></script>`;
 }
 
 /** @param {string} value of an attribute */
