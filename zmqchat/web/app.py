@@ -10,7 +10,8 @@ from zmqchat.web.html_pages import NotFound, PageHandler, SitePageHandler, looks
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.routes import PREFIX, ROUTES
-from zmqchat.web.server.http import Compression, count_refusals
+from zmqchat.web.server.compression import Compression
+from zmqchat.web.server.http import count_refusals
 from zmqchat.web.services import Services
 from zmqchat.web.static import (
     IconHandler,

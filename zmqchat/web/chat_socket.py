@@ -28,8 +28,8 @@ from zmqchat.protocol.tokens import offered_proof
 from zmqchat.tasks import retrieve_exception
 from zmqchat.web.auth.authentication import BadTicket
 from zmqchat.web.handler import EVERY_ANSWER, MethodHandler, protect
-from zmqchat.web.limits.limiter import Slot
 from zmqchat.web.limits.rates import Allowance
+from zmqchat.web.limits.slots import Slot
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.server.websocket import TextWebSocketHandler, WebSocketConnection
 from zmqchat.web.services import Services
@@ -93,7 +93,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         """Log the user in and follow the conversation; return False if the client was refused."""
         user = self.open_args[0]
         try:
-            self._limiter.check_handshake(self.request)
+            self._limiter.sockets.check_handshake(self.request)
         except Limited as limited:
             return self._limit(limited)
         if name_problem(user) is not None:
@@ -114,7 +114,9 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         session = self._new_session(identity)
         proof = offered_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
         try:
-            slot = self._slot = self._limiter.enter(self.request, user, agent=session.agent)
+            slot = self._slot = self._limiter.sockets.open_websocket(
+                self.request, user, agent=session.agent
+            )
             await self._services.chat.open(session, proof, functools.partial(self._greet, session))
         except Limited as limited:
             return self._limit(limited)
@@ -134,7 +136,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             _reports.warn("cannot connect, database unavailable", "clients", str(error))
             return self._turn_away(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
         self._session = session
-        self._allowance = self._limiter.begin(user, agent=session.agent)
+        self._allowance = self._limiter.events.start_session(user, agent=session.agent)
         return True
 
     def _limit(self, limited: Limited) -> bool:
@@ -226,13 +228,13 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         session, allowance = self._session, self._allowance
         if session is None or allowance is None or allowance.take():
             return True
-        if self._limiter.refuse_event(allowance, agent=session.agent) is None:
+        if self._limiter.events.refuse(allowance, agent=session.agent) is None:
             self._end_session(CloseCode.FLOODING)
         return False
 
     def _refuse_event(self, session: Session, allowance: Allowance, payload: bytes) -> None:
         """Answer an event over the limit, as long as the client reads the answers."""
-        refusal = self._limiter.refuse_event(allowance, agent=session.agent)
+        refusal = self._limiter.events.refuse(allowance, agent=session.agent)
         if refusal is None:
             self._end_session(CloseCode.FLOODING)
         elif session.outbox.has_room():
@@ -278,7 +280,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             return
         # The client reads more slowly than we write: further events wait in the outbox. Its size is
         # limited, and so is the number of slow clients per address.
-        slot = self._limiter.slow_socket(self.request)
+        slot = self._limiter.sockets.slow_socket(self.request)
         if slot is None:
             self._ended_with = CloseCode.TOO_SLOW
             connection.stream.close()  # a close frame would wait behind the unsent data
@@ -341,6 +343,6 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         if session is None:
             return
         if self._allowance is not None:
-            self._limiter.end(session.user, self._allowance)
+            self._limiter.events.end_session(session.user, self._allowance)
         self._sockets.remove(session.number)
         self._services.chat.close(session)

@@ -85,7 +85,7 @@ class CustomerHandler(ApiHandler):
         check_may_read(name, self.known)
         parts, ignored = self._parts(name, self.body(Told))
         services = self.services
-        services.limiter.check_renewal(name)
+        services.limiter.requests.check_renewal(name)
         known, is_new = await services.store.write(customer_profile.keep, name, parts)
         if is_new:
             account = await services.store.read(accounts.find, name)

@@ -60,7 +60,7 @@ class FileUploadHandler(ApiHandler):
         if (length := content_length(self.request.headers)) > most:
             raise too_large(length, most)
         self._uploader = self._who(conversation)
-        self.services.limiter.check_file(self.request, self._uploader)
+        self.services.limiter.requests.check_file(self.request, self._uploader)
         told = self.request.headers.get("Content-Type", "")
         allowed = self.services.config.files.types
         self._incoming = IncomingFile(told, self._told_name(), allowed, most)

@@ -30,7 +30,8 @@ from zmqchat.protocol.tokens import BadToken
 from zmqchat.web.auth.audit_trail import UNKNOWN
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.rights import Right, check_right
-from zmqchat.web.server.http import close_connection, compressed_aside
+from zmqchat.web.server.compression import compressed_aside
+from zmqchat.web.server.http import close_connection
 from zmqchat.web.services import Services
 
 log = logging.getLogger(__name__)
@@ -138,11 +139,11 @@ class ApiHandler(ReadHandler):
             return
         limiter = self.services.limiter
         try:
-            limiter.check_request(self.request)
+            limiter.requests.check_request(self.request)
             await self._check_right()
         finally:
             if not self._is_agent:
-                await limiter.request_turn(self.request)
+                await limiter.requests.throttle(self.request)
 
     def _check_origin(self) -> None:
         """Allow pages of other nodes to read the answer, without cookies."""
@@ -226,7 +227,7 @@ class ApiHandler(ReadHandler):
         """Answer with potentially large data."""
         text = _encode({"code": 1, "msg": "ok", "data": data, **beside})
         if not self._is_agent:
-            self.services.limiter.answered(self.request, len(text))
+            self.services.limiter.requests.charge_response(self.request, len(text))
         if (compressed := await compressed_aside(text, self.request)) is not None:
             self.set_header("Content-Encoding", "gzip")
             text = compressed
@@ -236,7 +237,7 @@ class ApiHandler(ReadHandler):
         """Close the connection if an address has too many unread answers."""
         sent = super().flush(include_footers)
         if not sent.done():
-            slot = self.services.limiter.slow_request(self.request)
+            slot = self.services.limiter.sockets.slow_request(self.request)
             if slot is None:
                 asyncio.get_running_loop().call_soon(close_connection, self)
             else:

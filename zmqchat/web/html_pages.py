@@ -85,7 +85,7 @@ class NotFound(ApiHandler):
             "Accept", ""
         ):
             raise Refused(ErrorCode.NOT_FOUND, f"nothing at {self.request.path}")
-        await self.services.limiter.check_page(self.request)
+        await self.services.limiter.requests.check_page(self.request)
         self.set_status(404)
         self.set_header("Content-Type", "text/html; charset=utf-8")
         await _show(self, "not-found.html", framed_by=["'none'"])

@@ -62,7 +62,7 @@ class SenderHandler(ApiHandler):
         if sender is not None and access.sign_ins is None:
             identity = access.gate.admit(checked_user(sender), None)
         size = len(self.request.body)
-        self.services.limiter.check_event(identity.user, size, agent=identity.agent)
+        self.services.limiter.events.check(identity.user, size, agent=identity.agent)
         return identity
 
 

@@ -48,7 +48,7 @@ class LimitedHandler(ReadHandler):
     async def prepare(self) -> None:
         limiter: Limiter = self.settings["limiter"]
         try:
-            await limiter.check_page(self.request)
+            await limiter.requests.check_page(self.request)
         except Limited as limited:
             self.set_status(429)
             self.set_header("Retry-After", str(math.ceil(limited.retry_after_s)))

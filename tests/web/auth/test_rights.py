@@ -632,7 +632,7 @@ async def test_who_makes_links_up_keeps_out_nobody_else(tmp_path: Path) -> None:
         for name in ("x" * 60_000, "\n"):
             bad = await ask(sign, body={"name": name, "password": PASSWORD})
             assert error_of(bad) == (401, "sign_in_failed")
-        longest = max(map(len, here.node.services.limiter._failed_sign_ins._accounts._few))
+        longest = max(map(len, here.node.services.limiter.sign_ins._failed_sign_ins._accounts._few))
         assert longest <= 64
 
 
@@ -650,7 +650,7 @@ async def test_what_a_known_browser_is_good_for(
         async def signs_in(who: str, name: str, password: str = PASSWORD) -> int:
             """Try an account with the browser that somebody has signed in with."""
             for _ in range(12):  # after that an account has to wait for a minute
-                limiter.sign_in_failed(name, request("192.0.2.1"))
+                limiter.sign_ins.record_failure(name, request("192.0.2.1"))
             headers = {"Cookie": "".join(devices[who]), FORWARDED_FOR: "192.0.2.2"}
             body = {"name": name, "password": password}
             return (await ask(f"{here.url}/api/sign-in", Person(who, headers), body)).code

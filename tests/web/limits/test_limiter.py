@@ -36,17 +36,17 @@ def limiter(clock: list[float]) -> Limiter:
 def test_an_address_becomes_so_many_new_visitors(limiter: Limiter, clock: list[float]) -> None:
     """A minute's worth at once, then one after the other; behind the proxy each for itself."""
     for _ in range(2):
-        limiter.check_new_identity(HOME)
+        limiter.requests.check_new_identity(HOME)
     with pytest.raises(Limited, match="more than 2 new visitors per minute from one address") as no:
-        limiter.check_new_identity(HOME)
+        limiter.requests.check_new_identity(HOME)
     assert (no.value.code, no.value.retry_after_s) == (ErrorCode.RATE_LIMITED, 30)
-    limiter.check_new_identity(OFFICE)
-    limiter.check_new_identity(request(PROXY, X_Forwarded_For="192.0.2.3"))
+    limiter.requests.check_new_identity(OFFICE)
+    limiter.requests.check_new_identity(request(PROXY, X_Forwarded_For="192.0.2.3"))
     for _ in range(5):
-        limiter.check_new_identity(request(PROXY))  # it does not tell for whom
+        limiter.requests.check_new_identity(request(PROXY))  # it does not tell for whom
     assert limiter.counts["identities_per_address_per_min"] == 1
     clock[0] += 30
-    limiter.check_new_identity(HOME)
+    limiter.requests.check_new_identity(HOME)
 
 
 async def test_an_address_asks_so_often(tmp_path: Path) -> None:
@@ -90,15 +90,15 @@ async def test_an_address_asks_so_often_for_pages(tmp_path: Path) -> None:
 def test_failed_sign_ins_are_waited_for(limiter: Limiter, clock: list[float]) -> None:
     """The wait is told in words and seconds, and counted; a known device has none for others."""
     for _ in range(ACCOUNT_FREE):
-        limiter.check_sign_in("ann", HOME)
-        limiter.sign_in_failed("ann", HOME)
+        limiter.sign_ins.check("ann", HOME)
+        limiter.sign_ins.record_failure("ann", HOME)
     with pytest.raises(Limited, match="too many failed sign-ins; try again in 1 s") as no:
-        limiter.check_sign_in("ann", HOME)
+        limiter.sign_ins.check("ann", HOME)
     assert (no.value.code, no.value.retry_after_s) == (ErrorCode.RATE_LIMITED, 1)
-    limiter.check_sign_in("ann", HOME, "device")
+    limiter.sign_ins.check("ann", HOME, "device")
     assert limiter.counts["sign_in"] == 1
     clock[0] += 1
-    limiter.check_sign_in("ann", HOME)
+    limiter.sign_ins.check("ann", HOME)
 
 
 async def test_a_limited_answer_says_when_to_come_again(

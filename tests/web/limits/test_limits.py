@@ -27,7 +27,7 @@ from zmqchat.chat.hub import PAGE_EVENTS
 from zmqchat.config import Limits
 from zmqchat.errors import CloseCode
 from zmqchat.node import RunningNode
-from zmqchat.web.limits import half_open, limiter
+from zmqchat.web.limits import half_open
 from zmqchat.web.server import http
 
 
@@ -164,7 +164,7 @@ async def test_a_flood_that_reads_no_answers_fills_no_outbox(tmp_path: Path) -> 
 
 async def test_clients_that_do_not_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """An address may have some; what waits for a further one is not kept."""
-    monkeypatch.setattr(limiter, "MAX_SLOW_SOCKETS", 1)
+    monkeypatch.setattr("zmqchat.web.limits.connections.MAX_SLOW_SOCKETS", 1)
     async with (
         one_node(tmp_path, limits=GENEROUS) as node,
         raw_connection(node) as first,
@@ -338,7 +338,7 @@ async def test_the_system_has_room_for_so_many(
 ) -> None:
     """Connections beyond are closed before files run out, whoever makes them."""
     async with one_node(tmp_path) as node, raw_connection(node):
-        node.services.limiter._most_connections = 1
+        node.services.limiter.sockets._most_connections = 1
         async with raw_connection(node) as (reader, _):
             assert await rest_of(reader) == b""
         assert node.services.limiter.counts["connections"] == 1
@@ -446,7 +446,7 @@ async def test_an_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> N
 
 async def test_answers_that_are_not_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """An address may have some; the connection of a further one is closed."""
-    monkeypatch.setattr(limiter, "MAX_SLOW_REQUESTS", 1)
+    monkeypatch.setattr("zmqchat.web.limits.connections.MAX_SLOW_REQUESTS", 1)
     async with (
         one_node(tmp_path, limits=GENEROUS) as node,
         raw_connection(node) as first,

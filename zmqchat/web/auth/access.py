@@ -12,9 +12,10 @@ from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
 from zmqchat.web.auth.audit_trail import AuditTrail
-from zmqchat.web.auth.authentication import AccountsGate, CustomerPolicy, Gate, OpenGate
+from zmqchat.web.auth.authentication import CustomerPolicy, Gate, OpenGate
 from zmqchat.web.auth.origins import FrameAncestors, Origins
 from zmqchat.web.auth.sign_in import SignIns
+from zmqchat.web.auth.token_authentication import AccountsGate
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.proxies import Operators, Proxies
 

@@ -14,9 +14,10 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import LINK_MINUTES
-from zmqchat.web.auth.authentication import COOKIE_S, DEVICE_S, cookie_name
+from zmqchat.web.auth.authentication import COOKIE_S, DEVICE_S
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.sign_in import SignIns
+from zmqchat.web.auth.token_authentication import cookie_name
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import Only, operation
 

@@ -33,7 +33,8 @@ from zmqchat.store.database import Store
 from zmqchat.store.passwords import check_password, hash_password, verify_password
 from zmqchat.store.records import Account
 from zmqchat.web.auth.audit_trail import UNKNOWN, AuditTrail
-from zmqchat.web.auth.authentication import AccountsGate, CustomerPolicy
+from zmqchat.web.auth.authentication import CustomerPolicy
+from zmqchat.web.auth.token_authentication import AccountsGate
 from zmqchat.web.limits.limiter import Limiter
 
 VISITOR_BYTES = 8
@@ -84,21 +85,21 @@ class SignIns:
         if known_as is not None:
             account = await self._store.read(accounts.find_to_sign_in, name)
         device = self.gate.device_of(request, account)
-        self._limiter.check_sign_in(known_as, request, device)
+        self._limiter.sign_ins.check(known_as, request, device)
         async with self._turn(device):
             # Parallel attempts may have failed while this one was waiting.
-            self._limiter.check_sign_in(known_as, request, device)
+            self._limiter.sign_ins.check(known_as, request, device)
             if not await self._matches(account, password) or account is None:
-                self._limiter.sign_in_failed(known_as, request, device)
+                self._limiter.sign_ins.record_failure(known_as, request, device)
                 self._failed(request, name, "a wrong name or password")
                 raise Refused(ErrorCode.SIGN_IN_FAILED, "wrong name or password")
         return self._entered(account, "sign_in", request)
 
     async def by_link(self, link: str, request: HTTPServerRequest) -> Identity:
-        self._limiter.check_sign_in(None, request)
+        self._limiter.sign_ins.check(None, request)
         account = await self._store.write(accounts.use_link, link)
         if account is None:
-            self._limiter.sign_in_failed(None, request)
+            self._limiter.sign_ins.record_failure(None, request)
             self._failed(request, UNKNOWN, "invalid or expired link")
             raise Refused(ErrorCode.SIGN_IN_FAILED, "the link has expired or was already used")
         return self._entered(account, "sign_in_by_link", request)
@@ -155,7 +156,7 @@ class SignIns:
     ) -> Granted:
         """Create an identity; the account name ends with the visitor's ``site``."""
         self._customers.check_visitors()
-        self._limiter.check_new_identity(request)
+        self._limiter.requests.check_new_identity(request)
         name = VISITOR_PREFIX + secrets.token_hex(VISITOR_BYTES)
         if site is not None and name_problem(f"{name}@{site}") is None:
             name = f"{name}@{site}"
@@ -165,7 +166,7 @@ class SignIns:
         """Renew a visitor's identity for a year, optionally with a new display name."""
         if not identity.user.startswith(VISITOR_PREFIX):
             raise Refused(ErrorCode.FORBIDDEN, "only visitors can renew their identity")
-        self._limiter.check_renewal(identity.user)
+        self._limiter.requests.check_renewal(identity.user)
         shown = identity.display_name if display_name is None else display_name
         return await self._granted(identity.user, self._visitors_name(shown), VISITOR_S)
 
@@ -178,12 +179,12 @@ class SignIns:
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
         name = check_name(vouched.user, "the account name, made of the claims iss and sub,")
         self._customers.check(name)
-        self._limiter.check_new_identity(request)
+        self._limiter.requests.check_new_identity(request)
         return await self._granted(name, clean_name(str(vouched.name or "")) or name, SITE_USER_S)
 
     async def by_mail(self, link: str, request: HTTPServerRequest) -> Granted:
         """Exchange the link in an e-mail to a customer for an identity; raise `Refused`."""
-        self._limiter.check_new_identity(request)
+        self._limiter.requests.check_new_identity(request)
         identity = await self.gate.known(self._mailed(Purpose.MAIL, link, request))
         self.audit_trail.note("opened_by_mail", identity.user, request)
         lifetime_s = VISITOR_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_S

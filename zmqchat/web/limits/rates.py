@@ -146,3 +146,11 @@ class Allowances:
         self._left.move_to_end(user)
         if len(self._left) > MAX_KEYS:
             self._left.popitem(last=False)
+
+
+def per_second(rate: float, burst_s: float) -> Buckets:
+    return Buckets(rate, max(1.0, rate * burst_s))
+
+
+def per_minute(rate: float) -> Buckets:
+    return Buckets(rate / 60, max(1.0, rate))

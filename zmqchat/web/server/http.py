@@ -15,8 +15,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
-import gzip
 import logging
 import socket
 import ssl
@@ -31,7 +29,6 @@ from tornado.httputil import (
     HTTPConnection,
     HTTPHeaders,
     HTTPMessageDelegate,
-    HTTPServerRequest,
     ParseBodyConfig,
     ParseMultipartConfig,
     ParseUrlEncodedConfig,
@@ -42,12 +39,14 @@ from tornado.httputil import (
 from tornado.iostream import StreamClosedError, UnsatisfiableReadError
 from tornado.log import gen_log
 from tornado.netutil import ssl_wrap_socket
-from tornado.web import Application, GZipContentEncoding, RequestHandler
+from tornado.web import Application, RequestHandler
 
 from zmqchat.errors import ErrorCode
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
-from zmqchat.web.limits.limiter import Limiter, Slot
+from zmqchat.web.limits.limiter import Limiter
+from zmqchat.web.limits.slots import Slot
+from zmqchat.web.server.compression import compressed  # noqa: F401
 from zmqchat.web.server.stream import CallbackStream, CallbackTlsStream
 from zmqchat.web.server.tls import Certificate
 
@@ -66,9 +65,6 @@ MAX_HEADER_LINES = 100  # browsers and proxies send about thirty; Tornado needs 
 MAX_ARGUMENTS = 100  # of a query; the pages send five at most
 MAX_REFUSALS = 20  # consecutive answers with 429 before the connection is closed
 MAX_DIGITS = 19  # of Content-Length
-
-LONG_BYTES = 16 * 1024  # compressing more takes over half a millisecond
-PAGE_TYPES = frozenset({"text/html", "text/javascript", "text/css", "image/svg+xml"})
 
 IDLE = "idle_timeout_s"  # not counted as a refusal, since every browser has idle connections
 
@@ -130,7 +126,7 @@ class ClientStream(CallbackStream):
 
     def end_half_open(self) -> None:
         self.half_open_slot.release()
-        self.limiter.remove_half_open(self)
+        self.limiter.sockets.remove_half_open(self)
 
     def _send_last(self, status: str) -> None:
         """Write an answer without waiting; unsent bytes are lost."""
@@ -179,7 +175,7 @@ class Server(HTTPServer):
 
     def _accept(self, listener: socket.socket) -> None:
         for _ in range(ACCEPTED_AT_ONCE):
-            if self._limiter.must_wait:
+            if self._limiter.sockets.must_wait:
                 self._pause(listener, HALF_OPEN_PAUSE_S)
                 return
             try:
@@ -202,10 +198,10 @@ class Server(HTTPServer):
         loop.call_later(seconds, self._listen, listener)
 
     def _take(self, connection: socket.socket, peer: str, address: Any) -> None:
-        if self._certificate is not None and not self._limiter.allows_tls(peer):
+        if self._certificate is not None and not self._limiter.sockets.allows_tls(peer):
             connection.close()
             return
-        slots = self._limiter.connect(peer)
+        slots = self._limiter.sockets.connect(peer)
         if slots is None:
             connection.close()
             return
@@ -220,7 +216,7 @@ class Server(HTTPServer):
             return
         stream.limiter = self._limiter
         stream.slot, stream.half_open_slot = slots
-        self._limiter.add_half_open(peer, stream)
+        self._limiter.sockets.add_half_open(peer, stream)
         self.handle_stream(stream, address)
 
     def _stream_of(self, connection: socket.socket) -> ClientStream:
@@ -306,40 +302,6 @@ class _Request(HTTPMessageDelegate):
         self._connection.set_max_body_size(2**63)  # or Tornado would write its own answer
         self._connection.write_headers(line, headers, body)
         self._connection.finish()  # and close, since the body is not read
-
-
-class Compression(GZipContentEncoding):
-    """Compresses answers, except streamed ones, which are files of any size.
-
-    Pages and their files are compressed once and cached; long answers are compressed before.
-    """
-
-    MIN_LENGTH = 200  # most files of the pages are small
-    GZIP_LEVEL = 1  # for long texts nearly as good as 6, in half the time
-
-    def transform_first_chunk(
-        self, status_code: int, headers: HTTPHeaders, chunk: bytes, finishing: bool
-    ) -> tuple[int, HTTPHeaders, bytes]:
-        """Compress page files here; Tornado skips answers that have a Content-Encoding."""
-        self._gzipping &= finishing
-        kind = headers.get("Content-Type", "").partition(";")[0]
-        if self._gzipping and kind in PAGE_TYPES and len(chunk) >= self.MIN_LENGTH:
-            chunk = compressed(chunk)
-            headers["Content-Encoding"] = "gzip"
-            headers["Content-Length"] = str(len(chunk))
-        return super().transform_first_chunk(status_code, headers, chunk, finishing)
-
-
-@functools.lru_cache(maxsize=256)  # more than there are files and rendered pages
-def compressed(text: bytes) -> bytes:
-    return gzip.compress(text, mtime=0)
-
-
-async def compressed_aside(text: bytes, request: HTTPServerRequest) -> bytes | None:
-    """Compress a long answer in another thread; return None if it must be sent uncompressed."""
-    if len(text) < LONG_BYTES or "gzip" not in request.headers.get("Accept-Encoding", ""):
-        return None
-    return await asyncio.to_thread(gzip.compress, text, Compression.GZIP_LEVEL, mtime=0)
 
 
 def close_connection(handler: RequestHandler) -> None:

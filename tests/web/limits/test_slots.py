@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqchat.web.limits.limiter import SlotCounter
+from zmqchat.web.limits.slots import SlotCounter
 
 
 def test_places_are_taken_and_given_back() -> None:

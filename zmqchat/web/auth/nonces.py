@@ -1,0 +1,28 @@
+"""Replay protection for single-use WebSocket tickets."""
+
+from __future__ import annotations
+
+import collections
+
+
+class Nonces:
+    """Nonces of used tickets, each stored until its ticket expires."""
+
+    def __init__(self) -> None:
+        self._used: set[str] = set()
+        self._ends: collections.deque[tuple[int, str]] = collections.deque()
+
+    def __len__(self) -> int:
+        return len(self._used)
+
+    def use(self, nonce: str, ends_ms: int, now_ms: int) -> bool:
+        """Return False if a nonce was used before."""
+        # Ordered by use, which is nearly the order of expiry: a nonce that expires before an
+        # earlier one is only stored a little longer.
+        while self._ends and self._ends[0][0] <= now_ms:
+            self._used.discard(self._ends.popleft()[1])
+        if nonce in self._used:
+            return False
+        self._used.add(nonce)
+        self._ends.append((ends_ms, nonce))
+        return True

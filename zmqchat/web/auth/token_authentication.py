@@ -1,0 +1,294 @@
+"""Authentication in accounts mode, which trusts only tokens signed by a node of this cluster.
+
+- Customers send an identity token, agents who moved to another node a renewal token, both as bearer
+  in the Authorization header; a bot's token is a long-lived renewal token.
+- Agents on pages of the host they signed in at send a cookie, and with requests that change data
+  the XSRF token from `GET /api/me`.
+- A WebSocket needs a single-use ticket for its user and this incarnation of the node.
+
+A second cookie proves that an account has signed in with this browser before. It grants no access:
+see `zmqchat.web.limits.failed_sign_ins`.
+
+The role always comes from the database: a token only proves the account. The one exception is
+customers without a password who ask for the address of a WebSocket: their account is checked when
+it opens.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hmac
+import secrets
+from collections.abc import Callable
+
+import msgspec
+from tornado.httputil import HTTPServerRequest, parse_cookie
+
+from zmqchat.chat.permissions import Identity
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import MAX_NAME_CHARS
+from zmqchat.protocol.tokens import TICKET_S, BadToken, Identified, Purpose, Ticket, Tokens
+from zmqchat.store import accounts
+from zmqchat.store.database import Store
+from zmqchat.store.records import Account, NodeRecord
+from zmqchat.web.auth.authentication import (
+    COOKIE_S,
+    DEVICE_S,
+    RENEWAL_S,
+    AccountRefused,
+    BadTicket,
+    CustomerPolicy,
+)
+from zmqchat.web.auth.nonces import Nonces
+
+NONCE_BYTES = 12
+COOKIE_NAMES = {
+    Purpose.COOKIE: "zmqchat",
+    Purpose.DEVICE: "zmqchat-device",
+    Purpose.IDENTITY: "zmqchat-visitor",
+}
+SECURE_PREFIX = "__Host-"  # other hosts of the domain cannot set a cookie with it
+XSRF_HEADER = "X-XSRF-Token"
+_READING = frozenset({"GET", "HEAD", "OPTIONS"})
+_BEARER = "bearer "
+
+
+class AccountsGate:
+    """Trusts signed tokens; ``now_ms`` is the database's clock, the same for all nodes."""
+
+    def __init__(
+        self,
+        tokens: Tokens,
+        store: Store,
+        desk: str,
+        own: NodeRecord,
+        *,
+        now_ms: Callable[[], int],
+        customers: CustomerPolicy,
+        is_secure: Callable[[HTTPServerRequest], bool],
+    ) -> None:
+        self._tokens = tokens
+        self._store = store
+        self.desk = desk
+        self._own = own
+        self._now_ms = now_ms
+        self._customers = customers
+        self._is_secure = is_secure
+        self._nonces = Nonces()
+
+    # Requests.
+
+    async def identify(
+        self, request: HTTPServerRequest, *, believe_customers: bool = False
+    ) -> Identity | None:
+        authorization = request.headers.get("Authorization", "")
+        try:
+            if authorization:
+                token = self._bearer(authorization)
+            elif (cookie := self._cookie(request)) is not None:
+                token = cookie
+            else:
+                return None
+        except BadToken as error:
+            raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
+        if believe_customers and _is_customers(token):
+            return self._customer(token)
+        return await self.known(token)
+
+    def cookie_of(self, request: HTTPServerRequest) -> Identified | None:
+        """Return the cookie of an authenticated request, None if it used a bearer token."""
+        if request.headers.get("Authorization"):
+            return None
+        with contextlib.suppress(BadToken):  # it may have just expired
+            return self._read_cookie(Purpose.COOKIE, request)
+        return None
+
+    def visitor_of(self, request: HTTPServerRequest) -> Identified | None:
+        """Return the visitor's identity from the browser's cookie."""
+        with contextlib.suppress(BadToken):
+            return self._read_cookie(Purpose.IDENTITY, request)
+        return None
+
+    def device_of(self, request: HTTPServerRequest, account: Account | None) -> str | None:
+        """Return the id of the browser if the account has signed in with it before.
+
+        None if the account is disabled, or its password has changed since.
+        """
+        try:  # also without an account: the response time must not reveal whether it exists
+            device = self._read_cookie(Purpose.DEVICE, request)
+        except BadToken:
+            return None
+        if device is None or account is None or account.disabled:
+            return None
+        is_proven = (device.sub, device.pv) == (account.name, account.password_version)
+        return device.jti if is_proven else None
+
+    def _bearer(self, authorization: str) -> Identified:
+        if not authorization.lower().startswith(_BEARER):
+            raise BadToken("expected a Bearer token in the Authorization header")
+        text = authorization[len(_BEARER) :].strip()
+        try:
+            return self.read(Purpose.IDENTITY, text)
+        except BadToken as no_identity:
+            try:
+                return self.read(Purpose.RENEWAL, text)
+            except BadToken:
+                raise no_identity from None
+
+    def _cookie(self, request: HTTPServerRequest) -> Identified | None:
+        token = self._read_cookie(Purpose.COOKIE, request)
+        if token is None or request.method in _READING:
+            return token
+        sent = request.headers.get(XSRF_HEADER, "")
+        if not hmac.compare_digest(sent.encode(), self._tokens.xsrf(token.jti).encode()):
+            raise Refused(ErrorCode.FORBIDDEN, f"{XSRF_HEADER} is missing or wrong; see /api/me")
+        return token
+
+    def _read_cookie(self, purpose: Purpose, request: HTTPServerRequest) -> Identified | None:
+        # `request.cookies` takes 15 ms for thousands of cookies.
+        cookies = parse_cookie(request.headers.get("Cookie", ""))
+        found = cookies.get(cookie_name(purpose, secure=self._is_secure(request)))
+        if not found:
+            return None
+        return self.read(purpose, found)
+
+    def read(self, purpose: Purpose, text: str) -> Identified:
+        return self._tokens.read(purpose, Identified, text, self._now_ms())
+
+    async def known(self, token: Identified) -> Identity:
+        """Check a token against the current state of its account."""
+        name_hash = self._store.name_hash(token.sub)
+        found = await self._store.read(accounts.token_status, token.sub, name_hash, token.jti)
+        account = found.account
+        if account is None:
+            return self._without_account(token, is_erased=found.is_erased)
+        if account.disabled:
+            raise AccountRefused(ErrorCode.DISABLED, account.name)
+        if account.password_version != token.pv:
+            text = "the password or token of this account has changed"
+            raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
+        if account.password_hash is None and account.role is Role.CUSTOMER:
+            self._customers.check(account.name)
+        if found.is_signed_out:
+            text = "this session was signed out"
+            raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
+        return self.identity_of(account)._replace(sign_in=token.jti)
+
+    def _without_account(self, token: Identified, *, is_erased: bool) -> Identity:
+        """Accept a customer whose row was purged as unused, but not one who was erased."""
+        if is_erased:
+            raise AccountRefused(ErrorCode.ERASED, token.sub)
+        if token.role != Role.CUSTOMER or token.pv:
+            raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, "no such account")
+        return self._customer(token)
+
+    def _customer(self, token: Identified) -> Identity:
+        self._customers.check(token.sub)
+        return Identity(token.sub, Role.CUSTOMER, self.desk, token.name)
+
+    def identity_of(self, account: Account) -> Identity:
+        return Identity(
+            account.name,
+            account.role,
+            self.desk,
+            account.display_name,
+            account.password_version,
+            has_password=account.password_hash is not None,
+        )
+
+    # Issued tokens.
+
+    def _identified(self, identity: Identity, lifetime_s: int, jti: str = "") -> Identified:
+        now_s = self._now_ms() // 1000
+        return Identified(
+            identity.user,
+            identity.role,
+            identity.display_name,
+            now_s,
+            now_s + lifetime_s,
+            identity.password_version,
+            jti,
+        )
+
+    def customer_token(self, identity: Identity, lifetime_s: int) -> tuple[str, int]:
+        """Return a token and its expiry, in ms since 1970."""
+        token = self._identified(identity, lifetime_s)
+        return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
+
+    def cookie(
+        self, identity: Identity, *, instead_of: Identified | None = None
+    ) -> tuple[str, str]:
+        """Return a cookie and its XSRF token; renewing a cookie does not change the latter."""
+        jti = secrets.token_hex(NONCE_BYTES) if instead_of is None else instead_of.jti
+        made = self._identified(identity, COOKIE_S, jti)
+        if instead_of is not None:
+            made = msgspec.structs.replace(made, iat=instead_of.iat)
+        return self._tokens.make(Purpose.COOKIE, made), self._tokens.xsrf(jti)
+
+    def device_cookie(self, identity: Identity) -> str:
+        device = self._identified(identity, DEVICE_S, secrets.token_hex(NONCE_BYTES))
+        return self._tokens.make(Purpose.DEVICE, device)
+
+    def is_aged(self, cookie: Identified) -> bool:
+        return (cookie.exp - COOKIE_S // 2) * 1000 < self._now_ms()
+
+    def is_fresh(self, cookie: Identified, within_s: int) -> bool:
+        """Whether the last sign-in was within this time; renewing a cookie does not count."""
+        return self._now_ms() // 1000 - cookie.iat <= within_s
+
+    def xsrf(self, cookie: Identified) -> str:
+        return self._tokens.xsrf(cookie.jti)
+
+    def renewal(self, identity: Identity) -> str | None:
+        if not identity.agent:
+            return None
+        token = self._identified(identity, RENEWAL_S, identity.sign_in)
+        return self._tokens.make(Purpose.RENEWAL, token)
+
+    # WebSockets.
+
+    def query_for(self, identity: Identity, user: str, node: NodeRecord) -> str:
+        """Return a ticket, only for the caller's own name."""
+        if identity.user != user:
+            shown = user[:MAX_NAME_CHARS]
+            raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot connect as {shown!r}")
+        ticket = Ticket(
+            identity.user,
+            identity.role,
+            identity.display_name,
+            self._now_ms() // 1000 + TICKET_S,
+            secrets.token_urlsafe(NONCE_BYTES),
+            node.number,
+            node.incarnation,
+            identity.password_version,
+            identity.sign_in,
+        )
+        return f"?ticket={self._tokens.make(Purpose.TICKET, ticket)}"
+
+    def admit(self, user: str, ticket: str | None) -> Identity:
+        """Check a ticket, and mark it as used."""
+        if ticket is None:
+            raise BadTicket("no ticket")
+        now_ms = self._now_ms()
+        try:
+            found = self._tokens.read(Purpose.TICKET, Ticket, ticket, now_ms)
+            role = Role(found.role)
+        except (BadToken, ValueError) as error:
+            raise BadTicket(str(error)) from None
+        if found.sub != user:
+            raise BadTicket("ticket of another user")
+        if (found.node, found.inc) != (self._own.number, self._own.incarnation):
+            raise BadTicket("ticket for another node or incarnation")
+        if not self._nonces.use(found.jti, found.exp * 1000, now_ms):
+            raise BadTicket("ticket was used before")
+        return Identity(user, role, self.desk, found.name, found.pv, found.sign_in)
+
+
+def _is_customers(token: Identified) -> bool:
+    """Whether a token is from a customer without a password, who has no session to revoke."""
+    return token.role == Role.CUSTOMER and not (token.pv or token.jti)
+
+
+def cookie_name(purpose: Purpose, *, secure: bool) -> str:
+    return (SECURE_PREFIX if secure else "") + COOKIE_NAMES[purpose]

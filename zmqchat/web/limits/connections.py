@@ -1,0 +1,160 @@
+"""Limits on TCP connections, handshakes, WebSockets and slow readers."""
+
+from __future__ import annotations
+
+from typing import NoReturn
+
+from tornado.httputil import HTTPServerRequest
+from tornado.iostream import IOStream
+
+from zmqchat.errors import ErrorCode, Limited
+from zmqchat.web.limits.context import LimitContext
+from zmqchat.web.limits.half_open import HalfOpenConnections
+from zmqchat.web.limits.rates import Bucket, per_second
+from zmqchat.web.limits.slots import Slot, SlotCounter
+from zmqchat.web.server.proxies import limit_key
+
+ADDRESS_BURST_S = 4.0  # handshakes of this many seconds may arrive at once, also for TLS
+RETRY_AFTER_S = 10.0  # a slot may be free by then
+# Per address, for clients with unread data: 1 MiB or more per socket, 400 KiB per request.
+MAX_SLOW_SOCKETS = 50
+MAX_SLOW_REQUESTS = 100
+
+
+class ConnectionLimiter:
+    """Admits connections; ``max_connections`` is the number that the system allows."""
+
+    def __init__(self, context: LimitContext, most_connections: int) -> None:
+        self._context = context
+        self._limits = limits = context.limits
+        self._most_connections = most_connections
+        self._all = SlotCounter()
+        self._addresses = SlotCounter()
+        self._half_open = HalfOpenConnections[IOStream](limits.half_open)
+        self._half_open_by_address = SlotCounter()
+        self._users = SlotCounter()
+        self._slow_sockets = SlotCounter()
+        self._slow_requests = SlotCounter()
+        rate, address_rate = limits.handshakes_per_s, limits.handshakes_per_address_per_s
+        self._handshakes = Bucket(rate, rate, context.now())
+        self._handshakes_by_address = per_second(address_rate, ADDRESS_BURST_S)
+        tls_rate = limits.tls_connections_per_address_per_s
+        self._tls_connections_by_address = per_second(tls_rate, ADDRESS_BURST_S)
+
+    @property
+    def count(self) -> int:
+        return self._all.of("")
+
+    def connect(self, peer: str) -> tuple[Slot, Slot] | None:
+        """Take two slots for a new connection, or count it as refused.
+
+        The second one must be released after the first request on the connection.
+        """
+        slot, half_open = Slot(), Slot()
+        if not slot.take(self._all, "", self._most_connections):
+            self._context.record_refusal(
+                "connections", "no connections left within the system's limit", peer
+            )
+            return None
+        if self._context.proxies.trusts(peer):
+            return slot, half_open
+        key, limits = limit_key(peer), self._limits
+        for wanted, counter, limit, most in (
+            (slot, self._addresses, "connections_per_address", limits.connections_per_address),
+            (
+                half_open,
+                self._half_open_by_address,
+                "half_open_per_address",
+                limits.half_open_per_address,
+            ),
+        ):
+            if not wanted.take(counter, key, most):
+                self._context.record_refusal(
+                    limit, f"has {most} connections, the maximum of {limit}", key
+                )
+                slot.release()
+                return None
+        return slot, half_open
+
+    def allows_tls(self, peer: str) -> bool:
+        """Return False, and count a refusal, if an address opens TLS connections too often."""
+        key = limit_key(peer)
+        if self._context.proxies.trusts(peer) or self._tls_connections_by_address.take(
+            key, self._context.now()
+        ):
+            return True
+        rate = self._limits.tls_connections_per_address_per_s
+        text = f"more than {rate:g} TLS connections per second"
+        self._context.record_refusal("tls_connections_per_address_per_s", text, key)
+        return False
+
+    @property
+    def must_wait(self) -> bool:
+        """Whether new connections must wait until others have sent a request."""
+        return self._half_open.must_wait(self._context.now())
+
+    def add_half_open(self, peer: str, connection: IOStream) -> None:
+        """Count a connection as half-open until `remove_half_open`.
+
+        If there are too many, another one is closed: if the newest were refused instead, an
+        attacker could fill all slots and lock out everyone else.
+        """
+        closed = self._half_open.add(limit_key(peer), connection, self._context.now())
+        if closed is not None:
+            text = f"more than {self._limits.half_open} connections without a first request"
+            self._context.record_refusal("half_open", text, "all addresses")
+            closed.close()
+
+    def remove_half_open(self, connection: IOStream) -> None:
+        self._half_open.remove(connection)
+
+    def check_handshake(self, request: HTTPServerRequest) -> None:
+        """Raise `Limited` if one address, or all in total, open WebSockets too often."""
+        rate = self._limits.handshakes_per_address_per_s
+        text = f"more than {rate:g} connections per second"
+        self._context.take_for_address(
+            request, self._handshakes_by_address, "handshakes_per_address_per_s", text
+        )
+        if not self._handshakes.take(self._context.now()):
+            text = f"more than {self._limits.handshakes_per_s:g} connections per second"
+            self._context.record_refusal("handshakes_per_s", text, "all addresses")
+            raise Limited(ErrorCode.BUSY, text, self._handshakes.wait_s())
+
+    def open_websocket(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
+        """Take a slot for a WebSocket of a user, or raise `Limited`."""
+        slot, most = Slot(), self._context.role_limits(agent=agent).connections_per_user
+        if not slot.take(self._users, user, most):
+            text = f"this user has {most} connections, the maximum"
+            self._too_many("connections_per_user", text)
+        key = self._context.address_key(request)
+        if key is not None and self._context.proxies.trusts(str(request.remote_ip)):
+            most = self._limits.connections_per_address
+            if not slot.take(self._addresses, key, most):
+                slot.release()
+                text = f"this address has {most} connections, the maximum"
+                self._too_many("connections_per_address", text)
+        return slot
+
+    def slow_socket(self, request: HTTPServerRequest) -> Slot | None:
+        """Take a slot for a WebSocket whose client reads too slowly.
+
+        Return None if there are too many: the socket must be closed immediately.
+        """
+        return self._slow(self._slow_sockets, request, MAX_SLOW_SOCKETS)
+
+    def slow_request(self, request: HTTPServerRequest) -> Slot | None:
+        """Take a slot for a request whose client reads the answer too slowly, as `slow_socket`."""
+        return self._slow(self._slow_requests, request, MAX_SLOW_REQUESTS)
+
+    def _slow(self, counter: SlotCounter, request: HTTPServerRequest, most: int) -> Slot | None:
+        slot, key = Slot(), self._context.address_key(request)
+        if key is None or slot.take(counter, key, most):
+            return slot
+        self._context.record_refusal(
+            "slow_per_address", f"has more than {most} clients that read too slowly", key
+        )
+        return None
+
+    def _too_many(self, limit: str, text: str) -> NoReturn:
+        self._context.counts[limit] += 1
+        raise Limited(ErrorCode.TOO_MANY_CONNECTIONS, text, RETRY_AFTER_S)

@@ -1,0 +1,76 @@
+"""State and helpers that all limiters share.
+
+Refusals are counted by limit, named like its key in the section ``limits`` if it has one. Refused
+addresses are logged once per minute.
+"""
+
+from __future__ import annotations
+
+import collections
+import logging
+from collections.abc import Callable
+
+from tornado.httputil import HTTPServerRequest
+
+from zmqchat.config import AgentLimits, CustomerLimits, Limits
+from zmqchat.errors import ErrorCode, Limited
+from zmqchat.log import RateLimitedLog
+from zmqchat.web.limits.rates import Buckets
+from zmqchat.web.server.proxies import Proxies, limit_key
+
+log = logging.getLogger(__name__)
+
+_NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}  # every browser has idle connections
+LIMITS = (
+    *(limit for limit in Limits.__struct_fields__ if limit not in _NOT_COUNTED),
+    "messages_per_s",  # of agents and customers
+    "connections_per_user",
+    "scheduled_messages",
+    "connections",  # this and the following cannot be configured
+    "slow_per_address",
+    "sign_in",
+    "header_bytes",
+    "body_bytes",
+)
+
+
+class LimitContext:
+    """The configured limits, the clock and the refusal counters."""
+
+    def __init__(self, limits: Limits, proxies: Proxies, now: Callable[[], float]) -> None:
+        self.limits = limits
+        self.now = now
+        self.counts = collections.Counter(dict.fromkeys(LIMITS, 0))  # refusals, by limit
+        self.proxies = proxies
+        self._reports = RateLimitedLog(log)
+
+    def role_limits(self, *, agent: bool) -> AgentLimits | CustomerLimits:
+        return self.limits.agent if agent else self.limits.customer
+
+    def address_key(self, request: HTTPServerRequest) -> str | None:
+        """Return the address of a request.
+
+        None if a trusted proxy does not send it: all its clients would share one limit.
+        """
+        address = self.proxies.address_of(request)
+        return None if self.proxies.trusts(address) else limit_key(address)
+
+    def take_for_address(
+        self, request: HTTPServerRequest, buckets: Buckets, limit: str, text: str
+    ) -> None:
+        if (key := self.address_key(request)) is not None:
+            text = f"{text} from one address"
+            try:
+                self.take(key, buckets, limit, text)
+            except Limited:
+                self._reports.warn(text, key)
+                raise
+
+    def take(self, key: str, buckets: Buckets, limit: str, text: str) -> None:
+        if not buckets.take(key, self.now()):
+            self.counts[limit] += 1
+            raise Limited(ErrorCode.RATE_LIMITED, text, buckets.wait_s(key))
+
+    def record_refusal(self, limit: str, text: str, address: str) -> None:
+        self.counts[limit] += 1
+        self._reports.warn(text, address)

@@ -1,0 +1,47 @@
+"""Rate limits on the events that a user sends."""
+
+from __future__ import annotations
+
+from zmqchat.errors import ErrorCode, Limited
+from zmqchat.web.limits.context import LimitContext
+from zmqchat.web.limits.rates import Allowance, Allowances
+
+FLOOD_BURSTS = 10  # close a client after this many bursts of refused events without a pause
+
+
+class EventLimiter:
+    """Gives each session an allowance, and decides when a client is flooding."""
+
+    def __init__(self, context: LimitContext) -> None:
+        self._context = context
+        self._allowances = Allowances()
+
+    def start_session(self, user: str, *, agent: bool) -> Allowance:
+        """Return the event allowance for a new session of a user."""
+        limits = self._context.role_limits(agent=agent)
+        return self._allowances.begin(
+            user, limits.messages_per_s, limits.message_burst, self._context.now()
+        )
+
+    def end_session(self, user: str, allowance: Allowance) -> None:
+        self._allowances.end(user, allowance, self._context.now())
+
+    def refuse(self, allowance: Allowance, *, agent: bool) -> Limited | None:
+        """Return the error for an event over the limit, None if the client must be closed."""
+        refusal = self._too_many_events(agent=agent)
+        limits = self._context.role_limits(agent=agent)
+        return None if allowance.refused >= FLOOD_BURSTS * limits.message_burst else refusal
+
+    def check(self, user: str, size: int, *, agent: bool) -> None:
+        """Apply the event limit of a session to events sent as requests; raise `Limited`."""
+        allowance = self.start_session(user, agent=agent)
+        is_allowed = allowance.take(size)
+        self.end_session(user, allowance)
+        if not is_allowed:
+            raise self._too_many_events(agent=agent)
+
+    def _too_many_events(self, *, agent: bool) -> Limited:
+        self._context.counts["messages_per_s"] += 1
+        rate = self._context.role_limits(agent=agent).messages_per_s
+        text = f"more than {rate:g} events per second; try again later"
+        return Limited(ErrorCode.RATE_LIMITED, text, 1.0)

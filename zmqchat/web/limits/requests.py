@@ -1,0 +1,77 @@
+"""Rate limits on REST requests, pages, uploads and new identities."""
+
+from __future__ import annotations
+
+import asyncio
+
+from tornado.httputil import HTTPServerRequest
+
+from zmqchat.web.limits.context import LimitContext
+from zmqchat.web.limits.rates import Buckets, per_minute, per_second
+
+REQUESTS_BURST_S = 10.0  # an office may open many pages at once
+ANSWER_BYTES = 16 * 1024  # a longer answer counts as several requests
+
+
+class RequestLimiter:
+    """Each ``check_`` method counts a request, and raises `Limited` if it is over the limit."""
+
+    def __init__(self, context: LimitContext) -> None:
+        self._context = context
+        self._limits = limits = context.limits
+        self._requests_by_address = per_second(limits.requests_per_address_per_s, REQUESTS_BURST_S)
+        self._pages_by_address = per_second(limits.pages_per_address_per_s, REQUESTS_BURST_S)
+        self._identities_by_address = per_minute(limits.identities_per_address_per_min)
+        self._files = per_minute(limits.files_per_min)
+        self._files_by_address = per_minute(limits.files_per_address_per_min)
+
+    def check_request(self, request: HTTPServerRequest) -> None:
+        text = f"more than {self._limits.requests_per_address_per_s:g} requests per second"
+        self._context.take_for_address(
+            request, self._requests_by_address, "requests_per_address_per_s", text
+        )
+
+    async def throttle(self, request: HTTPServerRequest) -> None:
+        """Delay requests of an address over the rate, so that others are served first."""
+        await self._turn(request, self._requests_by_address)
+
+    def charge_response(self, request: HTTPServerRequest, size: int) -> None:
+        """Count a long answer as several requests, since it costs as much."""
+        if size >= ANSWER_BYTES and (key := self._context.address_key(request)) is not None:
+            self._requests_by_address.charge(key, size / ANSWER_BYTES)
+
+    async def check_page(self, request: HTTPServerRequest) -> None:
+        """Raise `Limited`, or wait as in `throttle`."""
+        text = f"more than {self._limits.pages_per_address_per_s:g} pages and files per second"
+        try:
+            self._context.take_for_address(
+                request, self._pages_by_address, "pages_per_address_per_s", text
+            )
+        finally:
+            await self._turn(request, self._pages_by_address)
+
+    def check_file(self, request: HTTPServerRequest, user: str) -> None:
+        text = f"more than {self._limits.files_per_min:g} files per minute from one user"
+        self._context.take(user, self._files, "files_per_min", text)
+        if (key := self._context.address_key(request)) is not None:
+            most = self._limits.files_per_address_per_min
+            text = f"more than {most:g} files per minute from one address"
+            self._context.take(key, self._files_by_address, "files_per_address_per_min", text)
+
+    def check_new_identity(self, request: HTTPServerRequest) -> None:
+        text = f"more than {self._limits.identities_per_address_per_min:g} new visitors per minute"
+        self._context.take_for_address(
+            request, self._identities_by_address, "identities_per_address_per_min", text
+        )
+
+    def check_renewal(self, user: str) -> None:
+        """Limit how often customers renew or update their data, since each time may be a write."""
+        text = f"more than {self._limits.identities_per_address_per_min:g} renewals per minute"
+        self._context.take(
+            user, self._identities_by_address, "identities_per_address_per_min", text
+        )
+
+    async def _turn(self, request: HTTPServerRequest, buckets: Buckets) -> None:
+        key = self._context.address_key(request)
+        if key is not None and (wait_s := buckets.turn_s(key)) > 0:
+            await asyncio.sleep(wait_s)

@@ -1,0 +1,44 @@
+"""Applies the sign-in backoff of `FailedSignIns` to HTTP requests."""
+
+from __future__ import annotations
+
+from tornado.httputil import HTTPServerRequest
+
+from zmqchat.errors import ErrorCode, Limited
+from zmqchat.web.limits.context import LimitContext
+from zmqchat.web.limits.failed_sign_ins import FailedSignIns
+from zmqchat.web.server.proxies import limit_key
+
+
+class SignInLimiter:
+    """Slows down password guessing."""
+
+    def __init__(self, context: LimitContext) -> None:
+        self._context = context
+        self._failed_sign_ins = FailedSignIns()
+
+    def check(
+        self, account: str | None, request: HTTPServerRequest, device: str | None = None
+    ) -> None:
+        """Raise `Limited` before a password is checked.
+
+        Without an account, such as for a link or an invalid name, only the address counts.
+        """
+        tried = self._tried(account, request, device)
+        wait_s = self._failed_sign_ins.wait_s(*tried, self._context.now())
+        if wait_s > 0:
+            self._context.counts["sign_in"] += 1
+            text = f"too many failed sign-ins; try again in {wait_s:.0f} s"
+            raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
+
+    def record_failure(
+        self, account: str | None, request: HTTPServerRequest, device: str | None = None
+    ) -> None:
+        self._failed_sign_ins.failed(*self._tried(account, request, device), self._context.now())
+
+    def _tried(
+        self, account: str | None, request: HTTPServerRequest, device: str | None
+    ) -> tuple[str, str, str | None]:
+        """Return account, address and device; without an account a key that no account can have."""
+        address = limit_key(self._context.proxies.address_of(request))
+        return (f" at {address}" if account is None else account), address, device

@@ -1,0 +1,51 @@
+"""Counters for limits on concurrent use, such as connections per address."""
+
+from __future__ import annotations
+
+import collections
+
+
+class SlotCounter:
+    """Counts slots in use by key; a key is forgotten with its last slot."""
+
+    def __init__(self) -> None:
+        self._taken: collections.Counter[str] = collections.Counter()
+
+    def __len__(self) -> int:
+        return len(self._taken)
+
+    def of(self, key: str) -> int:
+        return self._taken[key]
+
+    def take(self, key: str, most: int) -> bool:
+        """Return False if a key has ``most`` slots already."""
+        if self._taken[key] >= most:
+            return False
+        self._taken[key] += 1
+        return True
+
+    def release(self, key: str) -> None:
+        self._taken[key] -= 1
+        if not self._taken[key]:
+            del self._taken[key]
+
+
+class Slot:
+    """Slots of one or more counters that are released together; releasing twice is harmless."""
+
+    __slots__ = ("_taken",)
+
+    def __init__(self) -> None:
+        self._taken: list[tuple[SlotCounter, str]] = []
+
+    def take(self, counter: SlotCounter, key: str, most: int) -> bool:
+        """Take a slot of a counter; return False if its key has ``most`` already."""
+        if not counter.take(key, most):
+            return False
+        self._taken.append((counter, key))
+        return True
+
+    def release(self) -> None:
+        taken, self._taken = self._taken, []
+        for counter, key in taken:
+            counter.release(key)
