@@ -1,1 +1,1 @@
-"""Whatever strangers may send, to nodes that run."""
+"""Fuzz tests: arbitrary input sent to running nodes."""

@@ -1,4 +1,4 @@
-"""What the fuzz tests share: odd values, a thread that plays strangers, and a look at the log."""
+"""Shared by the fuzz tests: unusual values, a client thread and a log check."""
 
 from __future__ import annotations
 
@@ -49,10 +49,10 @@ json_values: st.SearchStrategy[Any] = st.recursive(
 )
 
 
-def some(factor: float = 1.0) -> Callable[[Callable[..., None]], Callable[..., None]]:
-    """So many examples as the profile has, times a factor.
+def scaled_examples(factor: float = 1.0) -> Callable[[Callable[..., None]], Callable[..., None]]:
+    """Multiply the profile's number of examples by a factor.
 
-    More of them: ``pytest tests/fuzz --hypothesis-profile fuzz --timeout 0``.
+    For a longer run: ``pytest tests/fuzz --hypothesis-profile fuzz --timeout 0``.
     """
     examples = max(1, int(hypothesis.settings().max_examples * factor))
     return hypothesis.settings(
@@ -62,8 +62,8 @@ def some(factor: float = 1.0) -> Callable[[Callable[..., None]], Callable[..., N
     )
 
 
-def mistakes(caplog: pytest.LogCaptureFixture) -> list[str]:
-    """What was logged that only a mistake of the node's logs."""
+def logged_errors(caplog: pytest.LogCaptureFixture) -> list[str]:
+    """Return the log entries that indicate a bug in the node."""
     formatter = logging.Formatter("%(name)s: %(message)s")
     return [
         formatter.format(record)
@@ -74,13 +74,13 @@ def mistakes(caplog: pytest.LogCaptureFixture) -> list[str]:
 
 @contextlib.contextmanager
 def connection(url: str) -> Iterator[socket.socket]:
-    """Connect to a node, as a stranger who blocks."""
+    """Open a blocking connection to a node."""
     parts = urlsplit(url)
     with socket.create_connection((parts.hostname, parts.port), PATIENCE_S) as connected:
         yield connected
 
 
-def all_of(connected: socket.socket) -> bytes:
+def read_all(connected: socket.socket) -> bytes:
     """Read until the node closes."""
     pieces = []
     with contextlib.suppress(ConnectionResetError):
@@ -89,7 +89,7 @@ def all_of(connected: socket.socket) -> bytes:
     return b"".join(pieces)
 
 
-async def strangers(play: Callable[[], None]) -> None:
-    """Let a function that blocks send whatever it wants, while the node goes on."""
-    asyncio.get_running_loop().set_debug(False)  # with it so many requests take minutes
+async def run_in_thread(play: Callable[[], None]) -> None:
+    """Run a blocking client in a thread while the node keeps serving."""
+    asyncio.get_running_loop().set_debug(False)  # debug mode would take minutes
     await asyncio.to_thread(play)

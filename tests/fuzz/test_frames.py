@@ -1,4 +1,4 @@
-"""WebSocket frames of any kind: answered or closed as the RFC says, and others go on."""
+"""Arbitrary WebSocket frames are handled as the RFC requires, without affecting other clients."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ from hypothesis import strategies as st
 from tests.fuzz.hostile import (
     connection,
     json_values,
-    mistakes,
+    logged_errors,
     numbers,
-    some,
-    strangers,
+    run_in_thread,
+    scaled_examples,
     texts,
 )
 from tests.support.client import DESK, V1Client
@@ -34,7 +34,7 @@ from zmqchat.web.server.frames import PROTOCOL_ERROR
 
 CLOSES = {*CloseCode, PROTOCOL_ERROR}
 USERS = ("u1", DESK)
-END = "the end"  # said behind everything else, by who is still connected
+END = "the end"  # sent last, if the connection is still open
 
 fields = st.sampled_from(
     [
@@ -46,7 +46,7 @@ values = st.sampled_from([*USERS, True, False, None]) | numbers | texts | json_v
 datas = st.dictionaries(fields, values, max_size=6) | json_values
 one_of_two = st.sampled_from([*USERS, "u2"])
 marks = numbers | st.sampled_from([True, None, "1"])
-# Nearly right: what is wrong with them is one thing at most.
+# Almost valid events, with at most one error each.
 proper = st.one_of(
     st.fixed_dictionaries(
         {"msg": texts, "sender": one_of_two, "receiver": one_of_two}, optional={"clientId": texts}
@@ -116,8 +116,8 @@ pieces = st.one_of(
 )
 
 
-def shaken_hands(stranger: socket.socket, url: str, user: str) -> None:
-    """Open a WebSocket by hand."""
+def open_websocket(sock: socket.socket, url: str, user: str) -> None:
+    """Open a WebSocket on a raw socket."""
     key = base64.b64encode(os.urandom(16)).decode()
     lines = [
         f"GET /websocket/chat/{user} HTTP/1.1",
@@ -128,16 +128,16 @@ def shaken_hands(stranger: socket.socket, url: str, user: str) -> None:
         "Sec-WebSocket-Version: 13",
         "Sec-WebSocket-Protocol: zmqchat.v1",
     ]
-    stranger.sendall("\r\n".join([*lines, "", ""]).encode())
+    sock.sendall("\r\n".join([*lines, "", ""]).encode())
     head = b""
     while not head.endswith(b"\r\n\r\n"):
-        head += stranger.recv(1)
+        head += sock.recv(1)
     assert head.startswith(b"HTTP/1.1 101"), head
 
 
-def received(stranger: socket.socket) -> Iterator[tuple[int, bytes]]:
+def received(sock: socket.socket) -> Iterator[tuple[int, bytes]]:
     """Read a node's frames, opcode and payload, until the connection ends."""
-    with stranger.makefile("rb") as stream:
+    with sock.makefile("rb") as stream:
         while len(head := stream.read(2)) == 2:
             size = head[1]
             if size >= 126:
@@ -148,10 +148,10 @@ def received(stranger: socket.socket) -> Iterator[tuple[int, bytes]]:
             yield head[0] & 0x0F, payload
 
 
-def outcome(stranger: socket.socket) -> None:
-    """Read all that is answered, up to the answer to the ping at the end or a close."""
+def outcome(sock: socket.socket) -> None:
+    """Read until the reply to the final ping, or until the connection closes."""
     try:
-        for opcode, payload in received(stranger):
+        for opcode, payload in received(sock):
             if opcode == 0x8:
                 assert not payload or int.from_bytes(payload[:2], "big") in range(1000, 5000)
                 return
@@ -163,13 +163,13 @@ def outcome(stranger: socket.socket) -> None:
                     assert event["data"]["code"] in set(ErrorCode)
                     assert event["data"]["code"] not in {"internal", "not_stored"}, event
     except ConnectionResetError:
-        pass  # closed with something of ours unread
+        pass  # closed before it read all our data
 
 
-async def test_any_frames_are_answered_or_closed(
+async def test_arbitrary_frames_get_a_reply_or_a_close(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Of a customer and of the desk; somebody else talks all the while and loses nothing."""
+    """Another client chats throughout, and loses no message."""
     caplog.set_level(logging.DEBUG, "tornado.general")  # where Tornado hides a `ValueError`
     async with one_node(tmp_path, limits=GENEROUS) as node:
         url, loop = node.record.url, asyncio.get_running_loop()
@@ -182,18 +182,18 @@ async def test_any_frames_are_answered_or_closed(
             await bystander.say("still here", client_id=f"c{said}")
             await bystander.wait_for(Key.ACK, said)
 
-        @some()
+        @scaled_examples()
         @given(st.sampled_from(USERS), st.lists(pieces, min_size=1, max_size=5))
         def play(user: str, sent: list[bytes]) -> None:
-            with connection(url) as stranger:
-                shaken_hands(stranger, url, user)
-                stranger.sendall(b"".join(sent) + frame(END.encode(), 0x9))
-                stranger.shutdown(socket.SHUT_WR)
-                outcome(stranger)
+            with connection(url) as sock:
+                open_websocket(sock, url, user)
+                sock.sendall(b"".join(sent) + frame(END.encode(), 0x9))
+                sock.shutdown(socket.SHUT_WR)
+                outcome(sock)
             asyncio.run_coroutine_threadsafe(go_on(), loop).result()
 
-        await strangers(play)
+        await run_in_thread(play)
         messages = [event["data"]["msg"] for event in bystander.of(Key.MESSAGE)]
         assert messages.count("still here") == said
         await bystander.close()
-    assert mistakes(caplog) == []
+    assert logged_errors(caplog) == []

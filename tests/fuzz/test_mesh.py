@@ -1,4 +1,4 @@
-"""Frames of a node that lies: nothing it says stops those who believe it from serving."""
+"""Arbitrary mesh frames do not stop a node from serving its clients."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.fuzz.hostile import mistakes, some, strangers
+from tests.fuzz.hostile import logged_errors, run_in_thread, scaled_examples
 from tests.support.client import DESK, V1Client, until
 from tests.web.one_node import GENEROUS, config_of
 from zmqchat.config import Node
@@ -41,7 +41,7 @@ from zmqchat.protocol.mesh_frames import (
     Takeover,
 )
 
-SETTLED_S = 1.0  # by then all that waits for a window, a hole or an answer has had its turn
+SETTLED_S = 1.0  # long enough for all window, gap and reply timers to fire
 
 counts = st.integers(0, 5) | st.sampled_from([2**31, 2**63 - 1, 2**63, 2**64 - 1])
 numbers = st.integers(0, 4) | st.sampled_from([1023])
@@ -77,7 +77,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
     st.builds(AccountChanged),
     st.builds(Announced),
 )
-# What is for browsers goes on to them as it stands: to be read, it has to be JSON.
+# Payloads for browsers are forwarded unchanged, so they must be valid JSON.
 bodies = st.sampled_from(
     [b'{"key":3}', b'{"key":99,"data":"%s"}' % (b"x" * (MAX_FRAME_BYTES // 8))]
 )
@@ -90,7 +90,7 @@ chats = st.builds(
     bodies,
     st.booleans(),
 )
-# Who says so: its number, whether it is the life that the others know, and how it counts.
+# The sender: its node number, whether it is the current incarnation, and its counter.
 lies = st.tuples(st.sampled_from([2, 2, 2, 3, 1023]), st.booleans() | counts, counts, counts)
 
 
@@ -101,10 +101,10 @@ def framed(origin: Codec, event: ChatFrame | Control) -> bytes:
     return origin.encode_control(event, to_node=1)
 
 
-async def test_a_node_that_lies_stops_nobody(
+async def test_faulty_peer_does_not_disrupt_clients(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Whatever a peer, a former life of it or an unknown node says, clients here go on."""
+    """Frames come from a peer, an earlier incarnation of it, or an unknown node."""
     caplog.set_level(logging.WARNING)
     config = config_of(tmp_path, limits=GENEROUS)
     both = [*config.nodes, Node(name="n2", http="127.0.0.1:0")]
@@ -125,7 +125,7 @@ async def test_a_node_that_lies_stops_nobody(
             await bystander.say("still here", client_id=f"c{said}")
             await bystander.wait_for(Key.ACK, said)
 
-        @some()
+        @scaled_examples()
         @given(lies, st.lists(controls | chats, min_size=1, max_size=8))
         def play(lie: tuple[int, bool | int, int, int], events: list[ChatFrame | Control]) -> None:
             number, life, chat_oseq, control_oseq = lie
@@ -136,10 +136,10 @@ async def test_a_node_that_lies_stops_nobody(
             frames = [framed(origin, event) for event in events]
             asyncio.run_coroutine_threadsafe(go_on(frames), loop).result()
 
-        await strangers(play)
+        await run_in_thread(play)
         ends = loop.time() + SETTLED_S
         await until("all had its turn", lambda: loop.time() > ends, lambda: said)
         await go_on([])
         for client in (bystander, desk):
             await client.close()
-    assert mistakes(caplog) == []
+    assert logged_errors(caplog) == []

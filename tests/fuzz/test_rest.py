@@ -1,4 +1,4 @@
-"""Requests of any kind, with proofs of any kind: an answer that says what is wrong, each time."""
+"""Arbitrary requests with arbitrary credentials always get a well-formed response."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.fuzz.hostile import (
-    all_of,
     connection,
     json_values,
-    mistakes,
+    logged_errors,
     numbers,
-    some,
-    strangers,
+    read_all,
+    run_in_thread,
+    scaled_examples,
     texts,
 )
 from tests.support.accounts import address_for
@@ -51,7 +51,7 @@ PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/
 
 
 class Request(NamedTuple):
-    """A request as it is sent, and which route it was made from."""
+    """A raw request, and the route it was generated from."""
 
     route: str
     method: str
@@ -59,7 +59,7 @@ class Request(NamedTuple):
 
 
 def quoted(text: str | bytes) -> str:
-    """Write a part of a path in some way that a stranger may think of."""
+    """Percent-encode a path segment."""
     if isinstance(text, bytes):
         return quote_from_bytes(text, safe="")
     return quote(text.encode(errors="surrogatepass"), safe="")
@@ -107,8 +107,8 @@ known_headers = st.sampled_from(
 )
 
 
-def proofs(tokens: list[str]) -> st.SearchStrategy[tuple[str, str]]:
-    """Draw a header with a token of any kind, whole, cut or changed."""
+def credentials(tokens: list[str]) -> st.SearchStrategy[tuple[str, str]]:
+    """Draw a header with an intact, truncated or altered token."""
     token = st.sampled_from(tokens)
     cut = st.builds(lambda text, place: text[: place % len(text)], token, st.integers(0))
     changed = st.builds(
@@ -127,9 +127,9 @@ def proofs(tokens: list[str]) -> st.SearchStrategy[tuple[str, str]]:
 
 
 def requests(here: World, tokens: list[str]) -> st.SearchStrategy[Request]:
-    """Draw requests that are proper HTTP, whatever else they are, of people and of strangers."""
+    """Draw syntactically valid HTTP requests, with and without credentials."""
     person = st.sampled_from([list(one.headers.items()) for one in here.everybody.values()])
-    odd = st.one_of(proofs(tokens), known_headers, st.tuples(header_names, header_values))
+    odd = st.one_of(credentials(tokens), known_headers, st.tuples(header_names, header_values))
     headers = st.builds(list.__add__, person, st.lists(odd, max_size=2)) | st.lists(odd, max_size=4)
     return st.builds(
         _request,
@@ -158,21 +158,21 @@ def _request(
     return Request(route, method, "\r\n".join(lines).encode("latin-1") + body)
 
 
-def answer_to(url: str, sent: bytes) -> tuple[int, dict[str, str], bytes]:
+def send_request(url: str, sent: bytes) -> tuple[int, dict[str, str], bytes]:
     """Send a request and read its answer: status, headers and body."""
     method = sent.split(b" ")[0].decode()
     with (
-        connection(url) as stranger,
-        contextlib.closing(http.client.HTTPResponse(stranger, method=method)) as answer,
+        connection(url) as sock,
+        contextlib.closing(http.client.HTTPResponse(sock, method=method)) as answer,
     ):
-        stranger.sendall(sent)
+        sock.sendall(sent)
         answer.begin()
         headers = {name.lower(): value for name, value in answer.getheaders()}
         return answer.status, headers, b"" if answer.status == 101 else answer.read()
 
 
 async def tokens_in(here: World) -> list[str]:
-    """All kinds of tokens there are, right ones and wrong ones."""
+    """Return valid and invalid tokens of every kind."""
     ticket = (await address_for(here.url, here["ann"])).partition("?ticket=")[2]
     shown = [person.headers for person in here.everybody.values()]
     headers = [value for one in shown for value in one.values()]
@@ -181,17 +181,17 @@ async def tokens_in(here: World) -> list[str]:
     return [*plain, *(one.xsrf for one in here.everybody.values() if one.xsrf), ticket, site]
 
 
-async def test_every_request_gets_an_answer_in_its_shape(
+async def test_every_request_gets_a_well_formed_response(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Never a mistake of the node's; what is refused is JSON with the stable word in it."""
+    """No internal errors occur, and refusals are JSON with an error code."""
     async with world(tmp_path, {"limits": GENEROUS}) as here:
         drawn = requests(here, await tokens_in(here))
 
-        @some(5)
+        @scaled_examples(5)
         @given(drawn)
         def play(request: Request) -> None:
-            status, headers, body = answer_to(here.url, request.whole)
+            status, headers, body = send_request(here.url, request.whole)
             assert status < 500 or status == 503, (status, body)
             assert "x-powered-by" not in headers
             if request.route in PAGES or request.method == "HEAD":
@@ -201,8 +201,8 @@ async def test_every_request_gets_an_answer_in_its_shape(
                 assert decoded["code"] == 0
                 assert isinstance(decoded["error"], str), decoded
 
-        await strangers(play)
-    assert mistakes(caplog) == []
+        await run_in_thread(play)
+    assert logged_errors(caplog) == []
 
 
 lines = st.one_of(
@@ -237,25 +237,24 @@ lines = st.one_of(
 )
 
 
-async def test_bytes_that_are_no_request_harm_nobody(
+async def test_malformed_http_does_not_affect_later_requests(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Lines in any order and ending, or none: refused or closed, and the next one is served."""
     async with world(tmp_path, {"limits": GENEROUS}) as here:
 
-        @some(2)
+        @scaled_examples(2)
         @given(st.lists(lines, max_size=8), st.sampled_from([b"\r\n", b"\n", b"\r"]))
         def play(drawn: list[bytes], ending: bytes) -> None:
-            with connection(here.url) as stranger:
-                stranger.sendall(ending.join(drawn) + ending)
-                stranger.shutdown(1)
-                answered = all_of(stranger)
+            with connection(here.url) as sock:
+                sock.sendall(ending.join(drawn) + ending)
+                sock.shutdown(1)
+                answered = read_all(sock)
             for line in answered.split(b"\r\n"):
                 assert not line.startswith(b"HTTP/1.1 5"), answered
 
-        await strangers(play)
+        await run_in_thread(play)
         alive = await asyncio.to_thread(
-            answer_to, here.url, b"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+            send_request, here.url, b"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
         )
         assert alive[0] == 200
-    assert mistakes(caplog) == []
+    assert logged_errors(caplog) == []

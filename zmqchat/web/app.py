@@ -5,8 +5,8 @@ from __future__ import annotations
 from tornado.web import Application
 
 from zmqchat.web.bundle import FOLDER
-from zmqchat.web.chat_socket import ChatSocket
-from zmqchat.web.html_pages import NotFound, PageHandler, SitePageHandler, looks_of
+from zmqchat.web.chat_socket import ChatSocketHandler
+from zmqchat.web.html_pages import NotFoundHandler, PageHandler, SitePageHandler, site_themes
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.routes import PREFIX, ROUTES
@@ -47,7 +47,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
         [
             (
                 rf"{PREFIX}/websocket/(?:mq/)?chat/([^/]+)",
-                ChatSocket,
+                ChatSocketHandler,
                 {"services": services, "sockets": sockets},
             ),
             *(
@@ -61,14 +61,14 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             (
                 r"/widget\.js",
                 WidgetHandler,
-                {"urls": services.cluster.peers.all_urls, "looks": looks_of(services.config)},
+                {"urls": services.cluster.peers.all_urls, "looks": site_themes(services.config)},
             ),
             (r"/favicon\.ico", IconHandler),
             (OtherVersion(), OtherVersionHandler, {"versions": versions}),
             (PAGE_SCRIPT, PageScriptHandler),
             (PAGE_FILE, PageFileHandler, {"path": str(FOLDER)}),
         ],
-        default_handler_class=NotFound,
+        default_handler_class=NotFoundHandler,
         default_handler_args={"services": services},
         limiter=services.limiter,
         origins=services.access.origins,

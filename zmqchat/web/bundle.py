@@ -28,7 +28,7 @@ KINDS = (*_MINIFY, ".svg")
 
 _MODULE = r'"(?P<module>\.{1,2}/(?!i18n/)(?:[\w-]+/)?[\w-]+\.js)"'
 _IMPORT = re.compile(rf"import(?:\{{(?P<names>[^}}]*)\}}from)?{_MODULE};?")
-_LATE_IMPORT = re.compile(rf"\bimport\({_MODULE}\)")
+_DYNAMIC_IMPORT = re.compile(rf"\bimport\({_MODULE}\)")
 _EXPORT = re.compile(r"\bexport (?=(?:async )?(?:function|class|const) (?P<name>\w+))")
 
 _WIDGET = (
@@ -87,7 +87,7 @@ def _add(
     if name in modules:
         return
     text = read(name)
-    for pattern in (_IMPORT, _LATE_IMPORT):
+    for pattern in (_IMPORT, _DYNAMIC_IMPORT):
         for imported in pattern.finditer(text):
             _add(_resolved(name, imported["module"]), read, modules, (*importers, name))
     modules[name] = f'"{name}":async()=>{{{_as_function(name, text)}}}'
@@ -98,14 +98,14 @@ def _resolved(importer: str, module: str) -> str:
 
 
 def _as_function(name: str, text: str) -> str:
-    def use(found: re.Match[str]) -> str:
-        names = found["names"]
-        taken = "" if names is None else f"const{{{names.replace(' as ', ':')}}}="
-        return f'{taken}await $use("{_resolved(name, found["module"])}");'
+    def use(match: re.Match[str]) -> str:
+        names = match["names"]
+        binding = "" if names is None else f"const{{{names.replace(' as ', ':')}}}="
+        return f'{binding}await $use("{_resolved(name, match["module"])}");'
 
-    def use_late(found: re.Match[str]) -> str:
-        return f'$use("{_resolved(name, found["module"])}")'
+    def use_dynamic(match: re.Match[str]) -> str:
+        return f'$use("{_resolved(name, match["module"])}")'
 
-    exported = ",".join(found["name"] for found in _EXPORT.finditer(text))
-    text = _LATE_IMPORT.sub(use_late, _IMPORT.sub(use, text))
+    exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
+    text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, text))
     return f"{_EXPORT.sub('', text)}\nreturn{{{exported}}}"

@@ -27,7 +27,7 @@ from zmqchat.protocol.names import name_problem
 from zmqchat.protocol.tokens import offered_proof
 from zmqchat.tasks import retrieve_exception
 from zmqchat.web.auth.authentication import BadTicket
-from zmqchat.web.handler import EVERY_ANSWER, MethodHandler, protect
+from zmqchat.web.handler import EVERY_ANSWER, MethodHandler, set_security_headers
 from zmqchat.web.limits.rates import Allowance
 from zmqchat.web.limits.slots import Slot
 from zmqchat.web.open_sockets import OpenSockets
@@ -42,7 +42,7 @@ MAX_REASON_BYTES = 123  # a control frame has 125 bytes, and the code takes two
 NO_CLOSE_FRAME = 1006  # what browsers report when a connection ends without one
 
 
-class ChatSocket(MethodHandler, TextWebSocketHandler):
+class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     """One WebSocket: ``/websocket/mq/chat/{userName}``."""
 
     def initialize(self, services: Services, sockets: OpenSockets) -> None:
@@ -55,9 +55,9 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         self._refused: Session | None = None  # gets the reason before it is closed
         self._allowance: Allowance | None = None
         self._writing = False
-        self._heard = True
+        self._received_data = True
         self._missed_pongs = 0
-        self._ended_with: CloseCode | None = None
+        self._end_code: CloseCode | None = None
         self._end_after_writing: CloseCode | None = None
 
     # The handshake.
@@ -68,7 +68,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
     def finish(self, chunk: str | bytes | dict[str, Any] | None = None) -> asyncio.Future[None]:
         if self.get_status() != HTTPStatus.SWITCHING_PROTOCOLS:  # a refusal, as text
             self.set_header("Content-Type", "text/plain; charset=utf-8")
-            protect(self)
+            set_security_headers(self)
         return super().finish(chunk)
 
     def select_subprotocol(self, subprotocols: list[str]) -> str | None:
@@ -80,12 +80,12 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
     async def get(self, user: str) -> None:
         origin = self.request.headers.get("Origin")
         if origin is not None and not self.check_origin(origin):
-            self._turn_away(ErrorCode.FORBIDDEN, f"origin {origin[:200]!r} is not allowed")
+            self._reject(ErrorCode.FORBIDDEN, f"origin {origin[:200]!r} is not allowed")
             return
         try:
             await super().get(user)
         finally:
-            self._leave()
+            self._release_session()
             if self._slot is not None:
                 self._slot.release()
 
@@ -95,21 +95,21 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         try:
             self._limiter.sockets.check_handshake(self.request)
         except Limited as limited:
-            return self._limit(limited)
+            return self._reject_limited(limited)
         if name_problem(user) is not None:
             return True  # `open` closes it with the reason
         if (state := self._services.cluster.state) is not State.UP:
-            doing = "starting" if state is State.JOINING else "stopping"
-            return self._turn_away(ErrorCode.UNAVAILABLE, f"this node is {doing}")
+            phase = "starting" if state is State.JOINING else "stopping"
+            return self._reject(ErrorCode.UNAVAILABLE, f"this node is {phase}")
         try:
-            identity = self._services.access.gate.admit(
+            identity = self._services.access.authenticator.admit(
                 user, self.get_query_argument("ticket", None)
             )
         except BadTicket as error:
             self._services.access.audit_trail.refused(
                 "ticket_refused", self.request, str(error), user=user
             )
-            self._ended_with = CloseCode.SIGN_IN_AGAIN
+            self._end_code = CloseCode.SIGN_IN_AGAIN
             return True
         session = self._new_session(identity)
         proof = offered_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
@@ -119,14 +119,14 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             )
             await self._services.chat.open(session, proof, functools.partial(self._greet, session))
         except Limited as limited:
-            return self._limit(limited)
+            return self._reject_limited(limited)
         except Refused as refused:
             slot.release()  # the name's rightful user may need it
             self._services.access.audit_trail.refused(
                 "refused", self.request, refused.code.text, user=user
             )
             is_unknown = refused.code is ErrorCode.UNAUTHENTICATED
-            self._ended_with = CloseCode.UNKNOWN if is_unknown else CloseCode.BANNED
+            self._end_code = CloseCode.UNKNOWN if is_unknown else CloseCode.BANNED
             if refused.code is ErrorCode.ERASED and session.v1:
                 session.outbox.take()  # drop the events for an admitted client
                 session.push(erased_frame(user))
@@ -134,16 +134,16 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             return True
         except StoreUnavailable as error:
             _reports.warn("cannot connect, database unavailable", "clients", str(error))
-            return self._turn_away(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
+            return self._reject(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
         self._session = session
         self._allowance = self._limiter.events.start_session(user, agent=session.agent)
         return True
 
-    def _limit(self, limited: Limited) -> bool:
+    def _reject_limited(self, limited: Limited) -> bool:
         self.set_header("Retry-After", str(math.ceil(limited.retry_after_s)))
-        return self._turn_away(limited.code, limited.text)
+        return self._reject(limited.code, limited.text)
 
-    def _turn_away(self, code: ErrorCode, text: str) -> bool:
+    def _reject(self, code: ErrorCode, text: str) -> bool:
         self.set_status(code.status)
         self.finish(text)
         return False
@@ -165,7 +165,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
 
     def _greet(self, session: Session, continue_: str | None) -> None:
         """Send WELCOME to a v1 client, unless a newer login has already replaced it."""
-        if session.v1 and self._ended_with is None:
+        if session.v1 and self._end_code is None:
             session.push(self._welcome(session, continue_))
 
     async def open(self, user: str) -> None:
@@ -173,10 +173,10 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         if session is None:
             if self._refused is not None:
                 self._write_last(self._refused)
-            self.end(self._ended_with or CloseCode.PROTOCOL, name_problem(user))
+            self.end(self._end_code or CloseCode.PROTOCOL, name_problem(user))
             return
-        if self._ended_with is not None:  # by a newer login during the handshake
-            self._end_session(self._ended_with)
+        if self._end_code is not None:  # by a newer login during the handshake
+            self._end_session(self._end_code)
             return
         self.set_nodelay(True)
         self._sockets.add(session.number, self)
@@ -193,7 +193,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             user=session.user,
             display_name=session.identity.display_name,
             role=session.identity.role,
-            renewal=self._services.access.gate.renewal(session.identity),
+            renewal=self._services.access.authenticator.renewal(session.identity),
             ping_interval_ms=PAGE_PING_MS,
             database_epoch=self._services.database_epoch,
             time=self._services.clock.now_ms(),
@@ -205,7 +205,7 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
     # Receiving.
 
     def on_data(self) -> None:
-        self._heard = True
+        self._received_data = True
         if self._allowance is not None:
             self._allowance.refill(self._limiter.now())
 
@@ -242,8 +242,8 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             session.push(error_frame(refusal))
 
     def check_alive(self) -> None:
-        if self._heard:
-            self._heard, self._missed_pongs = False, 0
+        if self._received_data:
+            self._received_data, self._missed_pongs = False, 0
         elif self._missed_pongs >= MAX_MISSED_PONGS:
             self.end(CloseCode.NO_PONG)
         else:
@@ -270,10 +270,10 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         connection, session = self.ws_connection, self._session
         if session is None or not isinstance(connection, WebSocketConnection) or self._writing:
             return
-        if connection.is_closing() or not (piece := session.outbox.take()):
+        if connection.is_closing() or not (data := session.outbox.take()):
             return
         try:
-            written = connection.stream.send(piece)
+            written = connection.stream.send(data)
         except StreamClosedError:
             return
         if written is None:
@@ -282,14 +282,14 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         # limited, and so is the number of slow clients per address.
         slot = self._limiter.sockets.slow_socket(self.request)
         if slot is None:
-            self._ended_with = CloseCode.TOO_SLOW
+            self._end_code = CloseCode.TOO_SLOW
             connection.stream.close()  # a close frame would wait behind the unsent data
             return
         self._writing = True
-        session.writing = len(piece)
-        written.add_done_callback(functools.partial(self._written, slot))
+        session.writing = len(data)
+        written.add_done_callback(functools.partial(self._on_written, slot))
 
-    def _written(self, slot: Slot, future: asyncio.Future[None]) -> None:
+    def _on_written(self, slot: Slot, future: asyncio.Future[None]) -> None:
         slot.release()
         self._writing = False
         if self._session is not None:
@@ -305,25 +305,25 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
         """Send the last events and close, without them if the client is too slow."""
         session = self._session
         if session is None:  # not admitted yet: see `open`
-            self._ended_with = code
+            self._end_code = code
             return
-        self._leave()
+        self._release_session()
         if code is not CloseCode.TOO_SLOW:
             self._write_last(session)
         self.end(code)
 
     def _write_last(self, session: Session) -> None:
         connection = self.ws_connection
-        piece = session.outbox.take()
-        if not (piece and isinstance(connection, WebSocketConnection)) or connection.is_closing():
+        data = session.outbox.take()
+        if not (data and isinstance(connection, WebSocketConnection)) or connection.is_closing():
             return
         with contextlib.suppress(StreamClosedError):
             # Queued behind a write in progress; the outbox is limited, and nothing follows.
-            connection.stream.write(piece).add_done_callback(retrieve_exception)
+            connection.stream.write(data).add_done_callback(retrieve_exception)
 
     def end(self, code: CloseCode, reason: str | None = None) -> None:
         """Close with one of our codes, and the reason as text."""
-        self._ended_with = code
+        self._end_code = code
         text = (reason or code.reason).encode()[:MAX_REASON_BYTES]
         self.close(code, text.decode(errors="ignore"))
 
@@ -334,11 +334,11 @@ class ChatSocket(MethodHandler, TextWebSocketHandler):
             self.end(code)
 
     def on_close(self) -> None:
-        code = self._ended_with or self.close_code or NO_CLOSE_FRAME
+        code = self._end_code or self.close_code or NO_CLOSE_FRAME
         self._sockets.closed(code)
-        self._leave()
+        self._release_session()
 
-    def _leave(self) -> None:
+    def _release_session(self) -> None:
         session, self._session = self._session, None
         if session is None:
             return

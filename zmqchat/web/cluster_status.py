@@ -12,7 +12,7 @@ from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.maintenance import WRONG_MS, off_by
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.node_client import ANSWER_S, Answer, ask_all
+from zmqchat.web.node_client import TIMEOUT_S, Answer, ask_all
 from zmqchat.web.node_status import NodeStatus
 
 PATH = "/api/node"
@@ -42,10 +42,10 @@ class Kind(enum.StrEnum):
     CONFIG = "config"
 
 
-WORDS = {
+MESSAGES = {
     Kind.DATABASE: "{subject} has trouble with the database: {detail}",
     Kind.SILENT: "{subject} is silent: {detail}",
-    Kind.REFUSED: "{subject} does not tell how it is: {detail}",
+    Kind.REFUSED: "{subject} did not report its status: {detail}",
     Kind.FORWARDER: "forwarder {subject} is not connected to {detail}",
     Kind.UNHEARD: "{subject} does not hear {detail}",
     Kind.TWICE: "{subject} runs twice: another instance was at {detail}",
@@ -69,8 +69,8 @@ class Trouble(msgspec.Struct, frozen=True):
     text: str
 
     @classmethod
-    def of(cls, kind: Kind, subject: str, detail: str) -> Trouble:
-        return cls(kind, subject, detail, WORDS[kind].format(subject=subject, detail=detail))
+    def create(cls, kind: Kind, subject: str, detail: str) -> Trouble:
+        return cls(kind, subject, detail, MESSAGES[kind].format(subject=subject, detail=detail))
 
 
 class NodeReport(msgspec.Struct, frozen=True):
@@ -97,7 +97,7 @@ async def look(
     nodes: Iterable[NodeRecord],
     authorization: str,
     *,
-    within_s: float = ANSWER_S,
+    within_s: float = TIMEOUT_S,
 ) -> ClusterStatus:
     """Request the status of all these nodes.
 
@@ -105,19 +105,19 @@ async def look(
     """
     answers = await ask_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
     reports = sorted(map(_report, answers), key=lambda report: report.name)
-    found = [_unanswered(answer) for answer in answers if answer.problem]
+    problems = [_unanswered(answer) for answer in answers if answer.problem]
     missing = {one.name for one in config.nodes} - {one.name for one in reports}
-    found += [Trouble.of(Kind.SILENT, name, "not running") for name in missing]
+    problems += [Trouble.create(Kind.SILENT, name, "not running") for name in missing]
     statuses = {one.name: one.status for one in reports if one.status is not None}
     # In a tie the newest node is right: the others have not been restarted yet.
-    newest_first = sorted(statuses, key=lambda name: _since(answers, name), reverse=True)
-    found += judge({name: statuses[name] for name in newest_first})
+    newest_first = sorted(statuses, key=lambda name: _incarnation(answers, name), reverse=True)
+    problems += judge({name: statuses[name] for name in newest_first})
     order = list(Kind)
-    found.sort(key=lambda one: (order.index(one.kind), one.subject))
-    return ClusterStatus(config.cluster, config.database, found, reports)
+    problems.sort(key=lambda one: (order.index(one.kind), one.subject))
+    return ClusterStatus(config.cluster, config.database, problems, reports)
 
 
-def _since(answers: Sequence[Answer], name: str) -> int:
+def _incarnation(answers: Sequence[Answer], name: str) -> int:
     return next(one.node.incarnation for one in answers if one.node.name == name)
 
 
@@ -132,7 +132,7 @@ def _unanswered(answer: Answer) -> Trouble:
     kind = Kind.SILENT if answer.silent else Kind.REFUSED
     if answer.bad_certificate:
         kind = Kind.CERTIFICATE
-    return Trouble.of(kind, answer.node.name, answer.problem)
+    return Trouble.create(kind, answer.node.name, answer.problem)
 
 
 def judge(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
@@ -141,57 +141,60 @@ def judge(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
     Versions and configurations are compared with the most common one, in a tie with the first.
     Missing connections to nodes that do not answer are not reported again.
     """
-    for name, one in nodes.items():
-        if one.database:
-            yield Trouble.of(Kind.DATABASE, name, one.database)
-        if one.runs_twice:
-            yield Trouble.of(Kind.TWICE, name, one.runs_twice)
-        if deaf := [other for other, how in one.hears.items() if how != "alive" and other in nodes]:
-            yield Trouble.of(Kind.UNHEARD, name, ", ".join(sorted(deaf)))
-        for receiver, failing_s in one.failing.items():
-            answer = one.answers.get(receiver, "")
+    for name, status in nodes.items():
+        if status.database:
+            yield Trouble.create(Kind.DATABASE, name, status.database)
+        if status.runs_twice:
+            yield Trouble.create(Kind.TWICE, name, status.runs_twice)
+        if unreachable := [
+            other for other, health in status.hears.items() if health != "alive" and other in nodes
+        ]:
+            yield Trouble.create(Kind.UNHEARD, name, ", ".join(sorted(unreachable)))
+        for receiver, failing_s in status.failing.items():
+            answer = status.answers.get(receiver, "")
             last = f"; {name} got: {answer}" if answer else ""
-            yield Trouble.of(Kind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}")
-        if one.certificate:
-            yield Trouble.of(Kind.CERTIFICATE, name, one.certificate)
-        if abs(behind_ms := round(one.clock_behind * 1000)) > WRONG_MS:
-            yield Trouble.of(Kind.CLOCK, name, f"{off_by(behind_ms)}; check NTP")
-        elif one.clock_jump:
-            yield Trouble.of(Kind.CLOCK, name, f"{one.clock_jump}; check NTP")
-        for kind, took, most in (
-            (Kind.BUSY, one.loop_lag, SLOW_LOOP_S),
-            (Kind.COMMITS, one.commit_p95, SLOW_COMMIT_S),
-            (Kind.DELIVERIES, one.delivery_p95, SLOW_DELIVERY_S),
+            yield Trouble.create(Kind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}")
+        if status.certificate:
+            yield Trouble.create(Kind.CERTIFICATE, name, status.certificate)
+        if abs(behind_ms := round(status.clock_behind * 1000)) > WRONG_MS:
+            yield Trouble.create(Kind.CLOCK, name, f"{off_by(behind_ms)}; check NTP")
+        elif status.clock_jump:
+            yield Trouble.create(Kind.CLOCK, name, f"{status.clock_jump}; check NTP")
+        for kind, seconds, threshold in (
+            (Kind.BUSY, status.loop_lag, SLOW_LOOP_S),
+            (Kind.COMMITS, status.commit_p95, SLOW_COMMIT_S),
+            (Kind.DELIVERIES, status.delivery_p95, SLOW_DELIVERY_S),
         ):
-            if took is not None and took > most:
-                yield Trouble.of(kind, name, f"{took:.1f} s")
+            if seconds is not None and seconds > threshold:
+                yield Trouble.create(kind, name, f"{seconds:.1f} s")
     yield from _lost_forwarders(nodes)
-    yield from _odd_ones(nodes)
+    yield from _mismatches(nodes)
 
 
 def _lost_forwarders(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
     lost = collections.defaultdict[str, list[str]](list)
-    for name, one in sorted(nodes.items()):
-        for forwarder, is_up in one.forwarders.items():
+    for name, status in sorted(nodes.items()):
+        for forwarder, is_up in status.forwarders.items():
             if not is_up:
                 lost[forwarder].append(name)
     for forwarder, names in lost.items():
-        yield Trouble.of(Kind.FORWARDER, forwarder, ", ".join(names))
+        yield Trouble.create(Kind.FORWARDER, forwarder, ", ".join(names))
 
 
-def _odd_ones(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
+def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
     if not nodes:
         return
-    version = _most_common(one.version for one in nodes.values())
-    sections = sorted({section for one in nodes.values() for section in one.config})
-    right = {
-        key: _most_common(one.config.get(key, "") for one in nodes.values()) for key in sections
+    version = _most_common(status.version for status in nodes.values())
+    sections = sorted({section for status in nodes.values() for section in status.config})
+    expected = {
+        key: _most_common(status.config.get(key, "") for status in nodes.values())
+        for key in sections
     }
-    for name, one in nodes.items():
-        if one.version != version:
-            yield Trouble.of(Kind.VERSION, name, f"{one.version}, not {version}")
-        elif other := [key for key in sections if one.config.get(key, "") != right[key]]:
-            yield Trouble.of(Kind.CONFIG, name, ", ".join(other))
+    for name, status in nodes.items():
+        if status.version != version:
+            yield Trouble.create(Kind.VERSION, name, f"{status.version}, not {version}")
+        elif other := [key for key in sections if status.config.get(key, "") != expected[key]]:
+            yield Trouble.create(Kind.CONFIG, name, ", ".join(other))
 
 
 def _most_common(values: Iterable[str]) -> str:

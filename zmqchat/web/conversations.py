@@ -51,14 +51,14 @@ class OnlineHandler(ApiHandler):
         online = cluster.online.users
         found = heapq.nsmallest(limit + 1, (name for name in online if name > after))
         names = found[:limit]
-        beside = {
+        extra = {
             "unknown": [name for name in names if online[name] is OnlineStatus.UNKNOWN],
             "hasMore": len(found) > limit,
             "online": len(online),
             "listVersion": cluster.online.version,
         }
         display_names = await self.services.store.read(accounts.display_names, names)
-        await self.answer_rows(names, displayNames=display_names, **beside)
+        await self.respond_large(names, displayNames=display_names, **extra)
 
 
 class ConversationsHandler(ApiHandler):
@@ -81,22 +81,24 @@ class ConversationsHandler(ApiHandler):
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
         version = self.services.cluster.online.version
-        wanted, store = self.get_query_argument("list", "all"), self.services.store
-        if wanted == "waiting":
+        list_name, store = self.get_query_argument("list", "all"), self.services.store
+        if list_name == "waiting":
             found = await store.read(conversations.waiting, before=before, limit=limit + 1)
-        elif wanted in ("all", "mine"):
-            assignee = self.known.user if wanted == "mine" else None
+        elif list_name in ("all", "mine"):
+            assignee = self.caller.user if list_name == "mine" else None
             found = await store.read(
                 conversations.heads, before=before, limit=limit + 1, assignee=assignee
             )
         else:
-            shown = wanted[:MAX_NAME_CHARS]
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting or mine: {shown!r}")
+            excerpt = list_name[:MAX_NAME_CHARS]
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, f"list: expected all, waiting or mine: {excerpt!r}"
+            )
         rows, has_more = first_page(found, limit)
         names = await self.services.store.read(
             accounts.display_names, [row.conversation for row in rows]
         )
-        await self.answer_rows(rows, displayNames=names, hasMore=has_more, listVersion=version)
+        await self.respond_large(rows, displayNames=names, hasMore=has_more, listVersion=version)
 
 
 class ReadMarks(msgspec.Struct, rename="camel"):
@@ -120,9 +122,9 @@ class WatermarksHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         conversation = checked_user(user)
-        check_may_read(conversation, self.known)
+        check_may_read(conversation, self.caller)
         states = await self.services.store.read(conversations.states, [conversation])
-        self.answer(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
+        self.respond(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
 
 
 class SearchHandler(ApiHandler):
@@ -162,9 +164,9 @@ class SearchHandler(ApiHandler):
         found = await self.services.store.search(q, before, limit)
         store = self.services.store
         customers = [] if before else await store.read(customer_search.find, q)
-        names = {hit.conversation for hit in found.hits} | {one.user for one in customers}
+        names = {hit.conversation for hit in found.hits} | {customer.user for customer in customers}
         display_names = await store.read(accounts.display_names, names)
-        await self.answer_rows(
+        await self.respond_large(
             found.hits,
             displayNames=display_names,
             hasMore=found.next is not None,

@@ -22,7 +22,7 @@ from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.operations import Only, operation
 
 
-class Told(msgspec.Struct):
+class ProfileUpdate(msgspec.Struct):
     """New details of a customer; None changes nothing."""
 
     email: str | None = None  # entered by the customer, "" to remove it
@@ -31,13 +31,13 @@ class Told(msgspec.Struct):
     token: str | None = None  # of the site, with facts that it proves
 
 
-class Known(Details, frozen=True, omit_defaults=True, kw_only=True):
+class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
     """The details that agents see."""
 
     blocked: bool
 
 
-class Reach(msgspec.Struct, omit_defaults=True):
+class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     """The address to write to, and the facts that were left out."""
 
     email: str  # "" if there is none
@@ -52,23 +52,23 @@ class CustomerHandler(ApiHandler):
         Right.SIGNED_IN,
         "Get a customer's details",
         only=Only.AGENT,
-        response=Known,
+        response=ProfileResponse,
     )
     async def get(self, user: str) -> None:
         """Unknown details are omitted."""
-        check_is_agent(self.known)
+        check_is_agent(self.caller)
         name, store = checked_user(user), self.services.store
         account = await store.read(accounts.find, name)
-        told = msgspec.structs.asdict(await store.read(customer_profile.find, name))
-        self.answer(Known(blocked=account is not None and account.disabled, **told))
+        fields = msgspec.structs.asdict(await store.read(customer_profile.find, name))
+        self.respond(ProfileResponse(blocked=account is not None and account.disabled, **fields))
 
     @operation(
         "/api/customers/{user}",
         Right.SIGNED_IN,
         "Update a customer's details",
         only=Only.OWNER_OR_AGENT,
-        request=Told,
-        response=Reach,
+        request=ProfileUpdate,
+        response=ProfileUpdateResult,
     )
     async def post(self, user: str) -> None:
         """Send any of the fields; the response has the customer's current e-mail address.
@@ -82,34 +82,34 @@ class CustomerHandler(ApiHandler):
         Plan: expected at most 200 characters, got '201'"`.
         """
         name = checked_user(user)
-        check_may_read(name, self.known)
-        parts, ignored = self._parts(name, self.body(Told))
+        check_may_read(name, self.caller)
+        changes, ignored = self._validate(name, self.body(ProfileUpdate))
         services = self.services
         services.limiter.requests.check_renewal(name)
-        known, is_new = await services.store.write(customer_profile.keep, name, parts)
+        profile, is_new = await services.store.write(customer_profile.keep, name, changes)
         if is_new:
             account = await services.store.read(accounts.find, name)
             services.chat.typing.tell_agents(name, account.display_name if account else name)
-        self.answer(Reach(known.any_email, ignored))
+        self.respond(ProfileUpdateResult(profile.any_email, ignored))
 
-    def _parts(self, name: str, told: Told) -> tuple[dict[str, Any], list[str]]:
+    def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
         """Return the valid details, and why facts are left out; raise `Refused`."""
-        parts: dict[str, Any] = {}
+        changes: dict[str, Any] = {}
         ignored: list[str] = []
-        if told.email is not None:
-            parts["email"] = check_email(told.email)
-        if told.visit is not None:
+        if update.email is not None:
+            changes["email"] = check_email(update.email)
+        if update.visit is not None:
             if not self.services.config.support.visits:
                 raise Refused(
                     ErrorCode.FORBIDDEN, "visits are not accepted, since support.visits is false"
                 )
-            parts["visit"] = check_visit(told.visit)
-        if told.said is not None:
-            parts["said"], ignored = check_facts(told.said)
+            changes["visit"] = check_visit(update.visit)
+        if update.said is not None:
+            changes["said"], ignored = check_facts(update.said)
         sign_ins = self.services.access.sign_ins
-        if told.token is not None and sign_ins is not None:
-            vouched = sign_ins.facts_of(told.token, name)
-            if vouched is not None:
-                parts["proven"], problems = check_facts(vouched)
+        if update.token is not None and sign_ins is not None:
+            site_facts = sign_ins.site_facts(update.token, name)
+            if site_facts is not None:
+                changes["proven"], problems = check_facts(site_facts)
                 ignored += [f"token: {problem}" for problem in problems]
-        return parts, ignored
+        return changes, ignored

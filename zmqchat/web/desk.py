@@ -23,7 +23,7 @@ class CaseAct(msgspec.Struct):
     seq: Number | None = None  # the newest message that the agent's page shows
 
 
-class CaseChange(msgspec.Struct):
+class CaseResult(msgspec.Struct):
     """A changed case, with the entry for the change."""
 
     case: Case
@@ -62,7 +62,7 @@ class CaseActsHandler(ApiHandler):
         Right.AGENT,
         "Take, assign, close or reopen a case",
         request=CaseAct,
-        response=CaseChange,
+        response=CaseResult,
     )
     async def post(self, user: str) -> None:
         """`act` is an action of [CASE](protocol.md#14-case), and `to` the new assignee.
@@ -71,13 +71,13 @@ class CaseActsHandler(ApiHandler):
         error is `taken`. With `done`, `seq` is the newest message that the caller knows; if the
         customer is waiting with a later one, the error is `unread`.
         """
-        wanted = self.body(CaseAct)
+        body = self.body(CaseAct)
         changed = await self.services.chat.cases.act(
-            self.known, checked_user(user), wanted.act, wanted.to, wanted.seen, wanted.seq
+            self.caller, checked_user(user), body.act, body.to, body.seen, body.seq
         )
-        if wanted.act is Act.BLOCK:
+        if body.act is Act.BLOCK:
             self.services.chat.revocation.recheck.soon()  # other nodes see it within seconds
-        self.answer(CaseChange(*changed))
+        self.respond(CaseResult(*changed))
 
 
 class CaseEntriesHandler(ApiHandler):
@@ -95,15 +95,15 @@ class CaseEntriesHandler(ApiHandler):
         after = self.number("after", 0, MAX_NUMBER) or 0
         conversation, store = checked_user(user), self.services.store
         states = await store.read(conversations.states, [conversation])
-        found = await store.read(cases.entries, conversation, after)
-        await self.answer_rows(found, case=states[0].case if states else None)
+        rows = await store.read(cases.entries, conversation, after)
+        await self.respond_large(rows, case=states[0].case if states else None)
 
     @operation(
         "/api/conversations/{user}/entries",
         Right.AGENT,
         "Add an internal note",
         request=Note,
-        response=CaseChange,
+        response=CaseResult,
     )
     async def post(self, user: str) -> None:
         note = self.body(Note)
@@ -113,9 +113,9 @@ class CaseEntriesHandler(ApiHandler):
         if note.client_id is not None:
             check_name(note.client_id, "clientId")
         changed = await self.services.chat.cases.note(
-            self.known, checked_user(user), note.msg, note.client_id
+            self.caller, checked_user(user), note.msg, note.client_id
         )
-        self.answer(CaseChange(*changed))
+        self.respond(CaseResult(*changed))
 
 
 class Mention(msgspec.Struct):
@@ -141,8 +141,8 @@ class MentionsHandler(ApiHandler):
         """
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
-        found = await store.read(cases.addressed_to, self.known.user, since_ms)
-        await self.answer_rows([Mention(*one) for one in found])
+        rows = await store.read(cases.addressed_to, self.caller.user, since_ms)
+        await self.respond_large([Mention(*one) for one in rows])
 
 
 class RepliesHandler(ApiHandler):
@@ -150,7 +150,7 @@ class RepliesHandler(ApiHandler):
 
     @operation("/api/replies", Right.AGENT, "List the saved replies", response=list[replies.Reply])
     async def get(self) -> None:
-        await self.answer_rows(await self.services.store.read(replies.read))
+        await self.respond_large(await self.services.store.read(replies.read))
 
     @operation(
         "/api/replies",
@@ -161,13 +161,13 @@ class RepliesHandler(ApiHandler):
     )
     async def post(self) -> None:
         """To rename a reply, send its old name as `insteadOf`. To delete it, send no text."""
-        wanted = self.body(ReplyChange)
-        name, texts = read_name(wanted.name), (wanted.en.strip(), wanted.zh.strip())
+        body = self.body(ReplyChange)
+        name, texts = read_name(body.name), (body.en.strip(), body.zh.strip())
         for text in texts:
             _check_length(text)
         reply = replies.Reply(name, *texts)
-        await self.services.store.write(replies.save, reply, instead_of=wanted.instead_of)
-        self.answer(reply)
+        await self.services.store.write(replies.save, reply, instead_of=body.instead_of)
+        self.respond(reply)
 
 
 class Away(msgspec.Struct):
@@ -192,7 +192,7 @@ class TeamHandler(ApiHandler):
     async def get(self) -> None:
         agents = await self.services.store.read(accounts.agents)
         presence_of = self.services.chat.team.presence_of
-        self.answer(
+        self.respond(
             [
                 Colleague(one.name, one.display_name, one.role, presence_of(one.name) == "here")
                 for one in agents
@@ -202,8 +202,8 @@ class TeamHandler(ApiHandler):
     @operation("/api/team", Right.AGENT, "Start or end a break", request=Away, response=Away)
     async def post(self) -> None:
         """Bots cannot be away."""
-        wanted = self.body(Away)
-        if self.known.role is Role.BOT:
+        body = self.body(Away)
+        if self.caller.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot be away")
-        await self.services.chat.team.set_away(self.known.user, away=wanted.away)
-        self.answer(wanted)
+        await self.services.chat.team.set_away(self.caller.user, away=body.away)
+        self.respond(body)

@@ -43,32 +43,32 @@ class FileUploadHandler(ApiHandler):
     _upload: Upload | None = None
     _chunks = 0
     _refusal: Refused | StoreUnavailable | None = None
-    _has_left = False
+    _disconnected = False
     _uploader = ""
 
     async def prepare(self) -> None:
         """Check everything that is known before the body arrives."""
-        most = self.services.limiter.limits.file_bytes
+        max_bytes = self.services.limiter.limits.file_bytes
         connection = self.request.connection
         if isinstance(connection, HTTP1Connection):
-            connection.set_max_body_size(2 * most)  # a refused body is read up to this size
+            connection.set_max_body_size(2 * max_bytes)  # a refused body is read up to this size
         await super().prepare()
         if self.request.method != "POST":
             return
         conversation = checked_user(self.path_args[0])
-        check_may_read(conversation, self.known)
-        if (length := content_length(self.request.headers)) > most:
-            raise too_large(length, most)
-        self._uploader = self._who(conversation)
+        check_may_read(conversation, self.caller)
+        if (length := content_length(self.request.headers)) > max_bytes:
+            raise too_large(length, max_bytes)
+        self._uploader = self._uploader_name(conversation)
         self.services.limiter.requests.check_file(self.request, self._uploader)
-        told = self.request.headers.get("Content-Type", "")
+        content_type = self.request.headers.get("Content-Type", "")
         allowed = self.services.config.files.types
-        self._incoming = IncomingFile(told, self._told_name(), allowed, most)
+        self._incoming = IncomingFile(content_type, self._requested_name(), allowed, max_bytes)
 
-    def _who(self, conversation: str) -> str:
+    def _uploader_name(self, conversation: str) -> str:
         """Return the uploader: in open mode the one named in the URL."""
         if self.services.access.sign_ins is not None:
-            return self.known.user
+            return self.caller.user
         return checked_user(self.get_query_argument("user", conversation))
 
     async def data_received(self, chunk: bytes) -> None:
@@ -76,7 +76,7 @@ class FileUploadHandler(ApiHandler):
             return
         try:
             for part in self._incoming.feed(chunk):
-                await self._keep(part)
+                await self._store_chunk(part)
         except (Refused, StoreUnavailable) as refusal:
             self._refusal = refusal
 
@@ -85,13 +85,13 @@ class FileUploadHandler(ApiHandler):
             self.services.limiter.counts[_LIMITS[code]] += 1
         super().refuse(code, text, data)
 
-    async def _keep(self, part: bytes) -> None:
+    async def _store_chunk(self, part: bytes) -> None:
         store = self.services.store
         upload = self._upload
         if upload is None:
             upload = await store.write(files.begin, self.path_args[0], self._uploader)
             self._upload = upload
-        if self._has_left:
+        if self._disconnected:
             await self._drop()
         else:
             await store.add_chunk(upload, self._chunks, part)
@@ -112,29 +112,29 @@ class FileUploadHandler(ApiHandler):
             if self._refusal is not None:
                 raise self._refusal
             for part in self._incoming.finish():
-                await self._keep(part)
+                await self._store_chunk(part)
             file = self._file()
             if self._upload is not None:
                 await self.services.store.write(files.finish, self._upload, file)
         except (Refused, StoreUnavailable):
             await self._drop()
             raise
-        self.answer(file)
+        self.respond(file)
 
     def _file(self) -> File:
         incoming, upload = self._incoming, self._upload
         if incoming.file_type is None or upload is None:
             raise Refused(ErrorCode.FILE_TYPE, "the file is empty without its metadata")
-        name = safe_file_name(self._told_name(), incoming.file_type)
+        name = safe_file_name(self._requested_name(), incoming.file_type)
         return File(upload.id, name, incoming.file_type.mime, incoming.bytes)
 
-    def _told_name(self) -> str:
+    def _requested_name(self) -> str:
         header = self.request.headers.get(NAME_HEADER)
         return self.get_query_argument("name", "") if header is None else unquote(header)
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
-        self._has_left = True
+        self._disconnected = True
         if self._upload is not None:
             self.services.tasks.spawn(self._drop())
 
@@ -158,11 +158,11 @@ class FileDownloadHandler(ApiHandler):
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """Pictures are served inline, other files as attachments."""
-        check_may_read(checked_user(conversation), self.known)
-        found = await self.services.store.read(files.find, conversation, file_id)
-        if found is None:
+        check_may_read(checked_user(conversation), self.caller)
+        stored = await self.services.store.read(files.find, conversation, file_id)
+        if stored is None:
             raise Refused(ErrorCode.NOT_FOUND, "no such file")
-        self._describe(found.file)
+        self._set_file_headers(stored.file)
         if self.check_etag_header():
             self.set_status(304)
             return
@@ -171,7 +171,7 @@ class FileDownloadHandler(ApiHandler):
             return
         number, store = 0, self.services.store
         try:
-            while (chunk := await store.read(files.read_chunk, found, number)) is not None:
+            while (chunk := await store.read(files.read_chunk, stored, number)) is not None:
                 self.write(chunk)
                 await self.flush()  # read the next chunk when the client has received this one
                 number += 1
@@ -179,9 +179,9 @@ class FileDownloadHandler(ApiHandler):
             return
         self.finish()
 
-    def _describe(self, file: File) -> None:
-        known = FILE_TYPES.get(file.type)
-        is_picture = known is not None and known.is_picture
+    def _set_file_headers(self, file: File) -> None:
+        file_type = FILE_TYPES.get(file.type)
+        is_picture = file_type is not None and file_type.is_picture
         ascii_name = re.sub("[^A-Za-z0-9._ -]", "_", file.name)
         is_text = file.type.startswith("text/")
         self.set_header("Content-Type", f"{file.type}; charset=utf-8" if is_text else file.type)

@@ -1,6 +1,6 @@
 """Base classes of REST handlers: response format, security headers, access checks.
 
-Answers are ``{"code": 1, "msg": "…", "data": …}``; a refused request has ``code`` 0, a matching
+Responses are ``{"code": 1, "msg": "…", "data": …}``; a refused request has ``code`` 0, a matching
 HTTP status and a stable error code in ``error``. Strict-Transport-Security is not set: it affects
 all ports of a host for a long time, so that is the host operator's decision.
 """
@@ -30,7 +30,7 @@ from zmqchat.protocol.tokens import BadToken
 from zmqchat.web.auth.audit_trail import UNKNOWN
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.rights import Right, check_right
-from zmqchat.web.server.compression import compressed_aside
+from zmqchat.web.server.compression import compress_in_thread
 from zmqchat.web.server.http import close_connection
 from zmqchat.web.services import Services
 
@@ -41,7 +41,7 @@ MAX_DIGITS = 19  # of a BIGINT
 
 _SURROGATE = re.compile(rb"\\u[dD][89a-fA-F]")  # one half of a surrogate pair
 EVERY_FILE = {"X-Content-Type-Options": "nosniff"}
-# Answers other than pages load nothing, cannot be framed, and send no referrer.
+# Responses other than pages load nothing, cannot be framed, and send no referrer.
 EVERY_ANSWER = EVERY_FILE | {
     "Server": "zmqchat",  # without versions
     "Cross-Origin-Resource-Policy": "same-origin",  # does not affect CORS requests
@@ -51,19 +51,19 @@ EVERY_ANSWER = EVERY_FILE | {
 }
 
 _encode = msgspec.json.Encoder().encode
-_OF_COMMANDS = (Right.KNOWN_OR_NEW, Right.OPERATOR, Right.COMMAND)  # open to command tokens
-_CODE_OF_STATUS = {404: ErrorCode.NOT_FOUND, 405: ErrorCode.METHOD_NOT_ALLOWED}
+_COMMAND_RIGHTS = (Right.KNOWN_OR_NEW, Right.OPERATOR, Right.COMMAND)  # open to command tokens
+_ERROR_CODES = {404: ErrorCode.NOT_FOUND, 405: ErrorCode.METHOD_NOT_ALLOWED}
 
 Body = TypeVar("Body")
 
 
-def protect(handler: RequestHandler) -> None:
-    """Set the security headers of every answer; pages set their own policy."""
+def set_security_headers(handler: RequestHandler) -> None:
+    """Set the security headers of every response; pages set their own policy."""
     for name, value in EVERY_ANSWER.items():
         handler.set_header(name, value)
 
 
-def protect_file(handler: RequestHandler) -> None:
+def set_asset_headers(handler: RequestHandler) -> None:
     """Set the headers of a page file: only what it needs, since a page loads a hundred files."""
     handler.clear_header("Server")
     for name, value in EVERY_FILE.items():
@@ -71,10 +71,10 @@ def protect_file(handler: RequestHandler) -> None:
 
 
 def page_policy(
-    connect_to: str, framed_by: str, images: Sequence[str] = (), files_at: str = ""
+    connect_to: str, framed_by: str, images: Sequence[str] = (), asset_origin: str = ""
 ) -> str:
-    """Return a page's policy; ``files_at`` is an additional origin for scripts and styles."""
-    files = f"'self' {files_at}".rstrip()
+    """Return a page's CSP; ``asset_origin`` is an extra origin for scripts and styles."""
+    files = f"'self' {asset_origin}".rstrip()
     pictures = " ".join((files, "data: blob:", *images))
     return (
         f"default-src 'none'; script-src {files}; style-src {files}; "
@@ -90,7 +90,7 @@ class MethodHandler(RequestHandler):
     def set_status(self, status_code: int, reason: str | None = None) -> None:
         super().set_status(status_code, reason)
         if status_code == HTTPStatus.METHOD_NOT_ALLOWED:
-            self.set_header("Allow", ", ".join(_methods_of(type(self))))
+            self.set_header("Allow", ", ".join(_allowed_methods(type(self))))
 
 
 class ReadHandler(MethodHandler):
@@ -100,7 +100,7 @@ class ReadHandler(MethodHandler):
         return self.get(*args, **kwargs)
 
 
-def _methods_of(kind: type[RequestHandler]) -> list[str]:
+def _allowed_methods(kind: type[RequestHandler]) -> list[str]:
     def has(method: str) -> bool:
         name = method.lower()
         return getattr(kind, name) is not getattr(RequestHandler, name)
@@ -110,10 +110,10 @@ def _methods_of(kind: type[RequestHandler]) -> list[str]:
 
 
 class ApiHandler(ReadHandler):
-    """Base class of REST handlers: answers and errors are JSON."""
+    """Base class of REST handlers: responses and errors are JSON."""
 
-    is_watched = False  # for monitoring: without rate limits for operators
-    is_entrance = False  # to a WebSocket, which checks the customer's account when it opens
+    is_monitoring = False  # if so, operators are not rate-limited
+    defers_account_check = False  # a customer's account is checked when the WebSocket opens
 
     def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
         """``rights`` has the required right for each HTTP method."""
@@ -128,13 +128,13 @@ class ApiHandler(ReadHandler):
     def set_default_headers(self) -> None:
         self.set_header("Content-Type", "application/json; charset=utf-8")
         self.set_header("Cache-Control", "no-store")
-        protect(self)
+        set_security_headers(self)
 
     async def prepare(self) -> None:
         self._check_origin()
         if self.request.method == "OPTIONS":
             return
-        if self.is_watched and self.services.access.operators.includes(self.request):
+        if self.is_monitoring and self.services.access.operators.includes(self.request):
             await self._check_right()
             return
         limiter = self.services.limiter
@@ -146,15 +146,15 @@ class ApiHandler(ReadHandler):
                 await limiter.requests.throttle(self.request)
 
     def _check_origin(self) -> None:
-        """Allow pages of other nodes to read the answer, without cookies."""
+        """Allow pages of other nodes to read the response, without cookies."""
         origin = self.request.headers.get("Origin")
         if origin is None:
             return
         if not self.services.access.origins.allows(origin):
             raise Refused(ErrorCode.FORBIDDEN, f"origin {origin[:200]!r} is not allowed")
-        self._let_read(origin)
+        self._allow_origin(origin)
 
-    def _let_read(self, origin: str) -> None:
+    def _allow_origin(self, origin: str) -> None:
         self.set_header("Access-Control-Allow-Origin", origin)
         self.set_header("Vary", "Origin")
 
@@ -166,25 +166,25 @@ class ApiHandler(ReadHandler):
         try:
             if self._is_command():
                 return
-            self.identity = await services.access.gate.identify(
-                self.request, believe_customers=self.is_entrance
+            self.identity = await services.access.authenticator.identify(
+                self.request, trust_customers=self.defers_account_check
             )
             check_right(self._right, self.identity, is_operator=is_operator)
         except Refused as refused:
-            who = refused.user if isinstance(refused, AccountRefused) else UNKNOWN
-            who = who if self.identity is None else self.identity.user
-            services.access.audit_trail.refused("refused", self.request, refused.text, user=who)
+            actor = refused.user if isinstance(refused, AccountRefused) else UNKNOWN
+            actor = actor if self.identity is None else self.identity.user
+            services.access.audit_trail.refused("refused", self.request, refused.text, user=actor)
             raise
 
     def _is_command(self) -> bool:
         """Whether the caller is a command; raise `Refused` if it has no access."""
         try:
-            found = self.services.access.operators.sent_command(self.request)
+            is_command = self.services.access.operators.sent_command(self.request)
         except BadToken as error:
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
-        if found and self._right not in _OF_COMMANDS:
+        if is_command and self._right not in _COMMAND_RIGHTS:
             raise Refused(ErrorCode.FORBIDDEN, f"requires {self._right.value}, not a command token")
-        return found
+        return is_command
 
     async def options(self, *_: str) -> None:
         """Answer a CORS preflight."""
@@ -200,7 +200,7 @@ class ApiHandler(ReadHandler):
         return self.identity is not None and self.identity.agent
 
     @property
-    def known(self) -> Identity:
+    def caller(self) -> Identity:
         """The caller's identity; raise `Refused` if there is none."""
         if self.identity is None:
             raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {Right.SIGNED_IN.value}")
@@ -220,21 +220,21 @@ class ApiHandler(ReadHandler):
         is_admin = self.identity is not None and self.identity.role is Role.ADMIN
         return is_admin or self.services.access.operators.includes(self.request)
 
-    def answer(self, data: object, **beside: object) -> None:
-        self.finish(_encode({"code": 1, "msg": "ok", "data": data, **beside}))
+    def respond(self, data: object, **extra: object) -> None:
+        self.finish(_encode({"code": 1, "msg": "ok", "data": data, **extra}))
 
-    async def answer_rows(self, data: object, **beside: object) -> None:
-        """Answer with potentially large data."""
-        text = _encode({"code": 1, "msg": "ok", "data": data, **beside})
+    async def respond_large(self, data: object, **extra: object) -> None:
+        """Respond with potentially large data."""
+        text = _encode({"code": 1, "msg": "ok", "data": data, **extra})
         if not self._is_agent:
             self.services.limiter.requests.charge_response(self.request, len(text))
-        if (compressed := await compressed_aside(text, self.request)) is not None:
+        if (compressed := await compress_in_thread(text, self.request)) is not None:
             self.set_header("Content-Encoding", "gzip")
             text = compressed
         self.finish(text)
 
     def flush(self, include_footers: bool = False) -> Future[None]:
-        """Close the connection if an address has too many unread answers."""
+        """Close the connection if an address has too many unread responses."""
         sent = super().flush(include_footers)
         if not sent.done():
             slot = self.services.limiter.sockets.slow_request(self.request)
@@ -251,7 +251,7 @@ class ApiHandler(ReadHandler):
     def write_error(self, status_code: int, **kwargs: Any) -> None:
         origin = self.request.headers.get("Origin")
         if origin is not None and self.services.access.origins.allows(origin):
-            self._let_read(origin)
+            self._allow_origin(origin)
         error = kwargs.get("exc_info", (None, None, None))[1]
         if isinstance(error, Refused):
             if isinstance(error, Limited):
@@ -263,7 +263,7 @@ class ApiHandler(ReadHandler):
             # The driver's error may contain hosts and accounts, so it only goes to the log.
             self.refuse(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
         elif isinstance(error, HTTPError) and status_code < 500:
-            code = _CODE_OF_STATUS.get(status_code, ErrorCode.BAD_ARGUMENT)
+            code = _ERROR_CODES.get(status_code, ErrorCode.BAD_ARGUMENT)
             self.refuse(code, error.log_message or code.text)
             self.set_status(status_code)
         else:
@@ -275,7 +275,7 @@ class ApiHandler(ReadHandler):
         value: BaseException | None,
         tb: TracebackType | None,
     ) -> None:
-        """Log server errors only; clients were told about theirs."""
+        """Log server errors only; client errors are reported in the response."""
         if isinstance(value, StoreUnavailable):
             _reports.warn("rejected, database unavailable", "requests", str(value))
         elif not isinstance(value, Refused):
@@ -290,15 +290,16 @@ class ApiHandler(ReadHandler):
             return None
         digits = text.isascii() and text.isdigit() and len(text) <= MAX_DIGITS
         if not digits or not low <= int(text) <= high:
-            shown = text[:MAX_DIGITS]
+            excerpt = text[:MAX_DIGITS]
             raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"{name}: expected a number {low} to {high}, got {shown!r}"
+                ErrorCode.BAD_ARGUMENT,
+                f"{name}: expected a number {low} to {high}, got {excerpt!r}",
             )
         return int(text)
 
-    def limit(self, default: int, highest: int) -> int:
-        found = self.number("limit", 1, highest)
-        return default if found is None else found
+    def limit(self, default: int, maximum: int) -> int:
+        limit = self.number("limit", 1, maximum)
+        return default if limit is None else limit
 
 
 def _without_surrogates(body: bytes) -> bytes:

@@ -14,11 +14,11 @@ from zmqchat.web.operations import operation
 class LiveHandler(ApiHandler):
     """Liveness probe: succeeds while the event loop runs."""
 
-    is_watched = True
+    is_monitoring = True
 
     @operation("/livez", Right.ANYBODY, "Check that the node responds", response=str)
     async def get(self) -> None:
-        self.answer("alive")
+        self.respond("alive")
 
 
 class Readiness(msgspec.Struct):
@@ -32,7 +32,7 @@ class Readiness(msgspec.Struct):
 class ReadyHandler(ApiHandler):
     """Readiness probe for load balancers."""
 
-    is_watched = True
+    is_monitoring = True
 
     @operation(
         "/readyz",
@@ -43,12 +43,12 @@ class ReadyHandler(ApiHandler):
     async def get(self) -> None:
         """The status is 200 or 503. Only operators see the details."""
         checks = await self.services.vitals.checks()
-        wrong = [f"{name}: {problem}" for name, problem in checks.items() if problem]
+        problems = [f"{name}: {problem}" for name, problem in checks.items() if problem]
         details = self._details(checks) if self.is_operator() else None
-        if not wrong:
-            self.answer(details or "ready")
+        if not problems:
+            self.respond(details or "ready")
         else:
-            text = "not ready" if details is None else "; ".join(wrong)
+            text = "not ready" if details is None else "; ".join(problems)
             self.refuse(ErrorCode.UNAVAILABLE, text, details)
 
     def _details(self, checks: dict[str, str | None]) -> Readiness:
@@ -62,7 +62,7 @@ class ReadyHandler(ApiHandler):
 class MetricsHandler(ApiHandler):
     """Prometheus endpoint."""
 
-    is_watched = True
+    is_monitoring = True
 
     @operation("/metrics", Right.OPERATOR, "Get the metrics in Prometheus format", response=bytes)
     async def get(self) -> None:

@@ -16,7 +16,7 @@ from zmqchat.config.opening_hours import openings
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.web.auth.origins import NO_SITE, origin_of
 from zmqchat.web.bundle import FOLDER
-from zmqchat.web.handler import ApiHandler, page_policy, protect
+from zmqchat.web.handler import ApiHandler, page_policy, set_security_headers
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.services import Services
 from zmqchat.web.static import LimitedHandler, version
@@ -37,14 +37,14 @@ class PageHandler(LimitedHandler):
         self._framed = framed
 
     def set_default_headers(self) -> None:
-        protect(self)
+        set_security_headers(self)
 
     async def get(self) -> None:
         if self._framed:
-            sites = self.services.access.frame_ancestors.of_all()
-            await _show(self, self._page, framed_by=["'self'", *sites])
+            sites = self.services.access.frame_ancestors.for_all_sites()
+            await _render(self, self._page, framed_by=["'self'", *sites])
         else:  # no clickjacking of agents
-            await _show(self, self._page, framed_by=["'none'"])
+            await _render(self, self._page, framed_by=["'none'"])
 
 
 class SitePageHandler(PageHandler):
@@ -55,16 +55,18 @@ class SitePageHandler(PageHandler):
     """
 
     async def get(self) -> None:
-        hosts = self.services.access.frame_ancestors.of(self.get_query_argument("site", NO_SITE))
+        hosts = self.services.access.frame_ancestors.for_site(
+            self.get_query_argument("site", NO_SITE)
+        )
         host = self.get_query_argument("host", None)
         if hosts is None or (host is not None and host not in hosts):
             self.set_status(404)
-            await _show(self, "no-site.html", framed_by=["'self'" if host is None else "*"])
+            await _render(self, "no-site.html", framed_by=["'self'" if host is None else "*"])
         else:
-            await _show(self, self._page, framed_by=["'self'", *hosts], hosts=hosts)
+            await _render(self, self._page, framed_by=["'self'", *hosts], hosts=hosts)
 
 
-def looks_of(config: Config) -> dict[str, dict[str, Any]]:
+def site_themes(config: Config) -> dict[str, dict[str, Any]]:
     """Return the appearance settings that each site has changed."""
     default = Look()
     return {
@@ -77,7 +79,7 @@ def looks_of(config: Config) -> dict[str, dict[str, Any]]:
     }
 
 
-class NotFound(ApiHandler):
+class NotFoundHandler(ApiHandler):
     """Any path without a route: an HTML page for browsers, JSON for programs."""
 
     async def prepare(self) -> None:
@@ -88,11 +90,11 @@ class NotFound(ApiHandler):
         await self.services.limiter.requests.check_page(self.request)
         self.set_status(404)
         self.set_header("Content-Type", "text/html; charset=utf-8")
-        await _show(self, "not-found.html", framed_by=["'none'"])
+        await _render(self, "not-found.html", framed_by=["'none'"])
 
 
-async def _show(
-    handler: PageHandler | NotFound,
+async def _render(
+    handler: PageHandler | NotFoundHandler,
     page: str,
     *,
     framed_by: Sequence[str],
@@ -104,14 +106,14 @@ async def _show(
     """
     services = handler.services
     site = handler.get_query_argument("site", NO_SITE)
-    look = looks_of(services.config).get(site, {})
+    look = site_themes(services.config).get(site, {})
     logo = [origin_of(look["logo"])] if "logo" in look else []
-    files_at = await _files_at(handler)
+    asset_origin = await _asset_origin(handler)
     policy = page_policy(
         connect_to=" ".join(services.access.origins.connect_sources()),
         framed_by=" ".join(framed_by),
         images=[*hosts, *logo],
-        files_at=files_at,
+        asset_origin=asset_origin,
     )
     handler.set_header("Content-Security-Policy", policy)
     text = _templates.load(page).generate(
@@ -121,22 +123,22 @@ async def _show(
         nodes=" ".join(services.cluster.peers.all_urls()),
         auth="open" if services.access.sign_ins is None else "accounts",
         identity=services.config.auth.identity,
-        returns="yes" if _returns(handler) else "no",
+        returns="yes" if _is_returning_visitor(handler) else "no",
         message_bytes=services.limiter.limits.message_bytes,
         file_bytes=services.limiter.limits.file_bytes,
         file_types=" ".join(sorted(services.config.files.types)),
         hosts=" ".join(hosts),
         look=json.dumps(look),
         sites=[site.name for site in services.config.auth.sites],
-        looks=looks_of(services.config),
+        looks=site_themes(services.config),
         sends_mail="yes" if services.config.mail.server else "no",
         visits="yes" if services.config.support.visits else "no",
         openings=json.dumps(_openings(services.config, site)),
     )
-    handler.finish(text.replace(b'"/pages/', f'"{files_at}/pages/'.encode()))
+    handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
 
 
-async def _files_at(handler: PageHandler | NotFound) -> str:
+async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
     """Return the origin that a page loads its files from, "" for its own.
 
     During an upgrade a load balancer may send requests for files to a node of another version:
@@ -149,10 +151,13 @@ async def _files_at(handler: PageHandler | NotFound) -> str:
     return own if await versions.differ_from(version()) else ""
 
 
-def _returns(handler: PageHandler | NotFound) -> bool:
+def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
     """Whether the browser has a cookie with a visitor's identity."""
     sign_ins = handler.services.access.sign_ins
-    return sign_ins is not None and sign_ins.gate.visitor_of(handler.request) is not None
+    return (
+        sign_ins is not None
+        and sign_ins.authenticator.read_visitor_cookie(handler.request) is not None
+    )
 
 
 def _openings(config: Config, site: str) -> list[tuple[int, int]]:
@@ -170,6 +175,6 @@ def _language(accepted: str) -> str:
     >>> _language("fr-CH, zh-CN;q=0.9, en;q=0.8")
     'zh'
     """
-    some = accepted.split(",", _MAX_LANGUAGES)[:_MAX_LANGUAGES]
-    tags = (re.split("[;-]", one)[0].strip().lower() for one in some)
+    entries = accepted.split(",", _MAX_LANGUAGES)[:_MAX_LANGUAGES]
+    tags = (re.split("[;-]", one)[0].strip().lower() for one in entries)
     return next((tag for tag in tags if tag in _LANGUAGES), _DEFAULT_LANGUAGE)

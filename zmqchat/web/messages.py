@@ -20,7 +20,7 @@ from zmqchat.web.operations import operation
 MAX_DELAY_MS = 366 * 24 * 3600 * 1000
 PAGE_ROWS = 50  # of which each may have 64 KiB
 
-_COUNTED = {  # by the name of their limit
+_LIMIT_LABELS = {  # by the name of their limit
     ErrorCode.MESSAGE_TOO_LARGE: "message_bytes",
     ErrorCode.TOO_MANY_SCHEDULED: "scheduled_messages",
 }
@@ -56,11 +56,11 @@ class ScheduledMessageAct(msgspec.Struct):
 class SenderHandler(ApiHandler):
     """Acts for a user like a session, with the same limits."""
 
-    def speaker(self, sender: str | None) -> Identity:
+    def sender_identity(self, sender: str | None) -> Identity:
         """Return the sender; open mode trusts the name, as on a WebSocket. Raise `Limited`."""
-        access, identity = self.services.access, self.known
+        access, identity = self.services.access, self.caller
         if sender is not None and access.sign_ins is None:
-            identity = access.gate.admit(checked_user(sender), None)
+            identity = access.authenticator.admit(checked_user(sender), None)
         size = len(self.request.body)
         self.services.limiter.events.check(identity.user, size, agent=identity.agent)
         return identity
@@ -78,42 +78,42 @@ class MessagesHandler(SenderHandler):
     )
     async def post(self) -> None:
         """[The protocol](protocol.md) describes scheduling, retries and limits."""
-        wanted = self.body(NewMessage)
-        identity = self.speaker(wanted.sender)
+        body = self.body(NewMessage)
+        identity = self.sender_identity(body.sender)
         try:
-            self.answer(await self._send(wanted, identity))
+            self.respond(await self._send(body, identity))
         except Refused as refused:
-            if refused.code in _COUNTED:
-                self.services.limiter.counts[_COUNTED[refused.code]] += 1
+            if refused.code in _LIMIT_LABELS:
+                self.services.limiter.counts[_LIMIT_LABELS[refused.code]] += 1
             raise
 
-    async def _send(self, wanted: NewMessage, identity: Identity) -> Receipt:
-        sender, receiver = wanted.sender, wanted.receiver
+    async def _send(self, body: NewMessage, identity: Identity) -> Receipt:
+        sender, receiver = body.sender, body.receiver
         if receiver is None:
             if identity.agent:
                 raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
             receiver = identity.desk
         sender = identity.user if sender is None else sender
-        send = Send(wanted.msg, sender, receiver, wanted.client_id, wanted.file)
+        send = Send(body.msg, sender, receiver, body.client_id, body.file)
         return await self.services.chat.scheduled.send(
             checked_send(send, self.services.limiter.limits.message_bytes),
             identity,
-            self._due_at(wanted),
-            is_held=wanted.hold_ms is not None,
+            self._due_at(body),
+            is_held=body.hold_ms is not None,
         )
 
-    def _due_at(self, wanted: NewMessage) -> int | None:
+    def _due_at(self, body: NewMessage) -> int | None:
         """Return when to deliver a message, or until when to hold it; None means now."""
-        times = (wanted.deliver_at, wanted.delay_ms, wanted.hold_ms)
+        times = (body.deliver_at, body.delay_ms, body.hold_ms)
         if times == (None, None, None):
             return None
         if times.count(None) < 2:
             raise Refused(ErrorCode.BAD_EVENT, "expected one of `deliverAt`, `delayMs`, `holdMs`")
         now_ms = self.services.clock.now_ms()
-        due_at = wanted.deliver_at or now_ms + (wanted.delay_ms or wanted.hold_ms or 0)
+        due_at = body.deliver_at or now_ms + (body.delay_ms or body.hold_ms or 0)
         if due_at > now_ms + MAX_DELAY_MS:
             raise Refused(ErrorCode.BAD_EVENT, "expected a time within a year")
-        return due_at if due_at > now_ms or wanted.hold_ms is not None else None
+        return due_at if due_at > now_ms or body.hold_ms is not None else None
 
 
 class ScheduledMessagesHandler(SenderHandler):
@@ -129,13 +129,13 @@ class ScheduledMessagesHandler(SenderHandler):
     )
     async def get(self) -> None:
         """The list is sorted by `clientId`, and starts `after` the given one."""
-        identity = self.speaker(self.get_query_argument("sender", None))
+        identity = self.sender_identity(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
         found = await self.services.store.read(
             scheduled.of_author, identity.user, after, PAGE_ROWS + 1
         )
         rows, has_more = first_page(found, PAGE_ROWS)
-        await self.answer_rows(rows, hasMore=has_more)
+        await self.respond_large(rows, hasMore=has_more)
 
 
 class ScheduledMessageActsHandler(SenderHandler):
@@ -150,10 +150,10 @@ class ScheduledMessageActsHandler(SenderHandler):
     )
     async def post(self, client_id: str) -> None:
         """`act` is `deliver` or `cancel`."""
-        wanted = self.body(ScheduledMessageAct)
-        identity, messages = self.speaker(wanted.sender), self.services.chat.scheduled
-        act = messages.release if wanted.act is SenderAct.DELIVER else messages.cancel
-        self.answer(await act(identity, check_name(client_id, "clientId")))
+        body = self.body(ScheduledMessageAct)
+        identity, messages = self.sender_identity(body.sender), self.services.chat.scheduled
+        act = messages.release if body.act is SenderAct.DELIVER else messages.cancel
+        self.respond(await act(identity, check_name(client_id, "clientId")))
 
 
 class NewAnnouncement(msgspec.Struct):
@@ -178,5 +178,5 @@ class AnnouncementsHandler(ApiHandler):
 
         They receive an [ANNOUNCEMENT](protocol.md#18-announcement) event.
         """
-        wanted, announcements = self.body(NewAnnouncement), self.services.chat.announcements
-        self.answer(await announcements.make(wanted.text, wanted.to, by=self.known.user))
+        body, announcements = self.body(NewAnnouncement), self.services.chat.announcements
+        self.respond(await announcements.make(body.text, body.to, by=self.caller.user))

@@ -48,8 +48,8 @@ class NodeCollector(Collector):
 
     def collect(self) -> Iterator[Metric]:
         yield _gauge("zmqchat_build_info", "The version", {__version__: 1}, "version")
-        meaning = "Longest event-loop delay within the last 15 s"
-        yield _gauge("zmqchat_event_loop_lag_seconds", meaning, self._vitals.loop_lag)
+        help_text = "Longest event-loop delay within the last 15 s"
+        yield _gauge("zmqchat_event_loop_lag_seconds", help_text, self._vitals.loop_lag)
         yield from self._health()
         yield from self._mesh()
         yield from self._messages()
@@ -60,11 +60,11 @@ class NodeCollector(Collector):
         vitals = self._vitals
         checks = {name: int(problem is None) for name, problem in vitals.last_checks.items()}
         yield _gauge("zmqchat_ready", "1 if the check of /readyz passes", checks, "check")
-        meaning = "Seconds by which the system clock is behind the database clock"
-        yield _gauge("zmqchat_clock_behind_seconds", meaning, vitals.clock_behind_s)
+        help_text = "Seconds by which the system clock is behind the database clock"
+        yield _gauge("zmqchat_clock_behind_seconds", help_text, vitals.clock_behind_s)
         name = "zmqchat_certificate_expiry_timestamp_seconds"
-        meaning = "Expiry time of the node's TLS certificate, missing without one"
-        yield GaugeMetricFamily(name, meaning, vitals.certificate_expires_at)
+        help_text = "Expiry time of the node's TLS certificate, missing without one"
+        yield GaugeMetricFamily(name, help_text, vitals.certificate_expires_at)
 
     def _mesh(self) -> Iterator[Metric]:
         bus = self._bus
@@ -76,8 +76,8 @@ class NodeCollector(Collector):
         yield _counter("zmqchat_mesh_dropped", "Frames dropped", dropped, "reason")
         yield _counter("zmqchat_mesh_broken_links", "Broken mesh links", broken)
         yield _counter("zmqchat_mesh_repaired_links", "Repaired mesh links", repaired)
-        meaning = "Rejected connections to the mesh port"
-        yield _counter("zmqchat_mesh_refused", meaning, refused, "reason")
+        help_text = "Rejected connections to the mesh port"
+        yield _counter("zmqchat_mesh_refused", help_text, refused, "reason")
         yield _gauge("zmqchat_mesh_peers", "Other nodes that are alive", self._chat.cluster.alive)
         up = {name: int(is_up) for name, is_up in self._vitals.forwarders.items()}
         yield _gauge("zmqchat_forwarder_up", "1 if the forwarder is connected", up, "forwarder")
@@ -98,13 +98,13 @@ class NodeCollector(Collector):
         yield _counter(
             "zmqchat_gap_reads", "Gaps in conversations read from the store", chat.feeds.gap_reads
         )
-        meaning = "Messages read from the store because no mesh frame delivered them"
-        yield _counter("zmqchat_recovered_messages", meaning, chat.feeds.found)
-        meaning = "Reads of the store for messages missed by the mesh"
-        yield _counter("zmqchat_rechecks", meaning, chat.recovery.rechecks)
-        meaning = "Resumed sessions; after an incomplete one the client loads the history"
+        help_text = "Messages read from the store because no mesh frame delivered them"
+        yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.found)
+        help_text = "Reads of the store for messages missed by the mesh"
+        yield _counter("zmqchat_rechecks", help_text, chat.recovery.rechecks)
+        help_text = "Resumed sessions; after an incomplete one the client loads the history"
         answers = {"complete": 0, "incomplete": 0} | chat.resumes.answers
-        yield _counter("zmqchat_resumes", meaning, answers, "result")
+        yield _counter("zmqchat_resumes", help_text, answers, "result")
 
     def _sessions(self) -> Iterator[Metric]:
         chat, limiter = self._chat, self._limiter
@@ -118,8 +118,8 @@ class NodeCollector(Collector):
             "zmqchat_websocket_closes", "Closed WebSockets by code", self._sockets.closes, "code"
         )
         yield _gauge("zmqchat_connections", "Open client connections", limiter.connections)
-        meaning = "Requests, events and connections rejected by a limit"
-        yield _counter("zmqchat_limited", meaning, limiter.counts, "limit")
+        help_text = "Requests, events and connections rejected by a limit"
+        yield _counter("zmqchat_limited", help_text, limiter.counts, "limit")
 
     def _events(self) -> Iterator[Metric]:
         """Yield the metrics of webhooks and e-mails; a receiver is "mail" or a webhook."""
@@ -132,10 +132,12 @@ class NodeCollector(Collector):
             failing[one.shown] = max(one.failing_s, failing.get(one.shown, 0.0))
         yield _counter("zmqchat_events_sent", "Webhook events and e-mails sent", sent, "receiver")
         yield _counter("zmqchat_events_failed", "Failed attempts to send", failed, "receiver")
-        meaning = "Webhook events and e-mails in the queue, reported by the node that sends them"
-        yield _gauge("zmqchat_events_waiting", meaning, waiting, "receiver")
-        meaning = "Seconds for which every attempt has failed, reported by the node that sends them"
-        yield _gauge("zmqchat_events_failing_seconds", meaning, failing, "receiver")
+        help_text = "Webhook events and e-mails in the queue, reported by the node that sends them"
+        yield _gauge("zmqchat_events_waiting", help_text, waiting, "receiver")
+        help_text = (
+            "Seconds for which every attempt has failed, reported by the node that sends them"
+        )
+        yield _gauge("zmqchat_events_failing_seconds", help_text, failing, "receiver")
 
 
 def make_registry(
@@ -160,14 +162,14 @@ def make_registry(
 def _metric(
     family: type[CounterMetricFamily | GaugeMetricFamily],
     name: str,
-    meaning: str,
+    help_text: str,
     value: float | Mapping[str, float],
     label: str = "",
 ) -> Metric:
     """Make a metric with one value, or one for each value of a label."""
     if isinstance(value, int | float):
-        return family(name, meaning, value)
-    metric = family(name, meaning, labels=[label])
+        return family(name, help_text, value)
+    metric = family(name, help_text, labels=[label])
     for labelled, count in value.items():
         metric.add_metric([labelled], count)
     return metric

@@ -15,10 +15,10 @@ import msgspec
 from zmqchat.config import Tls
 from zmqchat.errors import ConfigError
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.server.tls import trusted_at
+from zmqchat.web.server.tls import client_ssl
 
-ANSWER_S = 2.0
-AT_ONCE = 100
+TIMEOUT_S = 2.0
+MAX_CONCURRENT = 100
 
 
 class Answer(NamedTuple):
@@ -46,7 +46,7 @@ async def ask_all(
     authorization: str,
     body: object = None,
     *,
-    within_s: float = ANSWER_S,
+    within_s: float = TIMEOUT_S,
     tls: Tls,
 ) -> list[Answer]:
     """Send a request to all these nodes in parallel; with a ``body`` it is a POST.
@@ -58,10 +58,10 @@ async def ask_all(
     method = "GET" if body is None else "POST"
     data = None if body is None else msgspec.json.encode(body)
     try:
-        trusted = await trusted_at((node.url for node in nodes), tls)
+        ssl_context = await client_ssl((node.url for node in nodes), tls)
     except ConfigError as error:
         return [Answer(node, problem=f"request not sent: {error}") for node in nodes]
-    connector = aiohttp.TCPConnector(limit=AT_ONCE, ssl=trusted)
+    connector = aiohttp.TCPConnector(limit=MAX_CONCURRENT, ssl=ssl_context)
     async with aiohttp.ClientSession(
         connector=connector, headers={"Authorization": authorization}
     ) as session:
@@ -74,7 +74,7 @@ async def ask_all(
                         text = await response.read()
                         if response.ok and response.content_type == "text/plain":
                             return Answer(node, text.decode())
-                        return _answer(node, response.status, text)
+                        return _parse_response(node, response.status, text)
             except TimeoutError:
                 return Answer(node, problem=f"no answer within {within_s:g} s", silent=True)
             except aiohttp.ClientConnectorCertificateError as error:
@@ -85,7 +85,7 @@ async def ask_all(
         return await asyncio.gather(*map(ask, nodes))
 
 
-def _answer(node: NodeRecord, status: int, text: bytes) -> Answer:
+def _parse_response(node: NodeRecord, status: int, text: bytes) -> Answer:
     try:
         body = _decode(text)
     except (msgspec.DecodeError, UnicodeDecodeError):
@@ -115,11 +115,11 @@ def _reason(error: Exception) -> str:
 def _tls_reason(error: Exception) -> str:
     """Return OpenSSL's message; its error numbers are not those of the system."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        advice = "" if error.verify_code in _OTHER_MISTAKES else "; see tls.ca in nodes.yaml"
+        advice = "" if error.verify_code in _NON_CA_ERRORS else "; see tls.ca in nodes.yaml"
         return f"{error.verify_message.rstrip('.')}{advice}"
     reason = getattr(error, "reason", None)
     return str(reason).replace("_", " ").lower() if reason else str(error)
 
 
 # Codes of X509_verify_cert(3) for problems that another CA would not solve.
-_OTHER_MISTAKES = frozenset({9, 10, 62, 64})  # not valid yet, expired, for another host or address
+_NON_CA_ERRORS = frozenset({9, 10, 62, 64})  # not valid yet, expired, for another host or address

@@ -28,11 +28,11 @@ from zmqchat.web.outages import ClockJumps, LostForwarders
 from zmqchat.web.server.tls import Certificate
 
 TICK_S = 0.25
-LAG_WITHIN_S = 15  # longer than the scrape interval of Prometheus
-RATE_WITHIN_S = 5
-LATENCY_WITHIN_S = 60
-DATABASE_S = 1.0  # shorter than the timeout for a response of the node
-READY_S = 2.0
+LAG_WINDOW_S = 15  # longer than the scrape interval of Prometheus
+RATE_WINDOW_S = 5
+LATENCY_WINDOW_S = 60
+DATABASE_TIMEOUT_S = 1.0  # shorter than the timeout for a response of the node
+READY_TIMEOUT_S = 2.0
 REPORTED_AFTER_S = 60.0  # ignore a receiver that only restarts
 
 
@@ -101,9 +101,9 @@ class Vitals:
         self._forwarders = [one.name for one in config.forwarders]
         self._process = ProcessCollector(registry=None)
         self._lags: collections.deque[float] = collections.deque(
-            [0.0], maxlen=int(LAG_WITHIN_S / TICK_S)
+            [0.0], maxlen=int(LAG_WINDOW_S / TICK_S)
         )
-        self._samples = collections.deque([self._sample()], maxlen=LATENCY_WITHIN_S + 1)
+        self._samples = collections.deque([self._sample()], maxlen=LATENCY_WINDOW_S + 1)
 
     async def run(self) -> None:
         """Measure until cancelled."""
@@ -138,15 +138,15 @@ class Vitals:
     async def checks(self) -> dict[str, str | None]:
         """Run the readiness checks; return the problem found by each, or None."""
         node = self._chat.cluster.problem()
-        self.last_checks = {"node": node, **await self._database_problems(READY_S)}
+        self.last_checks = {"node": node, **await self._database_problems(READY_TIMEOUT_S)}
         return self.last_checks
 
     async def status(self) -> NodeStatus:
         chat, cluster, now = self._chat, self._chat.cluster, self._sample()
-        lately, minute = self._samples[-min(RATE_WITHIN_S, len(self._samples))], self._samples[0]
-        elapsed = max(now.at - lately.at, TICK_S)
+        recent, minute = self._samples[-min(RATE_WINDOW_S, len(self._samples))], self._samples[0]
+        elapsed = max(now.at - recent.at, TICK_S)
         problems, runs_twice = await asyncio.gather(
-            self._database_problems(DATABASE_S), self._runs_twice()
+            self._database_problems(DATABASE_TIMEOUT_S), self._duplicate_instance()
         )
         database = next(filter(None, problems.values()), None)
         failing: dict[str, float] = {
@@ -163,11 +163,11 @@ class Vitals:
             customers=len(chat.hub) - agents,
             agents=agents,
             memory_bytes=self._memory_bytes(),
-            cpu=round((now.cpu_s - lately.cpu_s) / elapsed, 3),
+            cpu=round((now.cpu_s - recent.cpu_s) / elapsed, 3),
             loop_lag=round(self.loop_lag, 4),
             commit_p95=_p95(counts.commit_seconds, minute.commits, now.commits),
             delivery_p95=_p95(chat.delivery.seconds, minute.deliveries, now.deliveries),
-            messages_per_second=round((now.messages - lately.messages) / elapsed, 1),
+            messages_per_second=round((now.messages - recent.messages) / elapsed, 1),
             writes_waiting=counts.queue_length,
             hears=cluster.peers.heard(),
             forwarders=self.forwarders,
@@ -184,18 +184,18 @@ class Vitals:
             certificate="" if self._certificate is None else self._certificate.problem(),
         )
 
-    async def _runs_twice(self) -> str:
+    async def _duplicate_instance(self) -> str:
         own = self._chat.cluster.peers.own
         try:
-            async with asyncio.timeout(DATABASE_S):
-                found = await self._store.read(nodes.last_replaced, own.name)
+            async with asyncio.timeout(DATABASE_TIMEOUT_S):
+                replaced = await self._store.read(nodes.last_replaced, own.name)
         except (TimeoutError, StoreUnavailable):  # reported as `database`
             return ""
-        if found is None or self._clock.now_ms() > found.at_ms + nodes.REPLACED_FOR_MS:
+        if replaced is None or self._clock.now_ms() > replaced.at_ms + nodes.REPLACED_FOR_MS:
             return ""
-        if (found.http, found.host) == (own.http, socket.gethostname()):
+        if (replaced.http, replaced.host) == (own.http, socket.gethostname()):
             return ""  # this instance was replaced by the other, and has restarted
-        return f"{found.http}, until {iso_time(found.at_ms)}"
+        return f"{replaced.http}, until {iso_time(replaced.at_ms)}"
 
     def _sample(self) -> _Sample:
         counts = self._store.counts
@@ -213,12 +213,12 @@ class Vitals:
                 return int(metric.samples[0].value)
         return None
 
-    async def _database_problems(self, within_s: float) -> dict[str, str | None]:
+    async def _database_problems(self, timeout_s: float) -> dict[str, str | None]:
         try:
-            async with asyncio.timeout(within_s):
+            async with asyncio.timeout(timeout_s):
                 return await self._store.problems()
         except TimeoutError:
-            return {"database": f"no answer within {within_s:g} s"}
+            return {"database": f"no answer within {timeout_s:g} s"}
 
 
 def _buckets(histogram: Histogram) -> list[tuple[float, float]]:
@@ -243,14 +243,14 @@ def quantile(share: float, edges: Sequence[float], counts: Sequence[float]) -> f
     >>> quantile(0.95, [0.1, 0.2, 1.0], [0, 0, 1])
     0.2
     """
-    wanted = share * counts[-1]
-    if not wanted:
+    rank = share * counts[-1]
+    if not rank:
         return None
     low, below = 0.0, 0.0
     for edge, count in zip(edges, counts, strict=True):
-        if count >= wanted:
+        if count >= rank:
             if edge == edges[-1]:
                 break
-            return round(low + (edge - low) * (wanted - below) / (count - below), 4)
+            return round(low + (edge - low) * (rank - below) / (count - below), 4)
         low, below = edge, count
     return low

@@ -83,20 +83,20 @@ class OpenSockets:
 
         await in_batches(self._open, ping)
 
-    async def drain(self, elsewhere: Callable[[], NodeRecord | None], rng: random.Random) -> None:
+    async def drain(self, pick_node: Callable[[], NodeRecord | None], rng: random.Random) -> None:
         """Ask v1 clients to move to other nodes, spread over time, and wait until they have left.
 
         Clients that do not leave in time, or do not support this, are left to `close_all`.
         """
         moving = [socket for socket in self._open.values() if socket.speaks_v1]
         window_s = min(max(len(moving) / DRAINED_PER_S, MIN_DRAIN_S), MAX_DRAIN_S)
-        told = 0
+        notified = 0
         for socket in moving:
-            if (node := elsewhere()) is not None:
-                told += 1
+            if (node := pick_node()) is not None:
+                notified += 1
                 after_ms = int(rng.uniform(0, window_s) * 1000)
                 socket.push(drain_frame(node.name, node.url, after_ms))
-        if told:
+        if notified:
             await self._wait_until_empty(window_s + CLOSING_S)
 
     async def _wait_until_empty(self, seconds: float) -> None:

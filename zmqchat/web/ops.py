@@ -17,7 +17,7 @@ from zmqchat.web.node_client import Answer, ask_all
 from zmqchat.web.node_status import NodeStatus
 from zmqchat.web.operations import operation
 
-PAGE_ANSWER_S = 1.5  # a page must show a dead node within 3 s
+NODE_TIMEOUT_S = 1.5  # a page must show a dead node within 3 s
 MAX_SESSIONS = 1000
 SESSIONS, DRAIN = "/api/node/sessions", "/api/node/drain"
 
@@ -52,7 +52,7 @@ class Kicked(msgspec.Struct, frozen=True):
     silent: list[str] = []  # nodes that did not answer, where sessions may still be open
 
 
-class Drain(msgspec.Struct, frozen=True):
+class DrainRequest(msgspec.Struct, frozen=True):
     """The node that must stop."""
 
     node: str
@@ -61,9 +61,9 @@ class Drain(msgspec.Struct, frozen=True):
 class OpsHandler(ApiHandler):
     """Identifies the operator, and forwards requests to other nodes."""
 
-    def by(self, told: str = "") -> str:
-        """Return the operator for the audit log; a node that forwards a request has ``told`` it."""
-        return (told or OPERATOR) if self.identity is None else self.identity.user
+    def actor(self, forwarded_by: str = "") -> str:
+        """Return the operator for the audit log; a forwarded request names the admin."""
+        return (forwarded_by or OPERATOR) if self.identity is None else self.identity.user
 
     @property
     def own_name(self) -> str:
@@ -73,9 +73,11 @@ class OpsHandler(ApiHandler):
         """Make a token that authenticates requests to nodes of this cluster."""
         return self.services.tokens.command(self.services.clock.now_ms())
 
-    async def ask(self, path: str, body: object = None, node: str | None = None) -> list[Answer]:
+    async def forward(
+        self, path: str, body: object = None, node: str | None = None
+    ) -> list[Answer]:
         """Send a request to all nodes, or to one."""
-        nodes = [one for one in self.live() if node in (None, one.name)]
+        nodes = [record for record in self.live_nodes() if node in (None, record.name)]
         if not nodes:
             raise Refused(ErrorCode.NOT_FOUND, f"node {node!r} is not running")
         return await ask_all(
@@ -83,28 +85,28 @@ class OpsHandler(ApiHandler):
             path,
             self.token(),
             body,
-            within_s=PAGE_ANSWER_S,
+            within_s=NODE_TIMEOUT_S,
             tls=self.services.config.tls,
         )
 
-    def live(self) -> list[NodeRecord]:
+    def live_nodes(self) -> list[NodeRecord]:
         return self.services.cluster.peers.live_records()
 
 
 class NodeStatusHandler(OpsHandler):
     """Node status."""
 
-    is_watched = True
+    is_monitoring = True
 
     @operation("/api/node", Right.OPERATOR, "Get the status of this node", response=NodeStatus)
     async def get(self) -> None:
-        self.answer(await self.services.vitals.status())
+        self.respond(await self.services.vitals.status())
 
 
 class ClusterStatusHandler(OpsHandler):
     """Collects the status from every node."""
 
-    is_watched = True
+    is_monitoring = True
 
     @operation(
         "/api/cluster",
@@ -114,8 +116,10 @@ class ClusterStatusHandler(OpsHandler):
     )
     async def get(self) -> None:
         config = self.services.config
-        self.answer(
-            await cluster_status.look(config, self.live(), self.token(), within_s=PAGE_ANSWER_S)
+        self.respond(
+            await cluster_status.look(
+                config, self.live_nodes(), self.token(), within_s=NODE_TIMEOUT_S
+            )
         )
 
 
@@ -131,18 +135,18 @@ class NodeSessionsHandler(OpsHandler):
     )
     async def get(self) -> None:
         user, hub = self.get_query_argument("user", ""), self.services.chat.hub
-        found = hub.of_user(user) if user else hub.sessions
+        sessions = hub.of_user(user) if user else hub.sessions
         rows = [
             OpenSession(
-                one.user,
-                one.identity.role,
+                session.user,
+                session.identity.role,
                 self.own_name,
-                iso_time(one.since_ms),
-                one.waiting_bytes,
+                iso_time(session.since_ms),
+                session.waiting_bytes,
             )
-            for one in found
+            for session in sessions
         ]
-        await self.answer_rows(rows)
+        await self.respond_large(rows)
 
     @operation(
         SESSIONS,
@@ -152,9 +156,9 @@ class NodeSessionsHandler(OpsHandler):
         response=Kicked,
     )
     async def post(self) -> None:
-        wanted = self.body(Kick)
-        count = self.services.chat.revocation.kick(checked_user(wanted.user), self.by(wanted.by))
-        self.answer(Kicked(count))
+        body = self.body(Kick)
+        count = self.services.chat.revocation.kick(checked_user(body.user), self.actor(body.by))
+        self.respond(Kicked(count))
 
 
 class ClusterSessionsHandler(OpsHandler):
@@ -169,10 +173,16 @@ class ClusterSessionsHandler(OpsHandler):
     )
     async def get(self) -> None:
         """Return at most 1,000 sessions, those with the most unsent data first."""
-        answers = await self.ask(SESSIONS)
-        found = [row for answer in answers for row in _rows(answer)]
-        found.sort(key=lambda one: (-one.waiting_bytes, one.role is Role.CUSTOMER, one.since))
-        await self.answer_rows(found[:MAX_SESSIONS], sessions=len(found))
+        answers = await self.forward(SESSIONS)
+        sessions = [row for answer in answers for row in _rows(answer)]
+        sessions.sort(
+            key=lambda session: (
+                -session.waiting_bytes,
+                session.role is Role.CUSTOMER,
+                session.since,
+            )
+        )
+        await self.respond_large(sessions[:MAX_SESSIONS], sessions=len(sessions))
 
     @operation(
         "/api/cluster/sessions",
@@ -183,7 +193,7 @@ class ClusterSessionsHandler(OpsHandler):
     )
     async def post(self) -> None:
         user = checked_user(self.body(Kick).user)
-        self.answer(kicked(await self.ask(SESSIONS, Kick(user, self.by()))))
+        self.respond(kicked(await self.forward(SESSIONS, Kick(user, self.actor()))))
 
 
 class NodeDrainHandler(OpsHandler):
@@ -197,9 +207,9 @@ class NodeDrainHandler(OpsHandler):
         response=str,
     )
     async def post(self) -> None:
-        by = self.by(self.body(Stop).by)
+        by = self.actor(self.body(Stop).by)
         self.services.access.audit_trail.note("node_stopped", by, self.request)
-        self.answer(self.own_name)
+        self.respond(self.own_name)
         self.services.stopping.set()
 
 
@@ -210,14 +220,14 @@ class ClusterDrainHandler(OpsHandler):
         "/api/cluster/drain",
         Right.COMMAND,
         "Move a node's clients to other nodes, then stop it",
-        request=Drain,
+        request=DrainRequest,
         response=str,
     )
     async def post(self) -> None:
-        (answer,) = await self.ask(DRAIN, Stop(self.by()), node=self.body(Drain).node)
+        (answer,) = await self.forward(DRAIN, Stop(self.actor()), node=self.body(DrainRequest).node)
         if answer.problem:
             raise Refused(ErrorCode.UNAVAILABLE, f"{answer.node.name}: {answer.problem}")
-        self.answer(answer.node.name)
+        self.respond(answer.node.name)
 
 
 def _rows(answer: Answer) -> list[OpenSession]:
@@ -227,5 +237,7 @@ def _rows(answer: Answer) -> list[OpenSession]:
 
 def kicked(answers: list[Answer]) -> Kicked:
     """Add up the closed sessions of all nodes."""
-    good = [msgspec.convert(one.data, Kicked).sessions for one in answers if not one.problem]
-    return Kicked(sum(good), [one.node.name for one in answers if one.problem])
+    counts = [
+        msgspec.convert(answer.data, Kicked).sessions for answer in answers if not answer.problem
+    ]
+    return Kicked(sum(counts), [answer.node.name for answer in answers if answer.problem])

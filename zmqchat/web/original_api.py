@@ -19,7 +19,7 @@ USERS_MAX = 10_000
 class WebSocketAddressHandler(ApiHandler):
     """Directs a client to a lightly loaded node."""
 
-    is_entrance = True
+    defers_account_check = True
 
     @operation(
         "/chatMsg/getWebSocketAddress/{user}",
@@ -32,9 +32,9 @@ class WebSocketAddressHandler(ApiHandler):
         name = checked_user(user)
         services = self.services
         node = services.cluster.less_loaded()
-        query = services.access.gate.query_for(self.known, name, node)
+        query = services.access.authenticator.websocket_query(self.caller, name, node)
         address = node.url.replace("http", "ws", 1).rstrip("/")
-        self.answer(f"{address}/websocket/mq/chat/{quote(name, safe='')}{query}")
+        self.respond(f"{address}/websocket/mq/chat/{quote(name, safe='')}{query}")
 
 
 class HistoryHandler(ApiHandler):
@@ -56,7 +56,7 @@ class HistoryHandler(ApiHandler):
         if before is not None and after is not None:
             raise Refused(ErrorCode.BAD_ARGUMENT, "before and after are mutually exclusive")
         conversation = checked_user(user)
-        check_may_read(conversation, self.known)
+        check_may_read(conversation, self.caller)
         page = await self.services.store.read(
             conversations.page,
             conversation,
@@ -64,10 +64,10 @@ class HistoryHandler(ApiHandler):
             after=after,
             limit=self.limit(HISTORY_DEFAULT, HISTORY_MAX),
         )
-        # Tells a page that missed the erasure of the conversation.
+        # The client may have missed the ERASED event.
         if not page.messages and await self.services.store.is_erased(conversation):
             raise Refused(ErrorCode.ERASED)
-        await self.answer_rows(page.messages, hasMore=page.has_more)
+        await self.respond_large(page.messages, hasMore=page.has_more)
 
 
 class UserListHandler(ApiHandler):
@@ -81,4 +81,4 @@ class UserListHandler(ApiHandler):
     )
     async def get(self) -> None:
         """Return at most 10,000 names, newest first."""
-        await self.answer_rows(await self.services.store.read(conversations.customers, USERS_MAX))
+        await self.respond_large(await self.services.store.read(conversations.customers, USERS_MAX))

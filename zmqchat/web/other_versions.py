@@ -21,19 +21,18 @@ from zmqchat.cluster.members import Health
 from zmqchat.config import Tls
 from zmqchat.errors import ConfigError
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.server.tls import trusted_at
+from zmqchat.web.server.tls import client_ssl
 
-VERSION_S = 1.0  # short, since a page waits for it
-FILE_S = 5.0
-FROM_NODE = (
-    "X-Zmqchat-Node"  # header of these requests: a node answers them with its own files only
-)
+VERSION_TIMEOUT_S = 1.0  # short, since a page waits for it
+FILE_TIMEOUT_S = 5.0
+# Marks requests between nodes, which are served from local files only.
+FROM_NODE = "X-Zmqchat-Node"
 RETRY_AFTER_S = 60.0
-MAX_FILES = 500  # a version has some hundred
+MAX_FILES = 500  # a version has about a hundred
 
 log = logging.getLogger(__name__)
 
-_ICON = re.compile(r"/pages/(v[0-9a-f]{12})/icon\.svg")  # where /favicon.ico leads to
+_ICON = re.compile(r"/pages/(v[0-9a-f]{12})/icon\.svg")  # redirect target of /favicon.ico
 
 _Incarnation = tuple[int, int]  # a node's number, and its incarnation
 
@@ -45,7 +44,7 @@ class PageFile(NamedTuple):
     body: bytes
 
 
-class _Answer(NamedTuple):
+class _PeerResponse(NamedTuple):
     headers: Mapping[str, str]
     body: bytes
 
@@ -57,27 +56,30 @@ class OtherVersions:
         self._peers = cluster.peers
         self._tls = tls
         self._versions: dict[_Incarnation, str] = {}
-        self._silent: dict[_Incarnation, float] = {}  # did not answer; when to ask again
+        self._retry_at: dict[_Incarnation, float] = {}  # did not answer; when to ask again
         self._files: dict[str, PageFile] = {}
-        self._asking = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     async def differ_from(self, own: str) -> bool:
         """Whether any live peer has another version of the pages."""
-        return any(version != own for version, _ in await self._found())
+        return any(version != own for version, _ in await self._peer_versions())
 
     async def file(self, version: str, path: str) -> PageFile | None:
         """Get a file by its full path from a peer with this version; None if there is none."""
         if path in self._files:
             return self._files[path]
-        for found, node in await self._found():
-            if found == version and (file := await _fetch(node, path, self._tls)) is not None:
+        for peer_version, node in await self._peer_versions():
+            if (
+                peer_version == version
+                and (file := await _fetch(node, path, self._tls)) is not None
+            ):
                 if len(self._files) >= MAX_FILES:
                     self._files.clear()
                 self._files[path] = file
                 return file
         return None
 
-    async def _found(self) -> list[tuple[str, NodeRecord]]:
+    async def _peer_versions(self) -> list[tuple[str, NodeRecord]]:
         """Return the live peers with their versions; request those that are unknown."""
         heard = self._peers.heard()
         live = {
@@ -85,37 +87,39 @@ class OtherVersions:
             for record in self._peers.live_records()
             if heard.get(record.name) == Health.ALIVE.value
         }
-        async with self._asking:
+        async with self._lock:
             now = time.monotonic()
             new = [
-                one for one in live if one not in self._versions and now >= self._silent.get(one, 0)
+                incarnation
+                for incarnation in live
+                if incarnation not in self._versions and now >= self._retry_at.get(incarnation, 0)
             ]
-            versions = await asyncio.gather(*(_version_of(live[life], self._tls) for life in new))
-            for life, version in zip(new, versions, strict=True):
+            versions = await asyncio.gather(*(_fetch_version(live[key], self._tls) for key in new))
+            for key, version in zip(new, versions, strict=True):
                 if version is None:
-                    self._silent[life] = now + RETRY_AFTER_S
+                    self._retry_at[key] = now + RETRY_AFTER_S
                 else:
-                    self._versions[life] = version
-        return [(self._versions[life], live[life]) for life in live if life in self._versions]
+                    self._versions[key] = version
+        return [(self._versions[key], live[key]) for key in live if key in self._versions]
 
 
-async def _version_of(node: NodeRecord, tls: Tls) -> str | None:
-    answer = await _get(node, "/favicon.ico", VERSION_S, tls)
-    found = _ICON.fullmatch("" if answer is None else answer.headers.get("Location", ""))
-    return None if found is None else found[1]
+async def _fetch_version(node: NodeRecord, tls: Tls) -> str | None:
+    response = await _get(node, "/favicon.ico", VERSION_TIMEOUT_S, tls)
+    match = _ICON.fullmatch("" if response is None else response.headers.get("Location", ""))
+    return None if match is None else match[1]
 
 
 async def _fetch(node: NodeRecord, path: str, tls: Tls) -> PageFile | None:
-    answer = await _get(node, path, FILE_S, tls)
-    # A node marks only files of its own version as immutable.
-    if answer is None or "immutable" not in answer.headers.get("Cache-Control", ""):
+    response = await _get(node, path, FILE_TIMEOUT_S, tls)
+    # A node marks only the files of the version it runs as immutable.
+    if response is None or "immutable" not in response.headers.get("Cache-Control", ""):
         return None
-    return PageFile(answer.headers["Content-Type"], answer.body)
+    return PageFile(response.headers["Content-Type"], response.body)
 
 
-async def _get(node: NodeRecord, path: str, within_s: float, tls: Tls) -> _Answer | None:
+async def _get(node: NodeRecord, path: str, timeout_s: float, tls: Tls) -> _PeerResponse | None:
     """GET a path of a node; None if it does not answer."""
-    timeout = aiohttp.ClientTimeout(total=within_s)
+    timeout = aiohttp.ClientTimeout(total=timeout_s)
     url = node.url.rstrip("/") + path
     try:
         async with (
@@ -124,10 +128,10 @@ async def _get(node: NodeRecord, path: str, within_s: float, tls: Tls) -> _Answe
                 url,
                 allow_redirects=False,
                 headers={FROM_NODE: "1"},
-                ssl=await trusted_at([url], tls),
-            ) as answer,
+                ssl=await client_ssl([url], tls),
+            ) as response,
         ):
-            return _Answer(answer.headers, await answer.read())
+            return _PeerResponse(response.headers, await response.read())
     except (aiohttp.ClientError, TimeoutError, OSError, ConfigError) as error:
         log.info("cannot get page files from %s: %r", node.name, error)
         return None

@@ -14,7 +14,7 @@ from zmqchat.protocol.tokens import Tokens
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
-from zmqchat.web.auth.access import Access
+from zmqchat.web.auth.access import AccessControl
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.node_status import Vitals
 
@@ -28,7 +28,7 @@ class Services(NamedTuple):
     clock: StoreClock
     cluster: Cluster
     chat: Chat
-    access: Access
+    access: AccessControl
     limiter: Limiter
     registry: CollectorRegistry
     tasks: Tasks

@@ -60,15 +60,15 @@ class StaffHandler(ApiHandler):
     async def colleague(self, user: str) -> Account:
         account = await self.services.store.read(accounts.get, checked_user(user))
         if not account.role.is_agent:
-            raise Refused(ErrorCode.NOT_FOUND, f"{user!r} does not work at the desk")
+            raise Refused(ErrorCode.NOT_FOUND, f"{user!r} is not a team member")
         return account
 
-    async def answer_link(self, user: str) -> None:
+    async def respond_with_link(self, user: str) -> None:
         store = self.services.store
         expires_at = await store.time_ms() + accounts.INVITATION_MINUTES * MINUTE_MS
-        link = await store.write(accounts.invite, user, by=self.known.user)
+        link = await store.write(accounts.invite, user, by=self.caller.user)
         self.services.chat.account_changed()
-        self.answer(SignInLink(user, link, expires_at))
+        self.respond(SignInLink(user, link, expires_at))
 
     def as_row(self, account: Account) -> StaffAccount:
         return StaffAccount(
@@ -89,8 +89,8 @@ class AccountsHandler(StaffHandler):
     )
     async def get(self) -> None:
         """`presence` is `here`, `away` or `gone`."""
-        found = await self.services.store.read(accounts.agents, disabled=True)
-        await self.answer_rows([self.as_row(account) for account in found])
+        team = await self.services.store.read(accounts.agents, disabled=True)
+        await self.respond_large([self.as_row(account) for account in team])
 
     @operation(
         "/api/team/accounts",
@@ -101,18 +101,18 @@ class AccountsHandler(StaffHandler):
     )
     async def post(self) -> None:
         """Give the colleague the address `/sign-in#link=` followed by the returned `link`."""
-        wanted = self.body(Invitation)
-        name = read_name(wanted.user, "user name")
-        display_name = read_name(wanted.display_name.strip() or name, "displayName")
+        body = self.body(Invitation)
+        name = read_name(body.user, "user name")
+        display_name = read_name(body.display_name.strip() or name, "displayName")
         await self.services.store.write(
             accounts.add_user,
             name,
-            role=_of_staff(wanted.role),
+            role=_check_staff_role(body.role),
             display_name=display_name,
             password=None,
-            by=self.known.user,
+            by=self.caller.user,
         )
-        await self.answer_link(name)
+        await self.respond_with_link(name)
 
 
 class AccountChangesHandler(StaffHandler):
@@ -127,21 +127,23 @@ class AccountChangesHandler(StaffHandler):
     )
     async def post(self, user: str) -> None:
         """Send only the fields to change."""
-        wanted, by, store = self.body(AccountChange), self.known.user, self.services.store
+        body, by, store = self.body(AccountChange), self.caller.user, self.services.store
         account = await self.colleague(user)
         name = account.name
-        if wanted.role is not None:
+        if body.role is not None:
             if name == self.services.config.support.account:
                 raise Refused(ErrorCode.FORBIDDEN, "the desk's own account must remain an admin")
-            account = await store.write(accounts.set_role, name, _of_staff(wanted.role), by=by)
-        if wanted.display_name is not None:
-            shown = read_name(wanted.display_name, "displayName")
-            account = await store.write(accounts.rename_user, name, shown, by=by)
-        if wanted.disabled is not None:
-            change = accounts.disable_user if wanted.disabled else accounts.enable_user
+            account = await store.write(
+                accounts.set_role, name, _check_staff_role(body.role), by=by
+            )
+        if body.display_name is not None:
+            display_name = read_name(body.display_name, "displayName")
+            account = await store.write(accounts.rename_user, name, display_name, by=by)
+        if body.disabled is not None:
+            change = accounts.disable_user if body.disabled else accounts.enable_user
             account = await store.write(change, name, by=by)
             self.services.chat.account_changed()
-        self.answer(self.as_row(account))
+        self.respond(self.as_row(account))
 
 
 class AccountLinkHandler(StaffHandler):
@@ -155,10 +157,10 @@ class AccountLinkHandler(StaffHandler):
     )
     async def post(self, user: str) -> None:
         """The old password stops working, and the account's sessions are closed."""
-        await self.answer_link((await self.colleague(user)).name)
+        await self.respond_with_link((await self.colleague(user)).name)
 
 
-def _of_staff(role: Role) -> Role:
+def _check_staff_role(role: Role) -> Role:
     if role not in (Role.AGENT, Role.ADMIN):
         raise Refused(ErrorCode.BAD_ARGUMENT, f"role: expected agent or admin, got {role}")
     return role

@@ -24,11 +24,11 @@ import zmqchat.web.bundle
 from zmqchat.errors import Limited
 from zmqchat.web.auth.origins import Origins
 from zmqchat.web.bundle import FOLDER, KINDS, minified, page_script, widget_script
-from zmqchat.web.handler import ReadHandler, protect, protect_file
+from zmqchat.web.handler import ReadHandler, set_asset_headers, set_security_headers
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.other_versions import FROM_NODE, OtherVersions
 
-FOR_EVER = "max-age=31536000, immutable"
+IMMUTABLE = "max-age=31536000, immutable"
 
 # The script for a page whose version is no longer on any node.
 _RELOAD = """\
@@ -65,14 +65,14 @@ class IconHandler(LimitedHandler):
 
 class _FileHandler(LimitedHandler):
     def set_default_headers(self) -> None:
-        protect_file(self)
+        set_asset_headers(self)
 
     def write_error(self, status_code: int, **kwargs: Any) -> None:
-        protect(self)  # an error page is a document
+        set_security_headers(self)  # an error page is a document
         super().write_error(status_code, **kwargs)
 
 
-class _PartHandler(_FileHandler):
+class _AssetHandler(_FileHandler):
     """Serves page files, also to pages of the other allowed origins."""
 
     def set_default_headers(self) -> None:
@@ -95,19 +95,19 @@ class OtherVersion(PathMatches):
         return None if is_own else super().match(request)
 
 
-class OtherVersionHandler(_PartHandler):
+class OtherVersionHandler(_AssetHandler):
     """Serves a file of another version, fetched from a node that has it."""
 
     def initialize(self, versions: OtherVersions) -> None:
         self._versions = versions
 
-    async def get(self, wanted: str, name: str) -> None:
+    async def get(self, requested_version: str, name: str) -> None:
         file = None
         if FROM_NODE not in self.request.headers:  # or nodes could forward it in a loop
-            file = await self._versions.file(wanted, self.request.path)
+            file = await self._versions.file(requested_version, self.request.path)
         if file is not None:
             self.set_header("Content-Type", file.content_type)
-            self.set_header("Cache-Control", FOR_EVER)
+            self.set_header("Cache-Control", IMMUTABLE)
             self.finish(file.body)
         elif name.startswith("page-"):
             self.set_header("Content-Type", SCRIPT)
@@ -118,7 +118,7 @@ class OtherVersionHandler(_PartHandler):
             self.redirect(f"/pages/{name}")
 
 
-class PageFileHandler(_PartHandler, StaticFileHandler):
+class PageFileHandler(_AssetHandler, StaticFileHandler):
     """Serves a script, style or picture of the pages."""
 
     def set_extra_headers(self, path: str) -> None:  # noqa: ARG002 - Tornado's signature
@@ -127,7 +127,7 @@ class PageFileHandler(_PartHandler, StaticFileHandler):
             self.clear_header(name)
 
     def compute_etag(self) -> str | None:
-        return None if _caching(self.request.path) is FOR_EVER else super().compute_etag()
+        return None if _caching(self.request.path) is IMMUTABLE else super().compute_etag()
 
     def flush(self, include_footers: bool = False) -> Future[None]:
         """Send the file in one part, for better compression and a Content-Length."""
@@ -151,7 +151,7 @@ class PageFileHandler(_PartHandler, StaticFileHandler):
         return hashlib.sha256(minified(Path(abspath))).hexdigest()[:16]
 
 
-class PageScriptHandler(_PartHandler):
+class PageScriptHandler(_AssetHandler):
     """Serves all modules of a page as one script, named after its entry module."""
 
     async def get(self, entry: str) -> None:
@@ -178,11 +178,11 @@ class WidgetHandler(_FileHandler):
 
 
 def _caching(path: str) -> str:
-    """Return the Cache-Control of a path: only URLs with this node's version are cached for ever.
+    """Return the Cache-Control of a path: only URLs with this node's version are immutable.
 
     Behind a load balancer other URLs may get files of a node that is not upgraded yet.
     """
-    return FOR_EVER if path.startswith(f"/pages/{version()}/") else "no-cache"
+    return IMMUTABLE if path.startswith(f"/pages/{version()}/") else "no-cache"
 
 
 def version() -> str:

@@ -18,7 +18,7 @@ from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
 
 MAX_DAYS = 3660
-SPAN_DAYS = 7  # by default, today among them
+DEFAULT_DAYS = 7  # including today
 _COLUMNS = ("by", "name", "conversations", "answers", "good", "bad", "median_s", "most_s")
 # Texts that a spreadsheet would interpret:
 _FORMULA = ("=", "+", "-", "@")
@@ -57,13 +57,15 @@ class NumbersHandler(ApiHandler):
             raise Refused(
                 ErrorCode.BAD_ARGUMENT, f"zone: expected a name like Asia/Shanghai: {zone[:40]!r}"
             )
-        wanted = self.get_query_argument("format", "json")
-        if wanted not in ("json", "csv"):
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"format: expected json or csv: {wanted[:20]!r}")
+        output_format = self.get_query_argument("format", "json")
+        if output_format not in ("json", "csv"):
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, f"format: expected json or csv: {output_format[:20]!r}"
+            )
         time_zone, now_ms = zoneinfo.ZoneInfo(zone), self.services.clock.now_ms()
         today = datetime.datetime.fromtimestamp(now_ms / 1000, time_zone).date()
         last = self._date("to", today)
-        first = self._date("from", max(last, FIRST) - datetime.timedelta(SPAN_DAYS - 1))
+        first = self._date("from", max(last, MIN_DATE) - datetime.timedelta(DEFAULT_DAYS - 1))
         if not 0 <= (last - first).days < MAX_DAYS:
             text = f"from {first} to {last}: expected 1 to {MAX_DAYS} days"
             raise Refused(ErrorCode.BAD_ARGUMENT, text)
@@ -72,55 +74,58 @@ class NumbersHandler(ApiHandler):
             text = f"separator: expected a comma or a semicolon: {separator[:20]!r}"
             raise Refused(ErrorCode.BAD_ARGUMENT, text)
         days = statistics.days_between(first, last, time_zone)
-        found = await self.services.store.read(statistics.read, days, now_ms)
-        if wanted == "json":
-            await self.answer_rows(found)
+        report = await self.services.store.read(statistics.read, days, now_ms)
+        if output_format == "json":
+            await self.respond_large(report)
             return
         self.set_header("Content-Type", "text/csv; charset=utf-8")
         name = f"numbers-{first}-{last}.csv"
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
-        self.finish(_table(found, separator))
+        self.finish(_to_csv(report, separator))
 
     def _date(self, name: str, default: datetime.date) -> datetime.date:
         text = self.get_query_argument(name, "")
         if text == "":
             return default
-        if not is_date(text) or not FIRST <= (date := datetime.date.fromisoformat(text)) <= LAST:
-            shown = text[:20]
+        if (
+            not is_date(text)
+            or not MIN_DATE <= (date := datetime.date.fromisoformat(text)) <= MAX_DATE
+        ):
+            excerpt = text[:20]
             raise Refused(
-                ErrorCode.BAD_ARGUMENT, f"{name}: expected a date like {default}: {shown!r}"
+                ErrorCode.BAD_ARGUMENT, f"{name}: expected a date like {default}: {excerpt!r}"
             )
         return date
 
 
 # Dates outside this range cannot be converted to timestamps of the database.
-FIRST, LAST = datetime.date(1971, 1, 1), datetime.date(9000, 1, 1)
+MIN_DATE, MAX_DATE = datetime.date(1971, 1, 1), datetime.date(9000, 1, 1)
 
 
-def _table(found: statistics.Numbers, separator: str) -> bytes:
+def _to_csv(report: statistics.Numbers, separator: str) -> bytes:
     """Return the CSV file; spreadsheets that expect semicolons also expect decimal commas."""
     text = io.StringIO()
     decimal = "," if separator == ";" else "."
     rows = [
         [str(cell).replace(".", decimal) if isinstance(cell, float) else cell for cell in row]
-        for row in _rows(found)
+        for row in _rows(report)
     ]
     csv.writer(text, delimiter=separator).writerows([_COLUMNS, *rows])
     return text.getvalue().encode("utf-8-sig")  # the BOM makes spreadsheets read it as UTF-8
 
 
-def _rows(found: statistics.Numbers) -> Iterator[tuple[object, ...]]:
+def _rows(report: statistics.Numbers) -> Iterator[tuple[object, ...]]:
     tables = {
-        "total": [found.total],
-        "agent": found.agents,
-        "site": found.sites,
-        "day": found.days,
+        "total": [report.total],
+        "agent": report.agents,
+        "site": report.sites,
+        "day": report.days,
     }
     for by, figures in tables.items():
-        waited = (found.median_ms, found.most_ms) if by == "total" else (None, None)
+        waited = (report.median_ms, report.most_ms) if by == "total" else (None, None)
         seconds = ["" if ms is None else round(ms / 1000, 1) for ms in waited]
-        for one in figures:
-            name = found.display_names.get(one.name, one.name) if by == "agent" else one.name
+        for row in figures:
+            name = report.display_names.get(row.name, row.name) if by == "agent" else row.name
             is_safe = by == "day" or not (name.startswith(_FORMULA) or _NUMBER.fullmatch(name))
             name = name if is_safe else f"'{name}"
-            yield by, name, one.conversations, one.answers, one.good, one.bad, *seconds
+            yield by, name, row.conversations, row.answers, row.good, row.bad, *seconds

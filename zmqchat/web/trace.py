@@ -16,7 +16,7 @@ from zmqchat.web.handler import MAX_DIGITS, ApiHandler, checked_user
 from zmqchat.web.operations import operation
 
 
-class GivenTo(msgspec.Struct, rename="camel"):
+class TracedSession(msgspec.Struct, rename="camel"):
     """A session that received a message."""
 
     session: str
@@ -30,7 +30,7 @@ class TracedStep(msgspec.Struct, rename="camel"):
     at_ms: int  # by the database's clock
     step: Step
     by: str | None  # the node that sent the mesh frame
-    sessions: list[GivenTo]
+    sessions: list[TracedSession]
 
 
 class Traced(msgspec.Struct, rename="camel"):
@@ -58,29 +58,29 @@ class TraceHandler(ApiHandler):
         services = self.services
         trace = services.chat.trace
         # By the database clock, so that steps of several nodes can be sorted.
-        began_ms = services.clock.now_ms() - asyncio.get_running_loop().time() * 1000
-        open_now = {one.number: one for one in services.chat.hub.receivers(conversation)}
-        self.answer(
+        offset_ms = services.clock.now_ms() - asyncio.get_running_loop().time() * 1000
+        open_sessions = {one.number: one for one in services.chat.hub.receivers(conversation)}
+        self.respond(
             Traced(
                 services.cluster.peers.own.name,
                 [
-                    self._told(one, began_ms, open_now)
+                    self._describe_step(one, offset_ms, open_sessions)
                     for one in trace.steps_of(conversation, int(digits))
                 ],
-                None if trace.since is None else round(began_ms + trace.since * 1000),
-                follows=bool(open_now),
+                None if trace.since is None else round(offset_ms + trace.since * 1000),
+                follows=bool(open_sessions),
             )
         )
 
-    def _told(
-        self, noted: StepRecord, began_ms: float, open_now: Mapping[int, Session]
+    def _describe_step(
+        self, record: StepRecord, offset_ms: float, open_sessions: Mapping[int, Session]
     ) -> TracedStep:
         peers = self.services.cluster.peers
-        given = []
-        for number in noted.sessions:
-            session = open_now.get(number)
+        recipients = []
+        for number in record.sessions:
+            session = open_sessions.get(number)
             user = None if session is None else session.user
             waits = session is not None and len(session.outbox) > 0
-            given.append(GivenTo(peers.own.session_name(number), user, waits))
-        by = peers.name_of(noted.node) if noted.node else None
-        return TracedStep(round(began_ms + noted.at_s * 1000), noted.step, by, given)
+            recipients.append(TracedSession(peers.own.session_name(number), user, waits))
+        by = peers.name_of(record.node) if record.node else None
+        return TracedStep(round(offset_ms + record.at_s * 1000), record.step, by, recipients)

@@ -1,7 +1,4 @@
-"""Every address and every event, asked for by everybody: who gets what, as a table.
-
-A route or a key that is not in the tables fails the test that walks through all there are.
-"""
+"""Access control: every REST operation and event for every role, then tickets and sign-in."""
 
 from __future__ import annotations
 
@@ -56,7 +53,7 @@ SITE_SECRET = "s" * 32
 
 @dataclasses.dataclass(frozen=True)
 class World:
-    """A node with somebody of every kind."""
+    """A node with a user of every role."""
 
     url: str
     everybody: dict[str, Person]
@@ -65,7 +62,7 @@ class World:
     database: str
 
     def __getitem__(self, who: str) -> Person:
-        """Find somebody."""
+        """Return a user by name."""
         return self.everybody[who]
 
 
@@ -108,7 +105,7 @@ def add_people(database: str) -> None:
 
 
 def signed(tokens: Tokens, purpose: Purpose = Purpose.IDENTITY, **claims: Any) -> str:
-    """Sign an identity that is right but for what is given."""
+    """Sign a valid identity token, with these claims overridden."""
     whole: dict[str, Any] = {"sub": "v-0123456789abcdef", "role": "customer", "name": "x", "iat": 0}
     whole |= {"exp": 4_000_000_000} | claims
     return tokens.make(purpose, Identified(**whole))
@@ -116,7 +113,7 @@ def signed(tokens: Tokens, purpose: Purpose = Purpose.IDENTITY, **claims: Any) -
 
 # -- addresses ----------------------------------------------------------------------------------
 
-# The status that everybody gets, in this order.
+# Each tuple has the expected status for these callers, in this order.
 WHO = ("nobody", "ann", "ben", "carl", "faq", "anna", "root", "forged", "late")
 OPEN = (200,) * 9
 ANY_KNOWN = (401, 200, 200, 200, 200, 200, 200, 401, 401)
@@ -140,10 +137,10 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ("/api/team/mentions", None, AGENTS),
     ("/api/numbers?zone=Asia/Shanghai", None, ADMINS),
     ("/api/team/accounts", None, ADMINS),
-    # She is a customer, and no colleague.
+    # Ann is a customer, not a team member.
     *((f"/api/team/accounts/{{}}{rest}", {}, NO_COLLEAGUE) for rest in ("", "/link")),
     ("/api/replies", {"name": "x", "en": "Hi.", "insteadOf": "x"}, AGENTS),
-    # Agents learn that she has not written yet.
+    # Ann has no conversation yet.
     (
         "/api/conversations/{}/case",
         {"act": "take"},
@@ -153,7 +150,7 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ("/api/conversations/{}", None, AGENTS_TOO),
     ("/api/customers/{}", None, AGENTS),
     ("/api/customers/{}", {"email": "ann@example.com"}, AGENTS_TOO),
-    # Whoever is let in learns that this is no file, or that there is none.
+    # Authorized callers get an error about the file.
     ("/api/files/{}", {}, tuple(415 if s == 200 else s for s in AGENTS_TOO)),
     (
         "/api/files/{}/" + "0" * 32,
@@ -161,7 +158,7 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
         tuple(404 if s == 200 else s for s in AGENTS_TOO),
     ),
     ("/api/announcements", {"text": "hi", "to": "agents"}, ADMINS),
-    # An agent has to say to whom.
+    # Agents must name a receiver.
     (
         "/api/messages",
         {"msg": "hi"},
@@ -192,7 +189,7 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ),
     ("/api/visitor-cookie", {"act": "use"}, OPEN),
     ("/api/mail/stop?token=x", {}, (401,) * 9),
-    ("/api/sign-out", {}, KNOWN_OR_NEW),  # the last that they can do
+    ("/api/sign-out", {}, KNOWN_OR_NEW),  # last, since it revokes the cookies
 ]
 
 
@@ -253,8 +250,8 @@ async def test_accounts_only_operations_are_absent_in_open_mode(tmp_path: Path) 
                 assert response.code == 404, operation.id
 
 
-async def test_every_route_with_every_role(tmp_path: Path) -> None:
-    """Who may not, is told so by a status, with and without the original's prefix."""
+async def test_sample_requests_with_every_role(tmp_path: Path) -> None:
+    """With and without the original's path prefix."""
     async with world(tmp_path) as here:
         wrong = []
         for path, body, statuses in EXAMPLES:
@@ -267,14 +264,13 @@ async def test_every_route_with_every_role(tmp_path: Path) -> None:
                     headers = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
                     got = (await ask(address, person, body, **headers)).code
                     if path == "/api/sign-in":
-                        got = 401 if got == 429 else got  # so many failures slow down
+                        got = 401 if got == 429 else got  # repeated failures are delayed
                     if got != expected:
                         wrong.append((way, who, expected, got))
         assert wrong == []
 
 
-async def test_only_operators_see_how_a_node_does(tmp_path: Path) -> None:
-    """Everybody may ask whether it is ready; an admin is told more."""
+async def test_only_operators_see_readiness_details(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         for who, sees in (("nobody", False), ("ann", False), ("anna", False), ("root", True)):
             data = data_of(await ask(f"{here.url}/readyz", here[who]))
@@ -298,7 +294,7 @@ EVENTS: list[tuple[Key, dict[str, Any], str, str, str]] = [
     (Key.RESUME, {"conversation": "{ann}", "after": 0}, "", "forbidden", ""),
     (Key.RESUME, {"since": 0}, "forbidden", "forbidden", ""),
     (Key.TYPING, {"conversation": "{ann}", "typing": True}, "", "forbidden", ""),
-    (Key.RATE, {"rating": "good"}, "", "", "forbidden"),  # of one's own, if it is done
+    (Key.RATE, {"rating": "good"}, "", "", "forbidden"),  # their own closed case
     (Key.PING, {}, "", "", ""),
     *((key, {}, "unknown_key", "unknown_key", "unknown_key") for key in Key if key in (0, 1, 2)),
     *((key, {}, "unknown_key", "unknown_key", "unknown_key") for key in Key if key in (4, 5, 6)),
@@ -310,13 +306,13 @@ EVENTS: list[tuple[Key, dict[str, Any], str, str, str]] = [
 ]
 
 
-def test_every_key_is_in_the_table() -> None:
-    """Whoever adds an event says here who may send it."""
+def test_every_event_key_is_in_the_table() -> None:
+    """A new event needs a row in `EVENTS`."""
     assert {row[0] for row in EVENTS} == set(Key)
 
 
 async def test_every_event_from_every_role(tmp_path: Path) -> None:
-    """What somebody may not say is an error, and nobody else hears of it."""
+    """A forbidden event returns an error, and reaches no other client."""
     async with world(tmp_path) as here:
         clients = [await connected(here.url, here[who]) for who in ("ann", "ben", "anna")]
         ann, ben, _ = clients
@@ -340,7 +336,7 @@ async def test_every_event_from_every_role(tmp_path: Path) -> None:
 
 
 async def error_to(client: V1Client, text: str) -> str:
-    """Send an event, and one behind it that is answered; return the error that came."""
+    """Send an event followed by a PING; return the resulting error code, or ""."""
     errors, pongs = len(client.of(6)), len(client.of(13))
     await client.send_raw(text)
     await client.send({"key": 13, "data": {}})
@@ -349,8 +345,7 @@ async def error_to(client: V1Client, text: str) -> str:
     return new[0]["data"]["code"] if new else ""
 
 
-async def test_customers_see_the_desk_and_not_who_works_there(tmp_path: Path) -> None:
-    """What an agent writes comes from the desk, with a display name; the account stays behind."""
+async def test_customers_see_display_name_but_not_agent_account(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         ann = await connected(here.url, here["ann"])
         anna = await connected(here.url, here["anna"])
@@ -371,8 +366,8 @@ async def test_customers_see_the_desk_and_not_who_works_there(tmp_path: Path) ->
 # -- tickets ------------------------------------------------------------------------------------
 
 
-async def test_a_ticket_opens_one_connection(tmp_path: Path) -> None:
-    """What was used, is for another name, life or cluster, has ended or was made up, is refused."""
+async def test_ticket_opens_one_connection(tmp_path: Path) -> None:
+    """Used, expired and forged tickets fail, as do those of another user or incarnation."""
     async with world(tmp_path) as here:
         person = here["ann"]
         address = await address_for(here.url, person)
@@ -416,7 +411,7 @@ def as_dict(ticket: Ticket) -> dict[str, Any]:
 
 
 async def welcome(user: str, address: str) -> bool:
-    """Connect, and tell whether that was welcome."""
+    """Connect, and return whether WELCOME arrived."""
     client = V1Client(user)
     await client.open(address, "zmqchat.v1")
     await client.wait_for(0)
@@ -425,7 +420,7 @@ async def welcome(user: str, address: str) -> bool:
 
 
 async def close_code(user: str, address: str) -> int | None:
-    """Connect, and tell how the connection was closed; nothing may come before."""
+    """Connect, and return the close code; no event may arrive before it."""
     client = V1Client(user)
     await client.open(address, "zmqchat.v1")
     await client.ended()
@@ -434,7 +429,7 @@ async def close_code(user: str, address: str) -> int | None:
 
 
 async def noted(here: World) -> dict[str, list[AuditEntry]]:
-    """All entries of the audit by their action, once those that were begun are written."""
+    """Return the audit entries by action, after pending writes have finished."""
     running = here.node.services.tasks._running
     await until("all is written", lambda: not running, lambda: running)
     found = dict[str, list[AuditEntry]]()
@@ -447,8 +442,7 @@ async def noted(here: World) -> dict[str, list[AuditEntry]]:
 # -- identities ---------------------------------------------------------------------------------
 
 
-async def test_two_visitors_of_one_name_are_two_accounts(tmp_path: Path) -> None:
-    """The desk tells them apart by the account; a visitor may be renamed and renewed."""
+async def test_visitors_with_the_same_name_get_separate_accounts(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         ann, ben = here["ann"], here["ben"]
         assert ann.user != ben.user
@@ -465,8 +459,7 @@ async def test_two_visitors_of_one_name_are_two_accounts(tmp_path: Path) -> None
         assert data_of(await ask(f"{here.url}/api/me", again))["displayName"] == "Änne"
 
 
-async def test_no_visitor_is_called_as_the_desk(tmp_path: Path) -> None:
-    """Neither at first nor later, however it is written."""
+async def test_visitor_cannot_use_the_desk_name(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         for who in ("nobody", "ann"):
             for name in (DESK, f" {DESK.upper()} "):
@@ -474,8 +467,8 @@ async def test_no_visitor_is_called_as_the_desk(tmp_path: Path) -> None:
                 assert error_of(refused) == (400, "name_of_the_desk")
 
 
-async def test_a_visitor_is_renamed_a_number_of_times(tmp_path: Path) -> None:
-    """Each time is a write; what is too much is refused, and others are not concerned."""
+async def test_visitor_renames_are_rate_limited(tmp_path: Path) -> None:
+    """Each rename is a database write."""
     few = msgspec.convert({"identities_per_address_per_min": 3}, Limits)
     async with world(tmp_path, {"limits": few}) as here:
         names = [{"displayName": f"Ann {number}"} for number in range(5)]
@@ -486,7 +479,7 @@ async def test_a_visitor_is_renamed_a_number_of_times(tmp_path: Path) -> None:
 
 
 def vouched(**claims: Any) -> dict[str, str]:
-    """What a page of the shop sends for its user."""
+    """Return the identity request that the shop's page sends for its user."""
     now = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": 0, **claims}
     return {"token": jwt.encode(now, SITE_SECRET, algorithm="HS256")}
 
@@ -497,8 +490,8 @@ async def soon(here: World) -> int:
 
 
 @pytest.mark.parametrize("policy", ["off", "optional", "required"])
-async def test_whom_a_site_vouches_for(tmp_path: Path, policy: str) -> None:
-    """Off believes no site, required lets nobody else in."""
+async def test_site_identity_policy(tmp_path: Path, policy: str) -> None:
+    """`off` rejects site tokens, and `required` rejects anonymous visitors."""
     async with world(tmp_path, identity=policy) as here:
         identity = f"{here.url}/api/identity"
         answer = await ask(identity, body=vouched(exp=await soon(here)))
@@ -521,8 +514,8 @@ async def test_whom_a_site_vouches_for(tmp_path: Path, policy: str) -> None:
             assert stranger.code == history.code == 200
 
 
-async def test_what_libraries_write_into_a_token(tmp_path: Path) -> None:
-    """Numbers for text, empty values and long names let the same user in."""
+async def test_site_token_claims_are_normalized(tmp_path: Path) -> None:
+    """Libraries may write numbers instead of strings, empty values and long names."""
     claims: list[tuple[dict[str, Any], str]] = [
         ({"sub": 42}, "Zoé"),
         ({"email": None, "fields": []}, "Zoé"),
@@ -541,8 +534,7 @@ async def test_what_libraries_write_into_a_token(tmp_path: Path) -> None:
             assert (granted["user"], granted["displayName"]) == ("shop:42", name)
 
 
-async def test_a_site_that_was_taken_from_the_list(tmp_path: Path) -> None:
-    """Whom it vouched for is not let in any more."""
+async def test_users_of_a_removed_site_are_refused(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         person = bearer("old:1", signed(here.tokens, sub="old:1"))
         history = await ask(f"{here.url}/chatMsg/getHistoryChat/old:1", person)
@@ -552,8 +544,8 @@ async def test_a_site_that_was_taken_from_the_list(tmp_path: Path) -> None:
 # -- signing in ---------------------------------------------------------------------------------
 
 
-async def test_signing_in_and_out(tmp_path: Path) -> None:
-    """A cookie is set that scripts cannot read, and what changes anything needs more than it."""
+async def test_sign_in_and_out(tmp_path: Path) -> None:
+    """The cookie is HttpOnly, and changes also need the XSRF token."""
     async with world(tmp_path) as here:
         body = {"name": "anna", "password": PASSWORD}
         response = await ask(f"{here.url}/api/sign-in", body=body)
@@ -580,8 +572,7 @@ async def test_signing_in_and_out(tmp_path: Path) -> None:
         assert {"sign_in", "sign_out"} <= set(await noted(here))
 
 
-async def test_failures_tell_nothing_and_slow_down(tmp_path: Path) -> None:
-    """A wrong password and an unknown name get one answer, and after some have to wait."""
+async def test_failed_sign_ins_are_indistinguishable_and_delayed(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         sign = f"{here.url}/api/sign-in"
         wrong = await ask(sign, body={"name": "root", "password": "wrong password"})
@@ -603,8 +594,7 @@ async def test_failures_tell_nothing_and_slow_down(tmp_path: Path) -> None:
             assert error_of(await ask(sign, body=bad)) == (400, "bad_json")
 
 
-async def test_passwords_that_are_sent_at_once_are_judged_one_by_one(tmp_path: Path) -> None:
-    """Whoever waits while others fail has to wait as long as if they had come after them."""
+async def test_parallel_password_attempts_cannot_bypass_the_delay(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         body = {"name": "root", "password": "a guess or two"}
         sign = f"{here.url}/api/sign-in"
@@ -617,8 +607,8 @@ async def test_passwords_that_are_sent_at_once_are_judged_one_by_one(tmp_path: P
         assert (codes.count(401), codes.count(429)) == (5, 10)
 
 
-async def test_who_makes_links_up_keeps_out_nobody_else(tmp_path: Path) -> None:
-    """Only the address has to wait; and an account may be called link."""
+async def test_invalid_links_delay_only_their_address(tmp_path: Path) -> None:
+    """An account named "link" is not affected."""
     async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
         with open_database(here.database) as transactions:
             link = accounts.make_link(transactions, DESK)
@@ -632,14 +622,17 @@ async def test_who_makes_links_up_keeps_out_nobody_else(tmp_path: Path) -> None:
         for name in ("x" * 60_000, "\n"):
             bad = await ask(sign, body={"name": name, "password": PASSWORD})
             assert error_of(bad) == (401, "sign_in_failed")
-        longest = max(map(len, here.node.services.limiter.sign_ins._failed_sign_ins._accounts._few))
+        longest = max(
+            map(
+                len, here.node.services.limiter.sign_ins._failed_sign_ins._accounts._below_threshold
+            )
+        )
         assert longest <= 64
 
 
-async def test_what_a_known_browser_is_good_for(
+async def test_device_cookie_is_bound_to_enabled_account_and_password(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Only for its account, while that is not disabled, and until it has another password."""
     async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
         everybody, limiter = here.everybody, here.node.services.limiter
         devices = {
@@ -648,7 +641,7 @@ async def test_what_a_known_browser_is_good_for(
         }
 
         async def signs_in(who: str, name: str, password: str = PASSWORD) -> int:
-            """Try an account with the browser that somebody has signed in with."""
+            """Try to sign in with a user's device cookie."""
             for _ in range(12):  # after that an account has to wait for a minute
                 limiter.sign_ins.record_failure(name, request("192.0.2.1"))
             headers = {"Cookie": "".join(devices[who]), FORWARDED_FOR: "192.0.2.2"}
@@ -661,7 +654,7 @@ async def test_what_a_known_browser_is_good_for(
                 accounts.disable_user(transactions, "root")
 
         assert await signs_in("anna", "anna") == 200
-        with monkeypatch.context() as crowded:  # as if strangers filled the queue
+        with monkeypatch.context() as crowded:  # simulate a full queue
             crowded.setattr(signing_in, "MAX_WAITING", 0)
             assert await signs_in("root", "root") == 200
         for who, name in (("nobody", "anna"), ("root", "anna"), ("anna", "root")):
@@ -672,8 +665,8 @@ async def test_what_a_known_browser_is_good_for(
 
 
 @pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
-async def test_a_cookie_counts_only_where_it_was_set(tmp_path: Path, tls: bool) -> None:
-    """Over TLS one that another host or port could have planted is none."""
+async def test_tls_requires_the_host_cookie_prefix(tmp_path: Path, tls: bool) -> None:
+    """Another host or port could have planted a cookie without it."""
     async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
         told = {"X-Forwarded-Proto": "https" if tls else "http", FORWARDED_FOR: "192.0.2.1"}
         token = here["anna"].headers["Cookie"].partition(";")[0].removeprefix("zmqchat=")
@@ -689,8 +682,7 @@ async def test_a_cookie_counts_only_where_it_was_set(tmp_path: Path, tls: bool) 
         assert ("Secure" in given) == tls
 
 
-async def test_a_link_signs_in_once(tmp_path: Path) -> None:
-    """Whoever uses it first has it."""
+async def test_link_signs_in_once(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
 
         def make() -> str:
@@ -704,8 +696,7 @@ async def test_a_link_signs_in_once(tmp_path: Path) -> None:
         assert error_of(second) == (401, "sign_in_failed")
 
 
-async def test_the_first_password(tmp_path: Path) -> None:
-    """Who came by a link sets it, once, and with it ends what was opened without."""
+async def test_first_password_is_set_once_and_revokes_earlier_sign_ins(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
 
         def make() -> str:
@@ -738,8 +729,8 @@ async def test_the_first_password(tmp_path: Path) -> None:
             assert error_of(await ask(me, person, wanted, **token)) == (403, "forbidden")
 
 
-async def test_a_new_password_ends_what_the_old_one_opened(tmp_path: Path) -> None:
-    """Cookie, renewal token and tickets; and a disabled account is let in by nothing."""
+async def test_new_password_revokes_cookies_tokens_and_tickets(tmp_path: Path) -> None:
+    """So does disabling the account."""
     async with world(tmp_path) as here:
         anna = await connected(here.url, here["anna"])
         renewal = bearer("anna", anna.of(0)[0]["data"]["renewal"])
@@ -768,10 +759,10 @@ async def test_a_new_password_ends_what_the_old_one_opened(tmp_path: Path) -> No
         ("set_password", CloseCode.UNKNOWN, []),
     ],
 )
-async def test_a_customer_is_compared_with_the_account_on_connecting(
+async def test_customer_account_is_checked_on_connect(
     tmp_path: Path, change: str, code: CloseCode, told: list[Key]
 ) -> None:
-    """Where the conversation is followed already, too, and by a ticket from before the change."""
+    """Even if the conversation is already followed, or the ticket predates the change."""
     async with world(tmp_path) as here:
         anna = await connected(here.url, here["anna"])
         ann, ben = here["ann"], here["ben"]
@@ -804,8 +795,7 @@ async def test_a_customer_is_compared_with_the_account_on_connecting(
         await anna.close()
 
 
-async def test_an_identity_that_was_replaced_ends_nobodys_session(tmp_path: Path) -> None:
-    """Where a customer may have one: who comes with the old one is refused before the login."""
+async def test_replaced_identity_cannot_displace_a_session(tmp_path: Path) -> None:
     async with world(tmp_path, {"sessions": SessionRules(customer="one")}) as here:
         ann = here["ann"]
 
@@ -824,12 +814,8 @@ async def test_an_identity_that_was_replaced_ends_nobodys_session(tmp_path: Path
         await owner.close()
 
 
-async def test_signing_out_makes_copies_worthless(tmp_path: Path) -> None:
-    """Of the cookie and of renewal tokens, however many nodes they went through.
-
-    A ticket that is left opens nothing for long. Who has signed in twice, as in two browsers, goes
-    on in the other one.
-    """
+async def test_sign_out_revokes_copied_cookies_and_renewal_tokens(tmp_path: Path) -> None:
+    """A leftover ticket gives no lasting session; a sign-in in another browser stays valid."""
     async with world(tmp_path) as here:
         me, anna = f"{here.url}/api/me", here["anna"]
         other = await sign_in(here.url, "anna")
@@ -856,8 +842,8 @@ async def test_signing_out_makes_copies_worthless(tmp_path: Path) -> None:
 # -- pages of elsewhere -------------------------------------------------------------------------
 
 
-async def test_who_may_show_the_pages(tmp_path: Path) -> None:
-    """Sites may frame the customer's page, nobody the desk's; a preflight grants no cookies."""
+async def test_framing_and_cors_policy(tmp_path: Path) -> None:
+    """Sites may frame the customer's page but not the desk; a preflight allows no cookies."""
     async with world(tmp_path) as here:
 
         async def policy(path: str) -> str:
@@ -868,10 +854,9 @@ async def test_who_may_show_the_pages(tmp_path: Path) -> None:
             assert "frame-ancestors 'none'" in await policy(path)
 
 
-async def test_strangers_change_nothing(tmp_path: Path) -> None:
-    """With tokens of every kind that another cluster has signed, while others talk."""
+async def test_tokens_of_another_cluster_change_nothing(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
-        asyncio.get_running_loop().set_debug(False)  # so many requests are too slow with it
+        asyncio.get_running_loop().set_debug(False)  # too slow for this many requests
         ann, anna = [await connected(here.url, here[who]) for who in ("ann", "anna")]
         await ann.say("one", client_id="c1")
         await anna.wait_for(Key.MESSAGE)
@@ -899,7 +884,7 @@ async def test_strangers_change_nothing(tmp_path: Path) -> None:
 
 
 def strangers(agent: str) -> list[Person]:
-    """Whoever has what another cluster has signed for an agent."""
+    """Return callers with agent tokens signed by another cluster."""
     tokens = Tokens(b"x" * 32, "zmqchat")
     found = []
     for purpose in Purpose:
@@ -910,7 +895,7 @@ def strangers(agent: str) -> list[Person]:
 
 
 def rows_of(here: World) -> dict[str, int]:
-    """How many rows the tables have, but for what is noted of refusals, and indexed by itself."""
+    """Count the rows of each table, except the audit log and the search index."""
     with open_database(here.database) as transactions, transactions.database.connection_context():
         by_themselves = {"audit", "search_mark", "search_text", "user_word", "details_word"}
         tables = [m for m in models.tables() if m._meta.table_name not in by_themselves]
@@ -920,8 +905,7 @@ def rows_of(here: World) -> dict[str, int]:
         }
 
 
-async def test_nothing_is_left_of_what_was_tried(tmp_path: Path) -> None:
-    """Refused connections hold no session."""
+async def test_refused_connections_leave_no_session(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         address = f"{here.url}/websocket/mq/chat/{here['ann'].user}".replace("http", "ws", 1)
         for _ in range(5):

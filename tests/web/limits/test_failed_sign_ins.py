@@ -1,23 +1,28 @@
-"""Waiting before the next try to sign in."""
+"""Backoff after failed sign-ins."""
 
 from __future__ import annotations
 
 import pytest
 
 from zmqchat.web.limits import failed_sign_ins
-from zmqchat.web.limits.failed_sign_ins import ACCOUNT_FREE, ADDRESS_FREE, FORGET_S, FailedSignIns
+from zmqchat.web.limits.failed_sign_ins import (
+    ACCOUNT_THRESHOLD,
+    ADDRESS_THRESHOLD,
+    FORGET_S,
+    FailedSignIns,
+)
 
 
 def fail(
     tries: FailedSignIns, count: int, account: str, address: str, device: str | None = None
 ) -> None:
-    """Fail so often at one moment."""
+    """Record several failures at the same time."""
     for _ in range(count):
         tries.failed(account, address, device, 0.0)
 
 
-def test_five_are_free_and_then_each_wait_is_twice_the_last() -> None:
-    """1, 2, 4 … 60 seconds, wherever the tries come from."""
+def test_delay_doubles_after_five_failures() -> None:
+    """1, 2, 4 … 60 seconds, from any address."""
     tries, now, waits = FailedSignIns(), 0.0, []
     for number in range(13):
         now += tries.wait_s("ann", f"a{number}", None, now)
@@ -28,32 +33,30 @@ def test_five_are_free_and_then_each_wait_is_twice_the_last() -> None:
     assert tries.wait_s("bob", "elsewhere", None, now) == 0
 
 
-def test_an_address_has_to_wait_whatever_names_it_tries() -> None:
-    """An office has more tries than one account, and somebody who guesses has no more than that."""
+def test_address_is_delayed_across_account_names() -> None:
+    """Its threshold is higher than an account's, since an office may share it."""
     tries = FailedSignIns()
-    for number in range(ADDRESS_FREE):
+    for number in range(ADDRESS_THRESHOLD):
         assert tries.wait_s(f"u{number}", "a", None, 0.0) == 0
         tries.failed(f"u{number}", "a", None, 0.0)
     assert tries.wait_s("another", "a", None, 0.0) == 1
     assert tries.wait_s("another", "b", None, 0.0) == 0
 
 
-def test_nobody_is_kept_out_of_a_browser_that_they_know() -> None:
-    """Others may fail for a name, and from the same address, as long as they like."""
+def test_known_device_cannot_be_locked_out() -> None:
     tries = FailedSignIns()
     fail(tries, 100, "ann", "elsewhere")
     fail(tries, 100, "bob", "office")
     assert tries.wait_s("ann", "office", None, 0.0) == 60
     assert tries.wait_s("ann", "office", "anns", 0.0) == 0
-    fail(tries, ACCOUNT_FREE, "ann", "office", "anns")
+    fail(tries, ACCOUNT_THRESHOLD, "ann", "office", "anns")
     assert tries.wait_s("ann", "office", "anns", 0.0) == 1
     assert tries.wait_s("ann", "office", "anns too", 0.0) == 0
 
 
-def test_old_failures_are_forgotten() -> None:
-    """A quarter of an hour without a failure, and all tries are free again."""
+def test_failures_expire_after_15_minutes() -> None:
     tries = FailedSignIns()
-    fail(tries, ACCOUNT_FREE - 1, "ann", "a")
+    fail(tries, ACCOUNT_THRESHOLD - 1, "ann", "a")
     fail(tries, 50, "bob", "b")
     later = FORGET_S + 1
     tries.failed("ann", "a", None, later)
@@ -62,10 +65,9 @@ def test_old_failures_are_forgotten() -> None:
     assert tries.wait_s("bob", "b", None, later) == 0
 
 
-def test_made_up_names_neither_fill_the_memory_nor_push_out_who_waits(
+def test_random_names_neither_exhaust_memory_nor_evict_delayed_accounts(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Names that failed once have a place of their own, and not more of them than there is room."""
     monkeypatch.setattr(failed_sign_ins, "MAX_KEYS", 20)
     tries = FailedSignIns()
     fail(tries, 50, "ann", "a")

@@ -1,4 +1,4 @@
-"""The limits that need no connection: new visitors and sign-ins, by whom they are asked for."""
+"""Rate limits on new visitors, requests, pages and sign-ins."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.web.server.test_proxies import PROXY, request
 from zmqchat.config import Limits
 from zmqchat.errors import ErrorCode, Limited
 from zmqchat.web.health import LiveHandler
-from zmqchat.web.limits.failed_sign_ins import ACCOUNT_FREE
+from zmqchat.web.limits.failed_sign_ins import ACCOUNT_THRESHOLD
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.proxies import Proxies
 
@@ -33,8 +33,7 @@ def limiter(clock: list[float]) -> Limiter:
     return Limiter(limits, Proxies([PROXY]), lambda: clock[0], 10)
 
 
-def test_an_address_becomes_so_many_new_visitors(limiter: Limiter, clock: list[float]) -> None:
-    """A minute's worth at once, then one after the other; behind the proxy each for itself."""
+def test_new_visitors_are_limited_per_address(limiter: Limiter, clock: list[float]) -> None:
     for _ in range(2):
         limiter.requests.check_new_identity(HOME)
     with pytest.raises(Limited, match="more than 2 new visitors per minute from one address") as no:
@@ -43,14 +42,14 @@ def test_an_address_becomes_so_many_new_visitors(limiter: Limiter, clock: list[f
     limiter.requests.check_new_identity(OFFICE)
     limiter.requests.check_new_identity(request(PROXY, X_Forwarded_For="192.0.2.3"))
     for _ in range(5):
-        limiter.requests.check_new_identity(request(PROXY))  # it does not tell for whom
+        limiter.requests.check_new_identity(request(PROXY))  # no forwarded address
     assert limiter.counts["identities_per_address_per_min"] == 1
     clock[0] += 30
     limiter.requests.check_new_identity(HOME)
 
 
-async def test_an_address_asks_so_often(tmp_path: Path) -> None:
-    """By REST; pages and their files are counted apart, what operators watch is not."""
+async def test_rest_requests_are_limited_per_address(tmp_path: Path) -> None:
+    """Pages are counted separately, and monitoring by operators is exempt."""
     few = Limits(requests_per_address_per_s=0.1)
     async with one_node(tmp_path, limits=few, operators=[]) as node:
         url = node.record.url
@@ -70,8 +69,7 @@ async def test_an_address_asks_so_often(tmp_path: Path) -> None:
         assert {(await fetch(url)).code for url in 2 * watched} == {200}
 
 
-async def test_an_address_asks_so_often_for_pages(tmp_path: Path) -> None:
-    """And for their files; that is counted apart from REST."""
+async def test_page_requests_are_limited_per_address(tmp_path: Path) -> None:
     few = Limits(pages_per_address_per_s=0.1)
     async with one_node(tmp_path, limits=few) as node:
         url = node.record.url
@@ -87,9 +85,8 @@ async def test_an_address_asks_so_often_for_pages(tmp_path: Path) -> None:
         assert node.services.limiter.counts["pages_per_address_per_s"] == 5
 
 
-def test_failed_sign_ins_are_waited_for(limiter: Limiter, clock: list[float]) -> None:
-    """The wait is told in words and seconds, and counted; a known device has none for others."""
-    for _ in range(ACCOUNT_FREE):
+def test_failed_sign_ins_delay_unknown_devices(limiter: Limiter, clock: list[float]) -> None:
+    for _ in range(ACCOUNT_THRESHOLD):
         limiter.sign_ins.check("ann", HOME)
         limiter.sign_ins.record_failure("ann", HOME)
     with pytest.raises(Limited, match="too many failed sign-ins; try again in 1 s") as no:
@@ -101,10 +98,9 @@ def test_failed_sign_ins_are_waited_for(limiter: Limiter, clock: list[float]) ->
     limiter.sign_ins.check("ann", HOME)
 
 
-async def test_a_limited_answer_says_when_to_come_again(
+async def test_retry_after_is_rounded_up_to_seconds(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """By REST in the header that is for it, in whole seconds."""
 
     async def get(_: LiveHandler) -> None:
         raise Limited(ErrorCode.RATE_LIMITED, "too often", 1.2)

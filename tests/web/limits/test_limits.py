@@ -1,4 +1,4 @@
-"""What is too much or too often: refused in words, counted, and done with."""
+"""Limits on a running node: excess is refused with a reason, counted and cleaned up."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ from zmqchat.web.server import http
 
 
 def limits(**values: Any) -> Limits:
-    """The default limits but for some."""
+    """Return the default limits with overrides."""
     return msgspec.convert(values, Limits)
 
 
 async def limited(node: RunningNode, limit: str) -> int:
-    """How often a limit was met, by the node's metrics."""
+    """Return how often a limit was hit, from the node's metrics."""
     text = (await fetch(f"{node.record.url}/metrics")).body.decode()
     match = re.search(rf'^zmqchat_limited_total{{limit="{limit}"}} ([0-9.]+)$', text, re.MULTILINE)
     assert match is not None, text
@@ -51,7 +51,7 @@ async def connect(node: RunningNode, **headers: str) -> WebSocketClientConnectio
 
 
 async def refusal(node: RunningNode, **headers: str) -> HTTPResponse:
-    """Ask for a WebSocket that is refused, and return the answer."""
+    """Attempt a handshake that must be refused, and return the response."""
     with pytest.raises(HTTPClientError) as caught:
         await connect(node, **headers)
     assert caught.value.response is not None
@@ -62,7 +62,7 @@ async def refusal(node: RunningNode, **headers: str) -> HTTPResponse:
 async def raw_connection(
     node: RunningNode,
 ) -> AsyncIterator[tuple[asyncio.StreamReader, asyncio.StreamWriter]]:
-    """Connect without saying anything."""
+    """Connect without sending anything."""
     parts = urlsplit(node.record.url)
     reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
     try:
@@ -74,7 +74,7 @@ async def raw_connection(
 
 
 def handshake(user: str) -> bytes:
-    """Ask for a WebSocket."""
+    """Build a WebSocket handshake."""
     lines = [
         f"GET /websocket/chat/{user} HTTP/1.1",
         "Host: h",
@@ -87,7 +87,7 @@ def handshake(user: str) -> bytes:
 
 
 async def rest_of(reader: asyncio.StreamReader) -> bytes:
-    """Read until the node closes, which is to be soon."""
+    """Read until the node closes the connection, with a timeout."""
     async with asyncio.timeout(PATIENCE_S):
         with contextlib.suppress(ConnectionResetError):
             return await reader.read()
@@ -97,8 +97,8 @@ async def rest_of(reader: asyncio.StreamReader) -> bytes:
 # -- events -------------------------------------------------------------------------------------
 
 
-async def test_too_many_events_are_answered_and_counted(tmp_path: Path) -> None:
-    """What is over the burst is refused with its client id, and the session goes on after it."""
+async def test_excess_events_are_refused_and_counted(tmp_path: Path) -> None:
+    """The error has the client id, and the session stays open."""
     few = limits(customer={"messages_per_s": 1, "message_burst": 5})
     async with one_node(tmp_path, limits=few) as node:
         client = await V1Client("u1").start(node.record.url)
@@ -118,14 +118,14 @@ async def test_too_many_events_are_answered_and_counted(tmp_path: Path) -> None:
             sent += 1
             await client.say("again", client_id=f"d{sent}")
 
-        while len(client.of(5)) < 6:  # the five of before, and one
+        while len(client.of(5)) < 6:  # the earlier five, plus one
             await say_again()
             await asyncio.sleep(0.2)
         await client.close()
 
 
-async def test_who_floods_is_closed_and_may_come_back(tmp_path: Path) -> None:
-    """After ten bursts that were refused; to connect anew gives no new burst."""
+async def test_flooding_client_is_closed_and_can_reconnect(tmp_path: Path) -> None:
+    """It is closed after ten refused bursts; reconnecting grants no new burst."""
     few = limits(customer={"messages_per_s": 0.1, "message_burst": 5})
     async with one_node(tmp_path, limits=few) as node:
         client = await V1Client("u1").start(node.record.url)
@@ -146,14 +146,14 @@ async def test_who_floods_is_closed_and_may_come_back(tmp_path: Path) -> None:
         await other.close()
 
 
-async def test_a_flood_that_reads_no_answers_fills_no_outbox(tmp_path: Path) -> None:
-    """Refusals fill a quarter of it, like all that is sent on demand; the rest are left out."""
+async def test_unread_refusals_do_not_fill_the_outbox(tmp_path: Path) -> None:
+    """They may use a quarter of it, like all on-demand events; the rest are dropped."""
     few = limits(customer={"messages_per_s": 0.1, "message_burst": 100})
     async with one_node(tmp_path, limits=few) as node:
         client = await V1Client("u1").start(node.record.url)
         (session,) = node.services.chat.hub._customers["u1"]
         (one,) = node._sockets._open.values()
-        one._writing = True  # type: ignore[attr-defined]  # as while the client does not read
+        one._writing = True  # type: ignore[attr-defined]  # simulate a client that does not read
         for _ in range(800):
             await client.send({"key": 77})
         counts = node.services.limiter.counts
@@ -162,8 +162,9 @@ async def test_a_flood_that_reads_no_answers_fills_no_outbox(tmp_path: Path) -> 
         await client.close()
 
 
-async def test_clients_that_do_not_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An address may have some; what waits for a further one is not kept."""
+async def test_slow_sockets_are_limited_per_address(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("zmqchat.web.limits.connections.MAX_SLOW_SOCKETS", 1)
     async with (
         one_node(tmp_path, limits=GENEROUS) as node,
@@ -183,8 +184,7 @@ async def test_clients_that_do_not_read(tmp_path: Path, monkeypatch: pytest.Monk
         await writing.close()
 
 
-async def test_a_flood_of_pings_is_a_flood(tmp_path: Path) -> None:
-    """Pings and pongs count as events: they are answered, then not, then the session is closed."""
+async def test_pings_and_pongs_count_as_events(tmp_path: Path) -> None:
     few = limits(customer={"messages_per_s": 0.1, "message_burst": 5})
     async with one_node(tmp_path, limits=few) as node, raw_connection(node) as (reader, writer):
         writer.write(handshake("u1"))
@@ -196,8 +196,7 @@ async def test_a_flood_of_pings_is_a_flood(tmp_path: Path) -> None:
         assert node.services.limiter.counts["messages_per_s"] == 50
 
 
-async def test_a_message_may_be_shorter_than_the_longest_there_is(tmp_path: Path) -> None:
-    """The node's own limit counts bytes of UTF-8, and stands in the error."""
+async def test_configured_message_limit_counts_utf8_bytes(tmp_path: Path) -> None:
     async with one_node(tmp_path, limits=limits(message_bytes=10)) as node:
         client = await V1Client("u1").start(node.record.url)
         await client.say("hello12345", client_id="c1")
@@ -214,8 +213,7 @@ async def test_a_message_may_be_shorter_than_the_longest_there_is(tmp_path: Path
 # -- connections --------------------------------------------------------------------------------
 
 
-async def test_a_user_has_so_many_connections(tmp_path: Path) -> None:
-    """One more is refused, until one of them has ended; others are not concerned."""
+async def test_connections_are_limited_per_user(tmp_path: Path) -> None:
     few = limits(customer={"connections_per_user": 2})
     async with one_node(tmp_path, limits=few) as node:
         first, second = await connect(node), await connect(node)
@@ -232,8 +230,7 @@ async def test_a_user_has_so_many_connections(tmp_path: Path) -> None:
         await other.close()
 
 
-async def test_an_address_has_so_many_connections(tmp_path: Path) -> None:
-    """One more is closed as soon as it is made, and says so once in the log."""
+async def test_connections_are_limited_per_address(tmp_path: Path) -> None:
     few = limits(connections_per_address=3)
     async with one_node(tmp_path, limits=few) as node, contextlib.AsyncExitStack() as stack:
         kept = [await stack.enter_async_context(raw_connection(node)) for _ in range(3)]
@@ -248,8 +245,7 @@ async def test_an_address_has_so_many_connections(tmp_path: Path) -> None:
         assert (await fetch(f"{node.record.url}/livez")).code == 200
 
 
-async def test_an_address_has_so_many_connections_that_ask_nothing(tmp_path: Path) -> None:
-    """One more is closed; those that have asked for something do not count among them."""
+async def test_half_open_connections_are_limited_per_address(tmp_path: Path) -> None:
     few = limits(half_open_per_address=2)
     async with one_node(tmp_path, limits=few) as node, contextlib.AsyncExitStack() as stack:
         for _ in range(3):
@@ -264,8 +260,7 @@ async def test_an_address_has_so_many_connections_that_ask_nothing(tmp_path: Pat
         assert node.services.limiter.connections == 5
 
 
-async def test_who_asks_nothing_makes_room_for_who_comes(tmp_path: Path) -> None:
-    """Where too many connections ask nothing for a while, the oldest has to go."""
+async def test_oldest_half_open_connection_is_evicted(tmp_path: Path) -> None:
     few = limits(half_open=2)
     async with one_node(tmp_path, limits=few) as node, contextlib.AsyncExitStack() as stack:
         silent = [await stack.enter_async_context(raw_connection(node)) for _ in range(2)]
@@ -281,11 +276,10 @@ async def test_who_asks_nothing_makes_room_for_who_comes(tmp_path: Path) -> None
         assert b"200 OK" in await silent[1][0].readuntil(b"\r\n\r\n")
 
 
-async def test_many_who_come_at_once_all_get_in(
+async def test_simultaneous_high_latency_clients_all_connect(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Customers far away, who take a while to ask, wait for each other and lose no connection."""
-    monkeypatch.setattr(half_open, "PATIENCE_S", PATIENCE_S)
+    monkeypatch.setattr(half_open, "GRACE_S", PATIENCE_S)
     async with one_node(tmp_path, limits=limits(half_open=20)) as node:
         parts = urlsplit(node.record.url)
 
@@ -293,7 +287,7 @@ async def test_many_who_come_at_once_all_get_in(
             reader, writer = await asyncio.open_connection(
                 parts.hostname, parts.port, local_addr=(f"127.0.0.{number + 2}", 0)
             )
-            await asyncio.sleep(0.1)  # on its way
+            await asyncio.sleep(0.1)  # network latency
             writer.write(b"GET /livez HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n")
             answer = await rest_of(reader)
             writer.close()
@@ -305,10 +299,10 @@ async def test_many_who_come_at_once_all_get_in(
         assert node.services.limiter.counts["half_open"] == 0
 
 
-async def test_without_files_nobody_is_accepted_for_a_while(
+async def test_accept_pauses_without_file_descriptors(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """The node says so, does not spin, and serves who waited when there are some again."""
+    """The node logs it, does not spin, and serves the waiting clients afterwards."""
     monkeypatch.setattr(http, "PAUSE_S", 0.2)
     async with one_node(tmp_path) as node:
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -333,20 +327,19 @@ async def test_without_files_nobody_is_accepted_for_a_while(
     assert "Too many open files: cannot accept connections, will retry in 0.2 s" in caplog.text
 
 
-async def test_the_system_has_room_for_so_many(
+async def test_total_connections_are_limited(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """Connections beyond are closed before files run out, whoever makes them."""
+    """Excess connections are closed before file descriptors run out."""
     async with one_node(tmp_path) as node, raw_connection(node):
-        node.services.limiter.sockets._most_connections = 1
+        node.services.limiter.sockets._max_connections = 1
         async with raw_connection(node) as (reader, _):
             assert await rest_of(reader) == b""
         assert node.services.limiter.counts["connections"] == 1
     assert "127.0.0.1: no connections left within the system's limit" in caplog.text
 
 
-async def test_behind_a_proxy_the_addresses_count_that_it_tells(tmp_path: Path) -> None:
-    """Its own connections are not counted, but WebSockets by whom they are for."""
+async def test_forwarded_addresses_are_limited_instead_of_the_proxy(tmp_path: Path) -> None:
     few = limits(connections_per_address=2)
     proxies = ["127.0.0.1"]
     async with one_node(tmp_path, limits=few, trusted_proxies=proxies) as node:
@@ -358,13 +351,12 @@ async def test_behind_a_proxy_the_addresses_count_that_it_tells(tmp_path: Path) 
         assert await limited(node, "connections_per_address") == 1
         others = ("2001:db8:0:1::1", "192.0.2.1")
         open_ones += [await connect(node, **{"X-Forwarded-For": one}) for one in others]
-        open_ones += [await connect(node) for _ in range(3)]  # it does not say for whom
+        open_ones += [await connect(node) for _ in range(3)]  # no forwarded address
         for one in open_ones:
             one.close()
 
 
-async def test_handshakes_of_an_address(tmp_path: Path) -> None:
-    """Four times as many as a second has at once, then not so fast; others are let in."""
+async def test_handshakes_are_limited_per_address(tmp_path: Path) -> None:
     few = limits(handshakes_per_address_per_s=0.5)
     proxies = ["127.0.0.1"]
     async with one_node(tmp_path, limits=few, trusted_proxies=proxies) as node:
@@ -379,8 +371,7 @@ async def test_handshakes_of_an_address(tmp_path: Path) -> None:
             one.close()
 
 
-async def test_handshakes_of_a_node(tmp_path: Path) -> None:
-    """Whoever comes when it has had enough is told to come again, by a status of its own."""
+async def test_handshakes_are_limited_per_node(tmp_path: Path) -> None:
     async with one_node(tmp_path, limits=limits(handshakes_per_s=1)) as node:
         first = await connect(node)
         answer = await refusal(node)
@@ -410,10 +401,9 @@ DRIP_S = 0.05
     ids=["nothing", "half a line", "half the headers", "half a body", "half a chunk"],
 )
 @pytest.mark.parametrize("drips", [False, True])
-async def test_a_slow_request_is_cut_off(
+async def test_stalled_or_trickling_request_times_out(
     tmp_path: Path, sent: bytes, limit: str, drips: bool
 ) -> None:
-    """Whether it says nothing more or drips on for ever, its connection is closed."""
     short = limits(header_timeout_s=0.5, body_timeout_s=0.5)
     async with one_node(tmp_path, limits=short) as node:
         loop = asyncio.get_running_loop()
@@ -426,11 +416,10 @@ async def test_a_slow_request_is_cut_off(
             answer = await reading
         assert answer[:12] == (b"HTTP/1.1 408" if limit == "body_timeout_s" else b"")
         assert await limited(node, limit) == 1
-        assert node.services.limiter.connections <= 1  # of who asked for the metrics
+        assert node.services.limiter.connections <= 1  # the metrics request
 
 
-async def test_an_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> None:
-    """It may wait for its next request for a while of its own, but not take that long to ask."""
+async def test_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> None:
     short = limits(header_timeout_s=0.2, idle_timeout_s=5)
     async with one_node(tmp_path, limits=short) as node:
         async with raw_connection(node) as (reader, writer):
@@ -444,8 +433,9 @@ async def test_an_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> N
         assert not +node.services.limiter.counts
 
 
-async def test_answers_that_are_not_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An address may have some; the connection of a further one is closed."""
+async def test_unread_responses_are_limited_per_address(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("zmqchat.web.limits.connections.MAX_SLOW_REQUESTS", 1)
     async with (
         one_node(tmp_path, limits=GENEROUS) as node,
@@ -464,8 +454,7 @@ async def test_answers_that_are_not_read(tmp_path: Path, monkeypatch: pytest.Mon
         await until("it is closed", lambda: limits.connections == 1, lambda: limits.connections)
 
 
-async def test_an_answer_that_is_not_taken_is_dropped(tmp_path: Path) -> None:
-    """A client that asks much and reads nothing holds its connection no longer than allowed."""
+async def test_unread_response_times_out(tmp_path: Path) -> None:
     async with one_node(tmp_path, limits=limits(answer_timeout_s=0.5)) as node:
         parts = urlsplit(node.record.url)
         with socket.socket() as asking:
@@ -490,10 +479,9 @@ async def test_an_answer_that_is_not_taken_is_dropped(tmp_path: Path) -> None:
     ],
     ids=["body", "huge body", "headers", "many headers"],
 )
-async def test_what_is_too_large_is_refused(
+async def test_oversized_request_is_refused(
     tmp_path: Path, sent: bytes, status: bytes, limit: str
 ) -> None:
-    """By the length that is told, or as soon as it is reached; then the connection ends."""
     async with one_node(tmp_path) as node:
         async with raw_connection(node) as (reader, writer):
             writer.write(b"POST /livez HTTP/1.1\r\nHost: h\r\n" + sent)
@@ -504,8 +492,8 @@ async def test_what_is_too_large_is_refused(
         assert await limited(node, limit) == 1
 
 
-async def test_who_goes_on_after_many_refusals_is_disconnected(tmp_path: Path) -> None:
-    """Each costs the price of a request; another answer in between is a new start."""
+async def test_consecutive_refusals_close_the_connection(tmp_path: Path) -> None:
+    """Any other response resets the count."""
     few = limits(requests_per_address_per_s=0.1)
     refused = b"GET /api/online HTTP/1.1\r\nHost: h\r\n\r\n"
     served = b"GET /widget.js HTTP/1.1\r\nHost: h\r\n\r\n"
@@ -520,16 +508,14 @@ async def test_who_goes_on_after_many_refusals_is_disconnected(tmp_path: Path) -
         assert answers.count(b"Connection: close") == 1
 
 
-async def test_a_body_that_grows_too_large_is_refused(tmp_path: Path) -> None:
-    """In chunks nobody tells how long it will be: it ends where it is too much."""
+async def test_oversized_chunked_body_is_refused(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node, raw_connection(node) as (reader, writer):
         writer.write(b"POST /livez HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
         writer.write(b"ffff\r\n" + b"x" * 65535 + b"\r\nffff\r\n")
         assert (await rest_of(reader)).startswith(b"HTTP/1.1 400")
 
 
-async def test_websockets_outlive_all_patience_with_requests(tmp_path: Path) -> None:
-    """Once it is a WebSocket, a connection may be silent."""
+async def test_request_timeouts_do_not_apply_to_websockets(tmp_path: Path) -> None:
     short = limits(
         header_timeout_s=0.2, body_timeout_s=0.2, idle_timeout_s=0.2, answer_timeout_s=0.2
     )
@@ -542,8 +528,7 @@ async def test_websockets_outlive_all_patience_with_requests(tmp_path: Path) -> 
         await desk.close()
 
 
-async def test_every_limit_has_its_counter(tmp_path: Path) -> None:
-    """Also those that nobody has met yet."""
+async def test_every_limit_has_a_counter_from_the_start(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
         for limit in node.services.limiter.counts:
             assert await limited(node, limit) == 0

@@ -1,4 +1,4 @@
-"""Token buckets: how much gets through, and what is kept of whom."""
+"""Token buckets: rates, bursts and memory bounds."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from zmqchat.web.limits import rates
 from zmqchat.web.limits.rates import (
     EVENT_BYTES,
-    MAX_TURN_S,
+    MAX_DELAY_S,
     Allowance,
     Allowances,
     Bucket,
@@ -22,10 +22,7 @@ from zmqchat.web.limits.rates import (
     st.integers(1, 100),
     st.lists(st.floats(0, 3), max_size=200),
 )
-def test_no_more_than_the_burst_and_what_the_rate_gives(
-    rate: float, burst: int, steps: list[float]
-) -> None:
-    """Whatever the pattern, a bucket keeps its invariant from the beginning to any moment."""
+def test_bucket_never_exceeds_burst_plus_rate(rate: float, burst: int, steps: list[float]) -> None:
     bucket, now, taken = Bucket(rate, burst, 0.0), 0.0, 0
     for step in steps:
         now += step
@@ -33,8 +30,7 @@ def test_no_more_than_the_burst_and_what_the_rate_gives(
         assert taken <= burst + now * rate + 1e-6
 
 
-def test_a_bucket_tells_when_to_come_again() -> None:
-    """After the wait that it names, one thing gets through, and not before."""
+def test_bucket_reports_exact_wait() -> None:
     bucket = Bucket(0.5, 2, 100.0)
     assert [bucket.take(100.0) for _ in range(3)] == [True, True, False]
     assert bucket.wait_s() == 2.0
@@ -42,8 +38,7 @@ def test_a_bucket_tells_when_to_come_again() -> None:
     assert bucket.take(102.1)
 
 
-def test_each_key_has_its_own_bucket() -> None:
-    """One that is empty leaves the others alone; an unknown one need not wait."""
+def test_keys_have_separate_buckets() -> None:
     buckets = Buckets(1, 1)
     assert buckets.take("a", 0.0)
     assert not buckets.take("a", 0.5)
@@ -52,8 +47,7 @@ def test_each_key_has_its_own_bucket() -> None:
     assert buckets.wait_s("c") == 0.0
 
 
-def test_many_keys_do_not_grow_without_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The keys used last are kept, the one unused longest is forgotten."""
+def test_least_recently_used_key_is_evicted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rates, "MAX_KEYS", 3)
     buckets = Buckets(0.001, 1)
     for key in ("a", "b", "c", "a", "d"):
@@ -63,8 +57,8 @@ def test_many_keys_do_not_grow_without_end(monkeypatch: pytest.MonkeyPatch) -> N
     assert buckets.take("b", 1.0)
 
 
-def test_a_burst_then_a_pause_then_a_second_s_worth() -> None:
-    """What is refused is refused for a second, so that what comes in order stays in order."""
+def test_refusal_pauses_events_for_one_second() -> None:
+    """The pause keeps events in order."""
     allowance = Allowance(20, 60, 0.0)
     allowance.refill(0.0)
     assert [allowance.take() for _ in range(61)] == [True] * 60 + [False]
@@ -75,8 +69,7 @@ def test_a_burst_then_a_pause_then_a_second_s_worth() -> None:
     assert allowance.refused == 3
 
 
-def test_a_burst_below_a_second_s_worth() -> None:
-    """The pause ends when the bucket is full, which is all it can be."""
+def test_pause_ends_when_a_small_bucket_is_full() -> None:
     allowance = Allowance(20, 5, 0.0)
     assert [allowance.take() for _ in range(6)] == [True] * 5 + [False]
     allowance.refill(0.2)
@@ -85,16 +78,15 @@ def test_a_burst_below_a_second_s_worth() -> None:
     assert allowance.take()
 
 
-def test_a_rate_below_one_a_second() -> None:
-    """One event is let through as soon as there is one."""
+def test_rate_below_one_per_second() -> None:
     allowance = Allowance(0.5, 1, 0.0)
     assert [allowance.take(), allowance.take()] == [True, False]
     allowance.refill(2.0)
     assert allowance.take()
 
 
-def test_a_long_event_counts_as_several() -> None:
-    """Others wait until it was let through; the longest takes the whole burst, and no more."""
+def test_long_event_counts_as_several() -> None:
+    """Other events wait for it, and it costs at most one full burst."""
     allowance = Allowance(20, 60, 0.0)
     assert [allowance.take(29 * EVENT_BYTES) for _ in range(3)] == [True, True, False]
     allowance.refill(1.4)
@@ -106,8 +98,7 @@ def test_a_long_event_counts_as_several() -> None:
     assert [allowance.take(99 * EVENT_BYTES), allowance.take()] == [True, False]
 
 
-def test_what_was_refused_is_forgiven_when_all_is_quiet() -> None:
-    """The count begins anew once the burst is there again."""
+def test_refusal_count_resets_when_bucket_is_full() -> None:
     allowance = Allowance(20, 60, 0.0)
     for _ in range(100):
         allowance.take()
@@ -118,8 +109,7 @@ def test_what_was_refused_is_forgiven_when_all_is_quiet() -> None:
     assert allowance.is_full
 
 
-def test_to_connect_anew_gives_no_new_burst() -> None:
-    """The next session of a user goes on with what the last one left."""
+def test_reconnecting_grants_no_new_burst() -> None:
     allowances = Allowances()
     first = allowances.begin("u1", 20, 60, 0.0)
     for _ in range(100):
@@ -131,8 +121,7 @@ def test_to_connect_anew_gives_no_new_burst() -> None:
     assert allowances.begin("u2", 20, 60, 0.5).take()
 
 
-def test_only_what_is_missing_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Nothing is remembered of users who were quiet, nor of more than there is room for."""
+def test_only_depleted_allowances_are_stored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rates, "MAX_KEYS", 2)
     allowances = Allowances()
     allowances.end("quiet", allowances.begin("quiet", 20, 60, 0.0), 1.0)
@@ -144,17 +133,16 @@ def test_only_what_is_missing_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     assert len(allowances) == 2
 
 
-def test_who_is_faster_than_the_rate_waits_for_a_turn() -> None:
-    """After one second's worth; what costs as much as several counts for as many."""
+def test_requests_over_the_rate_are_delayed() -> None:
     buckets = Buckets(10, 100)
     for _ in range(10):
         buckets.take("a", 0.0)
-    assert buckets.turn_s("a") == 0.0
+    assert buckets.delay_s("a") == 0.0
     buckets.take("a", 0.0)
-    assert buckets.turn_s("a") == pytest.approx(0.1)
+    assert buckets.delay_s("a") == pytest.approx(0.1)
     buckets.charge("a", 10)
-    assert buckets.turn_s("a") == pytest.approx(1.1)
-    assert buckets.turn_s("b") == 0.0
+    assert buckets.delay_s("a") == pytest.approx(1.1)
+    assert buckets.delay_s("b") == 0.0
     buckets.charge("a", 1000)
-    assert buckets.turn_s("a") == MAX_TURN_S  # and what comes then is refused
+    assert buckets.delay_s("a") == MAX_DELAY_S  # further requests are refused
     assert not buckets.take("a", 0.0)

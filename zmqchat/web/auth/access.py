@@ -12,10 +12,10 @@ from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
 from zmqchat.web.auth.audit_trail import AuditTrail
-from zmqchat.web.auth.authentication import CustomerPolicy, Gate, OpenGate
+from zmqchat.web.auth.authentication import ClientAuthenticator, CustomerPolicy, OpenAuthenticator
 from zmqchat.web.auth.origins import FrameAncestors, Origins
 from zmqchat.web.auth.sign_in import SignIns
-from zmqchat.web.auth.token_authentication import AccountsGate
+from zmqchat.web.auth.token_authentication import TokenAuthenticator
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.proxies import Operators, Proxies
 
@@ -27,10 +27,10 @@ class Secrets(NamedTuple):
     sites: Mapping[str, bytes]  # by the site's name
 
 
-class Access(NamedTuple):
+class AccessControl(NamedTuple):
     """Authentication, allowed origins and operators of a node."""
 
-    gate: Gate
+    authenticator: ClientAuthenticator
     sign_ins: SignIns | None  # None in open mode
     frame_ancestors: FrameAncestors  # that may embed the customer's page
     origins: Origins  # that may use REST and WebSockets
@@ -48,7 +48,7 @@ def make_access(
     secrets: Secrets,
     tasks: Tasks,
     clock: StoreClock,
-) -> Access:
+) -> AccessControl:
     auth, desk = config.auth, config.support.account
     audit_trail = AuditTrail(store, proxies, tasks)
     origins = Origins(cluster.peers.all_urls, config.allowed_origins)
@@ -56,11 +56,11 @@ def make_access(
     operators = Operators(config.operators, proxies, cluster.peers.all_urls, tokens, clock.now_ms)
     if auth.mode == "open":
         frame_ancestors = FrameAncestors(None, config.allowed_origins)
-        return Access(
-            OpenGate(desk), None, frame_ancestors, origins, operators, proxies, audit_trail
+        return AccessControl(
+            OpenAuthenticator(desk), None, frame_ancestors, origins, operators, proxies, audit_trail
         )
     customers = CustomerPolicy(auth.identity, secrets.sites)
-    gate = AccountsGate(
+    authenticator = TokenAuthenticator(
         tokens,
         store,
         desk,
@@ -70,7 +70,15 @@ def make_access(
         is_secure=proxies.is_secure,
     )
     sign_ins = SignIns(
-        gate, store, customers, SiteTokens(secrets.sites), audit_trail, limiter, now_ms=clock.now_ms
+        authenticator,
+        store,
+        customers,
+        SiteTokens(secrets.sites),
+        audit_trail,
+        limiter,
+        now_ms=clock.now_ms,
     )
     frame_ancestors = FrameAncestors({site.name: site.origins for site in auth.sites})
-    return Access(gate, sign_ins, frame_ancestors, origins, operators, proxies, audit_trail)
+    return AccessControl(
+        authenticator, sign_ins, frame_ancestors, origins, operators, proxies, audit_trail
+    )

@@ -70,15 +70,15 @@ class AuthHandler(ApiHandler):
 
     @property
     def sign_ins(self) -> SignIns:
-        found = self.services.access.sign_ins
-        assert found is not None  # nosec B101 # noqa: S101 - in open mode there are no such routes
-        return found
+        sign_ins = self.services.access.sign_ins
+        assert sign_ins is not None  # nosec B101 # noqa: S101 - in open mode there are no such routes
+        return sign_ins
 
     def put_cookie(self, purpose: Purpose, value: str, lifetime_s: int) -> None:
         name, attributes = self._cookie(purpose)
         self.set_cookie(name, value, max_age=lifetime_s, **attributes)
 
-    def take_cookie(self, purpose: Purpose = Purpose.COOKIE) -> None:
+    def delete_cookie(self, purpose: Purpose = Purpose.COOKIE) -> None:
         name, attributes = self._cookie(purpose)
         self.clear_cookie(name, **attributes)
 
@@ -87,16 +87,16 @@ class AuthHandler(ApiHandler):
         attributes = {"path": "/", "httponly": True, "samesite": "Lax", "secure": secure}
         return cookie_name(purpose, secure=secure), attributes
 
-    def enter(self, identity: Identity) -> None:
-        gate = self.sign_ins.gate
-        cookie, xsrf = gate.cookie(identity)
+    def complete_sign_in(self, identity: Identity) -> None:
+        authenticator = self.sign_ins.authenticator
+        cookie, xsrf = authenticator.cookie(identity)
         self.put_cookie(Purpose.COOKIE, cookie, COOKIE_S)
-        self.put_cookie(Purpose.DEVICE, gate.device_cookie(identity), DEVICE_S)
-        self.answer_who(identity, xsrf)
+        self.put_cookie(Purpose.DEVICE, authenticator.device_cookie(identity), DEVICE_S)
+        self.respond_with_account(identity, xsrf)
 
-    def answer_who(self, identity: Identity, xsrf: str | None) -> None:
-        shown = (identity.user, identity.role, identity.display_name, identity.has_password)
-        self.answer(SignedIn(*shown, xsrf))
+    def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
+        fields = (identity.user, identity.role, identity.display_name, identity.has_password)
+        self.respond(SignedIn(*fields, xsrf))
 
 
 class SignInHandler(AuthHandler):
@@ -120,7 +120,7 @@ class SignInHandler(AuthHandler):
             identity = await self.sign_ins.by_password(name, password, self.request)
         else:
             raise Refused(ErrorCode.BAD_JSON, "request body: expected name and password, or link")
-        self.enter(identity)
+        self.complete_sign_in(identity)
 
 
 class SignOutHandler(AuthHandler):
@@ -131,8 +131,8 @@ class SignOutHandler(AuthHandler):
         """The cookie, its renewal tokens and its sessions are revoked on all nodes."""
         if self.identity is not None:
             await self.sign_ins.sign_out(self.identity, self.request)
-        self.take_cookie()
-        self.answer(None)
+        self.delete_cookie()
+        self.respond(None)
 
 
 class MeHandler(AuthHandler):
@@ -148,12 +148,12 @@ class MeHandler(AuthHandler):
     )
     async def get(self) -> None:
         """A cookie past half its lifetime is renewed."""
-        gate, identity = self.sign_ins.gate, self.known
-        cookie = gate.cookie_of(self.request)
-        if cookie is not None and gate.is_aged(cookie):
-            renewed, _ = gate.cookie(identity, instead_of=cookie)
+        authenticator, identity = self.sign_ins.authenticator, self.caller
+        cookie = authenticator.read_sign_in_cookie(self.request)
+        if cookie is not None and authenticator.needs_renewal(cookie):
+            renewed, _ = authenticator.cookie(identity, instead_of=cookie)
             self.put_cookie(Purpose.COOKIE, renewed, COOKIE_S)
-        self.answer_who(identity, None if cookie is None else gate.xsrf(cookie))
+        self.respond_with_account(identity, None if cookie is None else authenticator.xsrf(cookie))
 
     @operation(
         "/api/me",
@@ -166,14 +166,14 @@ class MeHandler(AuthHandler):
     )
     async def post(self) -> None:
         """All earlier sign-ins of the account are revoked."""
-        wanted = self.body(FirstPassword)
-        cookie = self.sign_ins.gate.cookie_of(self.request)
-        if cookie is None or not self.sign_ins.gate.is_fresh(cookie, LINK_MINUTES * 60):
+        body = self.body(FirstPassword)
+        cookie = self.sign_ins.authenticator.read_sign_in_cookie(self.request)
+        if cookie is None or not self.sign_ins.authenticator.is_fresh(cookie, LINK_MINUTES * 60):
             raise Refused(ErrorCode.FORBIDDEN, "sign in with a new link first")
         identity = await self.sign_ins.set_first_password(
-            self.known, wanted.password, wanted.display_name, self.request
+            self.caller, body.password, body.display_name, self.request
         )
-        self.enter(identity)
+        self.complete_sign_in(identity)
 
 
 class IdentitiesHandler(AuthHandler):
@@ -197,33 +197,31 @@ class IdentitiesHandler(AuthHandler):
         `{token}` signs in [a user of your site](embed.md), and `{mail}` a customer who followed the
         link in [an e-mail](mail.md).
         """
-        wanted = self.body(IdentityRequest)
-        if wanted.token is not None:
-            granted = await self.sign_ins.vouched(wanted.token, self.request)
-        elif wanted.mail is not None:
-            granted = await self.sign_ins.by_mail(wanted.mail, self.request)
+        body = self.body(IdentityRequest)
+        if body.token is not None:
+            granted = await self.sign_ins.by_site_token(body.token, self.request)
+        elif body.mail is not None:
+            granted = await self.sign_ins.by_mail(body.mail, self.request)
         elif self.identity is not None:
-            granted = await self.sign_ins.renewed(self.identity, wanted.display_name)
-            if wanted.display_name is not None:
+            granted = await self.sign_ins.renew(self.identity, body.display_name)
+            if body.display_name is not None:
                 renamed = granted.identity
                 self.services.chat.typing.tell_agents(renamed.user, renamed.display_name)
-        elif wanted.display_name is not None:
-            if wanted.site is not None:
-                self._check_site(wanted.site)
-            granted = await self.sign_ins.new_visitor(
-                wanted.display_name, self.request, wanted.site
-            )
+        elif body.display_name is not None:
+            if body.site is not None:
+                self._check_site(body.site)
+            granted = await self.sign_ins.new_visitor(body.display_name, self.request, body.site)
         else:
             raise Refused(ErrorCode.BAD_ARGUMENT, "expected displayName or token, got neither")
         customer = granted.identity
-        self.answer(
+        self.respond(
             NewIdentity(granted.token, customer.user, customer.display_name, granted.expires_at_ms)
         )
 
     def _check_site(self, name: str) -> None:
         if all(name != site.name for site in self.services.config.auth.sites):
-            shown = name[:MAX_NAME_CHARS]
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {shown!r} is not in nodes.yaml")
+            excerpt = name[:MAX_NAME_CHARS]
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {excerpt!r} is not in nodes.yaml")
 
 
 @stream_request_body
@@ -257,4 +255,4 @@ class MailStopHandler(AuthHandler):
     async def post(self) -> None:
         """The body may have any type, and is ignored."""
         await self.sign_ins.stop_mail(self.get_query_argument("token", ""), self.request)
-        self.answer(None)
+        self.respond(None)

@@ -42,17 +42,17 @@ class AuditTrail:
         self._tasks = tasks
         self._now = now
         self._reports = RateLimitedLog(log)
-        self._notes = Buckets(NOTES_AT_ONCE / 60, NOTES_AT_ONCE)
+        self._buckets = Buckets(NOTES_AT_ONCE / 60, NOTES_AT_ONCE)
 
     def note(self, action: str, actor: str, request: HTTPServerRequest) -> None:
-        if self._notes.take(f"{action} {actor}", self._now()):
+        if self._buckets.take(f"{action} {actor}", self._now()):
             self._spawn(action, actor, request, None)
 
     def refused(
-        self, action: str, request: HTTPServerRequest, why: str, *, user: str = UNKNOWN
+        self, action: str, request: HTTPServerRequest, reason: str, *, user: str = UNKNOWN
     ) -> None:
-        if self._reports.warn(action, self._proxies.address_of(request), why):
-            self._spawn(action, user or UNKNOWN, request, why)
+        if self._reports.warn(action, self._proxies.address_of(request), reason):
+            self._spawn(action, user or UNKNOWN, request, reason)
 
     def _spawn(
         self, action: str, actor: str, request: HTTPServerRequest, detail: str | None

@@ -23,7 +23,7 @@ DEVICE_S = 365 * 24 * 3600
 
 
 class AccountRefused(Refused):
-    """The credentials are valid, but ``user`` has no access (any more)."""
+    """The credentials are valid, but ``user`` is denied access."""
 
     def __init__(self, code: ErrorCode, user: str, detail: str = "") -> None:
         super().__init__(code, detail)
@@ -34,19 +34,19 @@ class BadTicket(Exception):  # noqa: N818 - names the thing that is bad
     """A missing or invalid ticket; the text is the reason, for the log."""
 
 
-class Gate(Protocol):
+class ClientAuthenticator(Protocol):
     """Authenticates requests and WebSockets."""
 
     async def identify(
-        self, request: HTTPServerRequest, *, believe_customers: bool = False
+        self, request: HTTPServerRequest, *, trust_customers: bool = False
     ) -> Identity | None:
         """Return the caller's identity, None for a request without credentials.
 
-        Raise `Refused` for invalid credentials, and `StoreUnavailable`. With ``believe_customers``
+        Raise `Refused` for invalid credentials, and `StoreUnavailable`. With ``trust_customers``
         their accounts are not looked up: the caller must make sure that this happens later.
         """
 
-    def query_for(self, identity: Identity, user: str, node: NodeRecord) -> str:
+    def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
         """Return the query that opens a user's WebSocket on a node, "" if none is needed.
 
         Raise `Refused` if that is another user.
@@ -82,7 +82,7 @@ class CustomerPolicy:
             raise Refused(ErrorCode.UNAUTHENTICATED, "this chat is open to users of its site only")
 
 
-class OpenGate:
+class OpenAuthenticator:
     """Trusts the name in the address, and allows everything."""
 
     def __init__(self, desk: str) -> None:
@@ -92,11 +92,11 @@ class OpenGate:
         self,
         request: HTTPServerRequest,  # noqa: ARG002
         *,
-        believe_customers: bool = False,  # noqa: ARG002
+        trust_customers: bool = False,  # noqa: ARG002
     ) -> Identity | None:
         return self.admit(self._desk, None)
 
-    def query_for(self, identity: Identity, user: str, node: NodeRecord) -> str:  # noqa: ARG002
+    def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:  # noqa: ARG002
         return ""
 
     def admit(self, user: str, ticket: str | None) -> Identity:  # noqa: ARG002

@@ -10,7 +10,7 @@ class Nonces:
 
     def __init__(self) -> None:
         self._used: set[str] = set()
-        self._ends: collections.deque[tuple[int, str]] = collections.deque()
+        self._expiries: collections.deque[tuple[int, str]] = collections.deque()
 
     def __len__(self) -> int:
         return len(self._used)
@@ -19,10 +19,10 @@ class Nonces:
         """Return False if a nonce was used before."""
         # Ordered by use, which is nearly the order of expiry: a nonce that expires before an
         # earlier one is only stored a little longer.
-        while self._ends and self._ends[0][0] <= now_ms:
-            self._used.discard(self._ends.popleft()[1])
+        while self._expiries and self._expiries[0][0] <= now_ms:
+            self._used.discard(self._expiries.popleft()[1])
         if nonce in self._used:
             return False
         self._used.add(nonce)
-        self._ends.append((ends_ms, nonce))
+        self._expiries.append((ends_ms, nonce))
         return True

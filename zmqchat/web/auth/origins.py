@@ -15,23 +15,23 @@ NO_SITE = ""  # the chat that only the node's own pages may embed
 class FrameAncestors:
     """The origins that may embed the chat: in accounts mode those of its site.
 
-    ``of_sites`` is None in open mode, where there are no sites: all allowed origins may.
+    ``by_site`` is None in open mode, where there are no sites: all allowed origins may.
     """
 
     def __init__(
-        self, of_sites: Mapping[str, Sequence[str]] | None, allowed: Sequence[str] = ()
+        self, by_site: Mapping[str, Sequence[str]] | None, allowed: Sequence[str] = ()
     ) -> None:
-        self._of_sites = of_sites
+        self._by_site = by_site
         self._allowed = allowed
 
-    def of(self, site: str) -> Sequence[str] | None:
+    def for_site(self, site: str) -> Sequence[str] | None:
         """Return the origins for the chat of a site, None if there is no such site."""
-        if self._of_sites is None:
+        if self._by_site is None:
             return self._allowed
-        return () if site == NO_SITE else self._of_sites.get(site)
+        return () if site == NO_SITE else self._by_site.get(site)
 
-    def of_all(self) -> Sequence[str]:
-        return [origin for origins in (self._of_sites or {}).values() for origin in origins]
+    def for_all_sites(self) -> Sequence[str]:
+        return [origin for origins in (self._by_site or {}).values() for origin in origins]
 
 
 LOOPBACK_NAMES = ("127.0.0.1", "localhost", "[::1]")

@@ -29,9 +29,9 @@ def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -
         return
     if identity is None:
         raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {right.value}")
-    enough = {
+    granted = {
         Right.SIGNED_IN: True,
         Right.AGENT: identity.agent,
     }
-    if not enough.get(right, identity.role is Role.ADMIN):
+    if not granted.get(right, identity.role is Role.ADMIN):
         raise Refused(ErrorCode.FORBIDDEN, f"requires {right.value}, not a {identity.role}'s")

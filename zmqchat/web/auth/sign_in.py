@@ -34,7 +34,7 @@ from zmqchat.store.passwords import check_password, hash_password, verify_passwo
 from zmqchat.store.records import Account
 from zmqchat.web.auth.audit_trail import UNKNOWN, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
-from zmqchat.web.auth.token_authentication import AccountsGate
+from zmqchat.web.auth.token_authentication import TokenAuthenticator
 from zmqchat.web.limits.limiter import Limiter
 
 VISITOR_BYTES = 8
@@ -43,7 +43,7 @@ SITE_USER_S = 12 * 3600  # then the site must confirm its user again
 MAX_WAITING = 20  # sign-ins; passwords are checked one at a time
 
 
-class Granted(NamedTuple):
+class IdentityGrant(NamedTuple):
     """An identity with the token that a customer's page stores."""
 
     identity: Identity
@@ -56,7 +56,7 @@ class SignIns:
 
     def __init__(
         self,
-        gate: AccountsGate,
+        authenticator: TokenAuthenticator,
         store: Store,
         customers: CustomerPolicy,
         sites: SiteTokens,
@@ -65,7 +65,7 @@ class SignIns:
         *,
         now_ms: Callable[[], int],
     ) -> None:
-        self.gate = gate
+        self.authenticator = authenticator
         self.audit_trail = audit_trail
         self._store = store
         self._customers = customers
@@ -80,29 +80,29 @@ class SignIns:
     async def by_password(self, name: str, password: str, request: HTTPServerRequest) -> Identity:
         """Sign in; raise `Refused` without revealing whether the account exists."""
         name = normalize_name(name)
-        known_as = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
+        account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
         account = None
-        if known_as is not None:
+        if account_key is not None:
             account = await self._store.read(accounts.find_to_sign_in, name)
-        device = self.gate.device_of(request, account)
-        self._limiter.sign_ins.check(known_as, request, device)
-        async with self._turn(device):
+        device = self.authenticator.known_device(request, account)
+        self._limiter.sign_ins.check(account_key, request, device)
+        async with self._hashing_slot(device):
             # Parallel attempts may have failed while this one was waiting.
-            self._limiter.sign_ins.check(known_as, request, device)
+            self._limiter.sign_ins.check(account_key, request, device)
             if not await self._matches(account, password) or account is None:
-                self._limiter.sign_ins.record_failure(known_as, request, device)
-                self._failed(request, name, "a wrong name or password")
+                self._limiter.sign_ins.record_failure(account_key, request, device)
+                self._audit_failure(request, name, "a wrong name or password")
                 raise Refused(ErrorCode.SIGN_IN_FAILED, "wrong name or password")
-        return self._entered(account, "sign_in", request)
+        return self._complete_sign_in(account, "sign_in", request)
 
     async def by_link(self, link: str, request: HTTPServerRequest) -> Identity:
         self._limiter.sign_ins.check(None, request)
         account = await self._store.write(accounts.use_link, link)
         if account is None:
             self._limiter.sign_ins.record_failure(None, request)
-            self._failed(request, UNKNOWN, "invalid or expired link")
+            self._audit_failure(request, UNKNOWN, "invalid or expired link")
             raise Refused(ErrorCode.SIGN_IN_FAILED, "the link has expired or was already used")
-        return self._entered(account, "sign_in_by_link", request)
+        return self._complete_sign_in(account, "sign_in_by_link", request)
 
     async def set_first_password(
         self, identity: Identity, password: str, display_name: str, request: HTTPServerRequest
@@ -110,12 +110,14 @@ class SignIns:
         """Set the password of an agent who signed in with a link."""
         if not identity.agent:
             raise Refused(ErrorCode.FORBIDDEN, "only agents have a password")
-        shown = _checked_display_name(display_name)
+        new_name = _checked_display_name(display_name)
         check_password(password, identity.user)
-        async with self._turn(identity.user):
-            known = await asyncio.to_thread(hash_password, password)
-        account = await self._store.write(accounts.set_first_password, identity.user, known, shown)
-        return self._entered(account, "password_set", request)
+        async with self._hashing_slot(identity.user):
+            password_hash = await asyncio.to_thread(hash_password, password)
+        account = await self._store.write(
+            accounts.set_first_password, identity.user, password_hash, new_name
+        )
+        return self._complete_sign_in(account, "password_set", request)
 
     async def sign_out(self, identity: Identity, request: HTTPServerRequest) -> None:
         """Revoke the sign-in and all tokens issued for it."""
@@ -123,18 +125,20 @@ class SignIns:
             await self._store.write(accounts.sign_out, identity.sign_in)
             self.audit_trail.note("sign_out", identity.user, request)
 
-    def _failed(self, request: HTTPServerRequest, name: str, why: str) -> None:
-        self.audit_trail.refused("sign_in_failed", request, why, user=name)
+    def _audit_failure(self, request: HTTPServerRequest, name: str, reason: str) -> None:
+        self.audit_trail.refused("sign_in_failed", request, reason, user=name)
 
-    def _entered(self, account: Account, action: str, request: HTTPServerRequest) -> Identity:
+    def _complete_sign_in(
+        self, account: Account, action: str, request: HTTPServerRequest
+    ) -> Identity:
         if account.disabled:
-            self._failed(request, account.name, ErrorCode.DISABLED.text)
+            self._audit_failure(request, account.name, ErrorCode.DISABLED.text)
             raise Refused(ErrorCode.DISABLED)
         self.audit_trail.note(action, account.name, request)
-        return self.gate.identity_of(account)
+        return self.authenticator.identity_of(account)
 
     @contextlib.asynccontextmanager
-    async def _turn(self, device: str | None) -> AsyncIterator[None]:
+    async def _hashing_slot(self, device: str | None) -> AsyncIterator[None]:
         """Wait for other password checks; unknown devices are refused if the queue is full."""
         if device is None and self._waiting >= MAX_WAITING:
             raise Refused(ErrorCode.RATE_LIMITED, "too many sign-ins in progress")
@@ -146,82 +150,86 @@ class SignIns:
             self._waiting -= 1
 
     async def _matches(self, account: Account | None, password: str) -> bool:
-        known = None if account is None else account.password_hash
-        return await asyncio.to_thread(verify_password, known, password)
+        password_hash = None if account is None else account.password_hash
+        return await asyncio.to_thread(verify_password, password_hash, password)
 
     # Customers.
 
     async def new_visitor(
         self, display_name: str, request: HTTPServerRequest, site: str | None
-    ) -> Granted:
+    ) -> IdentityGrant:
         """Create an identity; the account name ends with the visitor's ``site``."""
         self._customers.check_visitors()
         self._limiter.requests.check_new_identity(request)
         name = VISITOR_PREFIX + secrets.token_hex(VISITOR_BYTES)
         if site is not None and name_problem(f"{name}@{site}") is None:
             name = f"{name}@{site}"
-        return await self._granted(name, self._visitors_name(display_name), VISITOR_S)
+        return await self._grant(name, self._check_visitor_name(display_name), VISITOR_S)
 
-    async def renewed(self, identity: Identity, display_name: str | None) -> Granted:
+    async def renew(self, identity: Identity, display_name: str | None) -> IdentityGrant:
         """Renew a visitor's identity for a year, optionally with a new display name."""
         if not identity.user.startswith(VISITOR_PREFIX):
             raise Refused(ErrorCode.FORBIDDEN, "only visitors can renew their identity")
         self._limiter.requests.check_renewal(identity.user)
-        shown = identity.display_name if display_name is None else display_name
-        return await self._granted(identity.user, self._visitors_name(shown), VISITOR_S)
+        new_name = identity.display_name if display_name is None else display_name
+        return await self._grant(identity.user, self._check_visitor_name(new_name), VISITOR_S)
 
-    async def vouched(self, token: str, request: HTTPServerRequest) -> Granted:
+    async def by_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange a site's token for an identity; raise `Refused`."""
         try:
-            vouched = self._sites.read(token, self._now_ms())
+            claims = self._sites.read(token, self._now_ms())
         except BadToken as error:
             self.audit_trail.refused("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
-        name = check_name(vouched.user, "the account name, made of the claims iss and sub,")
+        name = check_name(claims.user, "the account name, made of the claims iss and sub,")
         self._customers.check(name)
         self._limiter.requests.check_new_identity(request)
-        return await self._granted(name, clean_name(str(vouched.name or "")) or name, SITE_USER_S)
+        return await self._grant(name, clean_name(str(claims.name or "")) or name, SITE_USER_S)
 
-    async def by_mail(self, link: str, request: HTTPServerRequest) -> Granted:
+    async def by_mail(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange the link in an e-mail to a customer for an identity; raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
-        identity = await self.gate.known(self._mailed(Purpose.MAIL, link, request))
+        identity = await self.authenticator.verify_account(
+            self._read_mail_token(Purpose.MAIL, link, request)
+        )
         self.audit_trail.note("opened_by_mail", identity.user, request)
         lifetime_s = VISITOR_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_S
-        return Granted(identity, *self.gate.customer_token(identity, lifetime_s))
+        return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
 
     async def stop_mail(self, link: str, request: HTTPServerRequest) -> None:
         """Unsubscribe an address from e-mails; raise `Refused`."""
         await self._store.write(
-            customer_profile.stop_mail, self._mailed(Purpose.MAIL_STOP, link, request).jti
+            customer_profile.stop_mail, self._read_mail_token(Purpose.MAIL_STOP, link, request).jti
         )
 
-    def _mailed(self, purpose: Purpose, link: str, request: HTTPServerRequest) -> Identified:
+    def _read_mail_token(
+        self, purpose: Purpose, link: str, request: HTTPServerRequest
+    ) -> Identified:
         try:
-            return self.gate.read(purpose, link)
+            return self.authenticator.read(purpose, link)
         except BadToken as error:
             self.audit_trail.refused("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
 
-    def facts_of(self, token: str, user: str) -> ToldFacts | None:
+    def site_facts(self, token: str, user: str) -> ToldFacts | None:
         """Return the facts about a user in a site's token; None if it is invalid or expired."""
         try:
-            vouched = self._sites.read(token, self._now_ms())
+            claims = self._sites.read(token, self._now_ms())
         except BadToken:
             return None  # such as the token of a page that was opened long ago
-        return vouched if vouched.user == user else None
+        return claims if claims.user == user else None
 
-    def _visitors_name(self, text: str) -> str:
+    def _check_visitor_name(self, text: str) -> str:
         """Check a visitor's display name: it must not be the desk's."""
         display_name = _checked_display_name(text)
-        if name_key(display_name) == name_key(self.gate.desk):
+        if name_key(display_name) == name_key(self.authenticator.desk):
             raise Refused(ErrorCode.NAME_OF_THE_DESK)
         return display_name
 
-    async def _granted(self, name: str, display_name: str, lifetime_s: int) -> Granted:
+    async def _grant(self, name: str, display_name: str, lifetime_s: int) -> IdentityGrant:
         account = await self._store.write(accounts.save_customer, name, display_name)
-        identity = self.gate.identity_of(account)
-        return Granted(identity, *self.gate.customer_token(identity, lifetime_s))
+        identity = self.authenticator.identity_of(account)
+        return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
 
 
 def _checked_display_name(text: str) -> str:

@@ -50,11 +50,11 @@ COOKIE_NAMES = {
 }
 SECURE_PREFIX = "__Host-"  # other hosts of the domain cannot set a cookie with it
 XSRF_HEADER = "X-XSRF-Token"
-_READING = frozenset({"GET", "HEAD", "OPTIONS"})
+_SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 _BEARER = "bearer "
 
 
-class AccountsGate:
+class TokenAuthenticator:
     """Trusts signed tokens; ``now_ms`` is the database's clock, the same for all nodes."""
 
     def __init__(
@@ -80,7 +80,7 @@ class AccountsGate:
     # Requests.
 
     async def identify(
-        self, request: HTTPServerRequest, *, believe_customers: bool = False
+        self, request: HTTPServerRequest, *, trust_customers: bool = False
     ) -> Identity | None:
         authorization = request.headers.get("Authorization", "")
         try:
@@ -92,11 +92,11 @@ class AccountsGate:
                 return None
         except BadToken as error:
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
-        if believe_customers and _is_customers(token):
+        if trust_customers and _is_passwordless_customer(token):
             return self._customer(token)
-        return await self.known(token)
+        return await self.verify_account(token)
 
-    def cookie_of(self, request: HTTPServerRequest) -> Identified | None:
+    def read_sign_in_cookie(self, request: HTTPServerRequest) -> Identified | None:
         """Return the cookie of an authenticated request, None if it used a bearer token."""
         if request.headers.get("Authorization"):
             return None
@@ -104,13 +104,13 @@ class AccountsGate:
             return self._read_cookie(Purpose.COOKIE, request)
         return None
 
-    def visitor_of(self, request: HTTPServerRequest) -> Identified | None:
+    def read_visitor_cookie(self, request: HTTPServerRequest) -> Identified | None:
         """Return the visitor's identity from the browser's cookie."""
         with contextlib.suppress(BadToken):
             return self._read_cookie(Purpose.IDENTITY, request)
         return None
 
-    def device_of(self, request: HTTPServerRequest, account: Account | None) -> str | None:
+    def known_device(self, request: HTTPServerRequest, account: Account | None) -> str | None:
         """Return the id of the browser if the account has signed in with it before.
 
         None if the account is disabled, or its password has changed since.
@@ -138,7 +138,7 @@ class AccountsGate:
 
     def _cookie(self, request: HTTPServerRequest) -> Identified | None:
         token = self._read_cookie(Purpose.COOKIE, request)
-        if token is None or request.method in _READING:
+        if token is None or request.method in _SAFE_METHODS:
             return token
         sent = request.headers.get(XSRF_HEADER, "")
         if not hmac.compare_digest(sent.encode(), self._tokens.xsrf(token.jti).encode()):
@@ -148,21 +148,21 @@ class AccountsGate:
     def _read_cookie(self, purpose: Purpose, request: HTTPServerRequest) -> Identified | None:
         # `request.cookies` takes 15 ms for thousands of cookies.
         cookies = parse_cookie(request.headers.get("Cookie", ""))
-        found = cookies.get(cookie_name(purpose, secure=self._is_secure(request)))
-        if not found:
+        value = cookies.get(cookie_name(purpose, secure=self._is_secure(request)))
+        if not value:
             return None
-        return self.read(purpose, found)
+        return self.read(purpose, value)
 
     def read(self, purpose: Purpose, text: str) -> Identified:
         return self._tokens.read(purpose, Identified, text, self._now_ms())
 
-    async def known(self, token: Identified) -> Identity:
+    async def verify_account(self, token: Identified) -> Identity:
         """Check a token against the current state of its account."""
         name_hash = self._store.name_hash(token.sub)
-        found = await self._store.read(accounts.token_status, token.sub, name_hash, token.jti)
-        account = found.account
+        status = await self._store.read(accounts.token_status, token.sub, name_hash, token.jti)
+        account = status.account
         if account is None:
-            return self._without_account(token, is_erased=found.is_erased)
+            return self._without_account(token, is_erased=status.is_erased)
         if account.disabled:
             raise AccountRefused(ErrorCode.DISABLED, account.name)
         if account.password_version != token.pv:
@@ -170,7 +170,7 @@ class AccountsGate:
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
         if account.password_hash is None and account.role is Role.CUSTOMER:
             self._customers.check(account.name)
-        if found.is_signed_out:
+        if status.is_signed_out:
             text = "this session was signed out"
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
         return self.identity_of(account)._replace(sign_in=token.jti)
@@ -199,7 +199,7 @@ class AccountsGate:
 
     # Issued tokens.
 
-    def _identified(self, identity: Identity, lifetime_s: int, jti: str = "") -> Identified:
+    def _claims(self, identity: Identity, lifetime_s: int, jti: str = "") -> Identified:
         now_s = self._now_ms() // 1000
         return Identified(
             identity.user,
@@ -213,7 +213,7 @@ class AccountsGate:
 
     def customer_token(self, identity: Identity, lifetime_s: int) -> tuple[str, int]:
         """Return a token and its expiry, in ms since 1970."""
-        token = self._identified(identity, lifetime_s)
+        token = self._claims(identity, lifetime_s)
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
 
     def cookie(
@@ -221,16 +221,16 @@ class AccountsGate:
     ) -> tuple[str, str]:
         """Return a cookie and its XSRF token; renewing a cookie does not change the latter."""
         jti = secrets.token_hex(NONCE_BYTES) if instead_of is None else instead_of.jti
-        made = self._identified(identity, COOKIE_S, jti)
+        claims = self._claims(identity, COOKIE_S, jti)
         if instead_of is not None:
-            made = msgspec.structs.replace(made, iat=instead_of.iat)
-        return self._tokens.make(Purpose.COOKIE, made), self._tokens.xsrf(jti)
+            claims = msgspec.structs.replace(claims, iat=instead_of.iat)
+        return self._tokens.make(Purpose.COOKIE, claims), self._tokens.xsrf(jti)
 
     def device_cookie(self, identity: Identity) -> str:
-        device = self._identified(identity, DEVICE_S, secrets.token_hex(NONCE_BYTES))
+        device = self._claims(identity, DEVICE_S, secrets.token_hex(NONCE_BYTES))
         return self._tokens.make(Purpose.DEVICE, device)
 
-    def is_aged(self, cookie: Identified) -> bool:
+    def needs_renewal(self, cookie: Identified) -> bool:
         return (cookie.exp - COOKIE_S // 2) * 1000 < self._now_ms()
 
     def is_fresh(self, cookie: Identified, within_s: int) -> bool:
@@ -243,16 +243,16 @@ class AccountsGate:
     def renewal(self, identity: Identity) -> str | None:
         if not identity.agent:
             return None
-        token = self._identified(identity, RENEWAL_S, identity.sign_in)
+        token = self._claims(identity, RENEWAL_S, identity.sign_in)
         return self._tokens.make(Purpose.RENEWAL, token)
 
     # WebSockets.
 
-    def query_for(self, identity: Identity, user: str, node: NodeRecord) -> str:
+    def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
         """Return a ticket, only for the caller's own name."""
         if identity.user != user:
-            shown = user[:MAX_NAME_CHARS]
-            raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot connect as {shown!r}")
+            excerpt = user[:MAX_NAME_CHARS]
+            raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot connect as {excerpt!r}")
         ticket = Ticket(
             identity.user,
             identity.role,
@@ -272,20 +272,20 @@ class AccountsGate:
             raise BadTicket("no ticket")
         now_ms = self._now_ms()
         try:
-            found = self._tokens.read(Purpose.TICKET, Ticket, ticket, now_ms)
-            role = Role(found.role)
+            claims = self._tokens.read(Purpose.TICKET, Ticket, ticket, now_ms)
+            role = Role(claims.role)
         except (BadToken, ValueError) as error:
             raise BadTicket(str(error)) from None
-        if found.sub != user:
+        if claims.sub != user:
             raise BadTicket("ticket of another user")
-        if (found.node, found.inc) != (self._own.number, self._own.incarnation):
+        if (claims.node, claims.inc) != (self._own.number, self._own.incarnation):
             raise BadTicket("ticket for another node or incarnation")
-        if not self._nonces.use(found.jti, found.exp * 1000, now_ms):
+        if not self._nonces.use(claims.jti, claims.exp * 1000, now_ms):
             raise BadTicket("ticket was used before")
-        return Identity(user, role, self.desk, found.name, found.pv, found.sign_in)
+        return Identity(user, role, self.desk, claims.name, claims.pv, claims.sign_in)
 
 
-def _is_customers(token: Identified) -> bool:
+def _is_passwordless_customer(token: Identified) -> bool:
     """Whether a token is from a customer without a password, who has no session to revoke."""
     return token.role == Role.CUSTOMER and not (token.pv or token.jti)
 

@@ -43,29 +43,31 @@ class VisitorCookieHandler(AuthHandler):
         """
         act = self.body(CookieAct).act
         if act == "keep":
-            await self._keep()
-            self.answer(None)
-        elif act == "use" and (found := await self._found()) is not None:
-            self.answer(found)
+            await self._save_identity()
+            self.respond(None)
+        elif act == "use" and (identity := await self._load_identity()) is not None:
+            self.respond(identity)
         else:
-            self.take_cookie(Purpose.IDENTITY)
-            self.answer(None)
+            self.delete_cookie(Purpose.IDENTITY)
+            self.respond(None)
 
-    async def _keep(self) -> None:
-        gate = self.sign_ins.gate
-        identity = await gate.identify(self.request)
+    async def _save_identity(self) -> None:
+        authenticator = self.sign_ins.authenticator
+        identity = await authenticator.identify(self.request)
         if identity is None:
             raise Refused(ErrorCode.UNAUTHENTICATED, "requires an identity")
         if identity.user.startswith(VISITOR_PREFIX):  # others return through their site or a link
-            token, _ = gate.customer_token(identity, VISITOR_S)
+            token, _ = authenticator.customer_token(identity, VISITOR_S)
             self.put_cookie(Purpose.IDENTITY, token, VISITOR_S)
 
-    async def _found(self) -> NewIdentity | None:
-        token = self.sign_ins.gate.visitor_of(self.request)
+    async def _load_identity(self) -> NewIdentity | None:
+        token = self.sign_ins.authenticator.read_visitor_cookie(self.request)
         if token is None:
             return None
         try:
-            granted = await self.sign_ins.renewed(await self.sign_ins.gate.known(token), None)
+            granted = await self.sign_ins.renew(
+                await self.sign_ins.authenticator.verify_account(token), None
+            )
         except Limited:
             raise
         except Refused:  # erased or disabled since

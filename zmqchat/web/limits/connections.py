@@ -24,10 +24,10 @@ MAX_SLOW_REQUESTS = 100
 class ConnectionLimiter:
     """Admits connections; ``max_connections`` is the number that the system allows."""
 
-    def __init__(self, context: LimitContext, most_connections: int) -> None:
+    def __init__(self, context: LimitContext, max_connections: int) -> None:
         self._context = context
         self._limits = limits = context.limits
-        self._most_connections = most_connections
+        self._max_connections = max_connections
         self._all = SlotCounter()
         self._addresses = SlotCounter()
         self._half_open = HalfOpenConnections[IOStream](limits.half_open)
@@ -43,7 +43,7 @@ class ConnectionLimiter:
 
     @property
     def count(self) -> int:
-        return self._all.of("")
+        return self._all.count("")
 
     def connect(self, peer: str) -> tuple[Slot, Slot] | None:
         """Take two slots for a new connection, or count it as refused.
@@ -51,7 +51,7 @@ class ConnectionLimiter:
         The second one must be released after the first request on the connection.
         """
         slot, half_open = Slot(), Slot()
-        if not slot.take(self._all, "", self._most_connections):
+        if not slot.take(self._all, "", self._max_connections):
             self._context.record_refusal(
                 "connections", "no connections left within the system's limit", peer
             )
@@ -59,7 +59,7 @@ class ConnectionLimiter:
         if self._context.proxies.trusts(peer):
             return slot, half_open
         key, limits = limit_key(peer), self._limits
-        for wanted, counter, limit, most in (
+        for target, counter, limit, maximum in (
             (slot, self._addresses, "connections_per_address", limits.connections_per_address),
             (
                 half_open,
@@ -68,9 +68,9 @@ class ConnectionLimiter:
                 limits.half_open_per_address,
             ),
         ):
-            if not wanted.take(counter, key, most):
+            if not target.take(counter, key, maximum):
                 self._context.record_refusal(
-                    limit, f"has {most} connections, the maximum of {limit}", key
+                    limit, f"has {maximum} connections, the maximum of {limit}", key
                 )
                 slot.release()
                 return None
@@ -122,16 +122,16 @@ class ConnectionLimiter:
 
     def open_websocket(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
         """Take a slot for a WebSocket of a user, or raise `Limited`."""
-        slot, most = Slot(), self._context.role_limits(agent=agent).connections_per_user
-        if not slot.take(self._users, user, most):
-            text = f"this user has {most} connections, the maximum"
+        slot, maximum = Slot(), self._context.role_limits(agent=agent).connections_per_user
+        if not slot.take(self._users, user, maximum):
+            text = f"this user has {maximum} connections, the maximum"
             self._too_many("connections_per_user", text)
         key = self._context.address_key(request)
         if key is not None and self._context.proxies.trusts(str(request.remote_ip)):
-            most = self._limits.connections_per_address
-            if not slot.take(self._addresses, key, most):
+            maximum = self._limits.connections_per_address
+            if not slot.take(self._addresses, key, maximum):
                 slot.release()
-                text = f"this address has {most} connections, the maximum"
+                text = f"this address has {maximum} connections, the maximum"
                 self._too_many("connections_per_address", text)
         return slot
 
@@ -140,18 +140,20 @@ class ConnectionLimiter:
 
         Return None if there are too many: the socket must be closed immediately.
         """
-        return self._slow(self._slow_sockets, request, MAX_SLOW_SOCKETS)
+        return self._take_slow_slot(self._slow_sockets, request, MAX_SLOW_SOCKETS)
 
     def slow_request(self, request: HTTPServerRequest) -> Slot | None:
-        """Take a slot for a request whose client reads the answer too slowly, as `slow_socket`."""
-        return self._slow(self._slow_requests, request, MAX_SLOW_REQUESTS)
+        """Take a slot for a request whose client reads too slowly; see `slow_socket`."""
+        return self._take_slow_slot(self._slow_requests, request, MAX_SLOW_REQUESTS)
 
-    def _slow(self, counter: SlotCounter, request: HTTPServerRequest, most: int) -> Slot | None:
+    def _take_slow_slot(
+        self, counter: SlotCounter, request: HTTPServerRequest, maximum: int
+    ) -> Slot | None:
         slot, key = Slot(), self._context.address_key(request)
-        if key is None or slot.take(counter, key, most):
+        if key is None or slot.take(counter, key, maximum):
             return slot
         self._context.record_refusal(
-            "slow_per_address", f"has more than {most} clients that read too slowly", key
+            "slow_per_address", f"has more than {maximum} clients that read too slowly", key
         )
         return None
 

@@ -1,8 +1,8 @@
 """Delays sign-ins after failures.
 
-- An account must wait after `ACCOUNT_FREE` failures, an address after `ADDRESS_FREE`, since a whole
-  office may share it: 1 s, doubled after each further failure, up to 60 s. Failures expire after 15
-  minutes. Attempts during the wait are rejected unchecked, and do not count.
+- An account must wait after `ACCOUNT_THRESHOLD` failures, an address after `ADDRESS_THRESHOLD`,
+  since a whole office may share it: 1 s, doubled after each further failure, up to 60 s. Failures
+  expire after 15 minutes. Attempts during the wait are rejected unchecked, and do not count.
 - Attackers cannot lock a user out of a browser that the user has signed in with before: a cookie
   identifies that browser, the device, and only failures with the same cookie count.
 - A success does not reset the count: an attacker with one account could otherwise guess the
@@ -18,8 +18,8 @@ from __future__ import annotations
 import dataclasses
 from collections import OrderedDict
 
-ACCOUNT_FREE = 5
-ADDRESS_FREE = 20
+ACCOUNT_THRESHOLD = 5
+ADDRESS_THRESHOLD = 20
 FIRST_WAIT_S = 1.0
 MAX_WAIT_S = 60.0
 FORGET_S = 15 * 60.0
@@ -32,9 +32,9 @@ class FailedSignIns:
     """Recent failures by account and address, or by device if it is known."""
 
     def __init__(self) -> None:
-        self._accounts = _Failures(ACCOUNT_FREE)
-        self._addresses = _Failures(ADDRESS_FREE)
-        self._devices = _Failures(ACCOUNT_FREE)
+        self._accounts = _Failures(ACCOUNT_THRESHOLD)
+        self._addresses = _Failures(ADDRESS_THRESHOLD)
+        self._devices = _Failures(ACCOUNT_THRESHOLD)
 
     def wait_s(self, account: str, address: str, device: str | None, now: float) -> float:
         """Return the seconds until the next allowed attempt, 0 for now."""
@@ -51,34 +51,34 @@ class FailedSignIns:
 
 
 @dataclasses.dataclass(slots=True)
-class _Count:
+class _FailureCount:
     failures: int = 0  # without a longer break
     at: float = 0.0  # the last one
 
 
 class _Failures:
-    def __init__(self, free: int) -> None:
-        self._free = free
-        self._few: OrderedDict[str, _Count] = OrderedDict()
-        self._many: OrderedDict[str, _Count] = OrderedDict()
+    def __init__(self, threshold: int) -> None:
+        self._threshold = threshold
+        self._below_threshold: OrderedDict[str, _FailureCount] = OrderedDict()
+        self._over_threshold: OrderedDict[str, _FailureCount] = OrderedDict()
 
     def __len__(self) -> int:
-        return len(self._few) + len(self._many)
+        return len(self._below_threshold) + len(self._over_threshold)
 
     def wait_s(self, key: str, now: float) -> float:
-        count = self._many.get(key)
+        count = self._over_threshold.get(key)
         if count is None or now - count.at > FORGET_S:
             return 0.0
-        doubled = min(count.failures - self._free, MAX_DOUBLINGS)
-        return max(0.0, count.at + min(FIRST_WAIT_S * 2.0**doubled, MAX_WAIT_S) - now)
+        doublings = min(count.failures - self._threshold, MAX_DOUBLINGS)
+        return max(0.0, count.at + min(FIRST_WAIT_S * 2.0**doublings, MAX_WAIT_S) - now)
 
     def add(self, key: str, now: float) -> None:
-        count = self._few.pop(key, None) or self._many.pop(key, None)
+        count = self._below_threshold.pop(key, None) or self._over_threshold.pop(key, None)
         if count is None or now - count.at > FORGET_S:
-            count = _Count()
+            count = _FailureCount()
         count.failures += 1
         count.at = now
-        kept = self._few if count.failures < self._free else self._many
-        kept[key] = count
-        if len(kept) > MAX_KEYS:
-            kept.popitem(last=False)
+        table = self._below_threshold if count.failures < self._threshold else self._over_threshold
+        table[key] = count
+        if len(table) > MAX_KEYS:
+            table.popitem(last=False)

@@ -2,9 +2,9 @@
 
 When there are too many, a new one takes the place of another:
 
-- the oldest of the address with the most, if those are more than `FEW`: an attacker only closes its
-  own connections;
-- otherwise the oldest of all, once it had `PATIENCE_S` to send something. Until then new ones are
+- the oldest of the busiest address, if that has more than `BROWSER_CONNECTIONS`: an attacker only
+  closes its own connections;
+- otherwise the oldest of all, once it has had `GRACE_S` to send something. Until then new ones are
   not accepted: clients that arrive together would only close each other's connections, and retry.
 """
 
@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections import Counter
 from typing import Generic, TypeVar
 
-FEW = 6  # connections that a browser opens at once
-PATIENCE_S = 2.0  # enough for a TLS handshake over a slow network
+BROWSER_CONNECTIONS = 6  # connections that a browser opens at once
+GRACE_S = 2.0  # enough for a TLS handshake over a slow network
 
 T = TypeVar("T")
 
@@ -31,18 +31,20 @@ class HalfOpenConnections(Generic[T]):
 
     def must_wait(self, now: float) -> bool:
         """Whether the next connection must not be accepted yet."""
-        if len(self._open) < self._limit or self._fullest()[1] > FEW:
+        if len(self._open) < self._limit or self._busiest_address()[1] > BROWSER_CONNECTIONS:
             return False
         _, since = next(iter(self._open.values()))
-        return now - since < PATIENCE_S
+        return now - since < GRACE_S
 
     def add(self, address: str, connection: T, now: float) -> T | None:
         """Add a connection; return the one that must be closed to make room, if any."""
         closed = None
         if len(self._open) >= self._limit:
-            fullest, count = self._fullest()
+            busiest, count = self._busiest_address()
             closed = next(
-                one for one, (of, _) in self._open.items() if count <= FEW or of == fullest
+                candidate
+                for candidate, (peer, _) in self._open.items()
+                if count <= BROWSER_CONNECTIONS or peer == busiest
             )
             del self._open[closed]
         self._open[connection] = address, now
@@ -51,6 +53,6 @@ class HalfOpenConnections(Generic[T]):
     def remove(self, connection: T) -> None:
         self._open.pop(connection, None)
 
-    def _fullest(self) -> tuple[str, int]:
+    def _busiest_address(self) -> tuple[str, int]:
         """Return the address with the most connections, and their number."""
         return Counter(address for address, _ in self._open.values()).most_common(1)[0]

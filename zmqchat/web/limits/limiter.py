@@ -16,17 +16,17 @@ from zmqchat.web.server.proxies import Proxies
 class Limiter:
     """The limits of one node; ``now`` is the event loop's clock, in seconds.
 
-    ``most_connections`` is the number of connections that the system allows.
+    ``max_connections`` is the number of connections that the system allows.
     """
 
     def __init__(
-        self, limits: Limits, proxies: Proxies, now: Callable[[], float], most_connections: int
+        self, limits: Limits, proxies: Proxies, now: Callable[[], float], max_connections: int
     ) -> None:
         context = LimitContext(limits, proxies, now)
         self.limits = limits
         self.now = now
         self.counts = context.counts  # refusals, by limit
-        self.sockets = ConnectionLimiter(context, most_connections)
+        self.sockets = ConnectionLimiter(context, max_connections)
         self.events = EventLimiter(context)
         self.requests = RequestLimiter(context)
         self.sign_ins = SignInLimiter(context)

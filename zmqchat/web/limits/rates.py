@@ -11,41 +11,41 @@ from collections import OrderedDict
 
 MAX_KEYS = 10_000
 PAUSE_S = 1.0  # a refused session must regain the events of this time
-MAX_TURN_S = 2.0  # pages time out after four
+MAX_DELAY_S = 2.0  # pages time out after four
 EVENT_BYTES = 8 * 1024  # a longer event counts as several, since it costs as much
 
 
 class Bucket:
     """Allows ``burst`` at once, and ``rate_per_s`` in the long run."""
 
-    __slots__ = ("_at", "_burst", "_left", "_rate_per_s")
+    __slots__ = ("_burst", "_left", "_rate_per_s", "_updated_at")
 
     def __init__(self, rate_per_s: float, burst: float, now: float) -> None:
         self._rate_per_s = rate_per_s
         self._burst = burst
         self._left = burst
-        self._at = now
+        self._updated_at = now
 
     def take(self, now: float) -> bool:
-        self._left = min(self._burst, self._left + (now - self._at) * self._rate_per_s)
-        self._at = now
+        self._left = min(self._burst, self._left + (now - self._updated_at) * self._rate_per_s)
+        self._updated_at = now
         if self._left < 1.0:
             return False
         self._left -= 1.0
         return True
 
-    def charge(self, more: float) -> None:
+    def charge(self, cost: float) -> None:
         """Charge more for what was taken last."""
-        self._left = max(0.0, self._left - more)
+        self._left = max(0.0, self._left - cost)
 
     def wait_s(self) -> float:
         """Return the time from the last `take` until the next one can succeed."""
         return max(0.0, (1.0 - self._left) / self._rate_per_s)
 
-    def turn_s(self) -> float:
+    def delay_s(self) -> float:
         """Return the delay for the last `take`: none for the first second's worth, then by rate."""
         ahead = self._burst - self._left - max(1.0, self._rate_per_s)
-        return min(MAX_TURN_S, max(0.0, ahead / self._rate_per_s))
+        return min(MAX_DELAY_S, max(0.0, ahead / self._rate_per_s))
 
 
 class Buckets:
@@ -73,48 +73,56 @@ class Buckets:
         bucket = self._buckets.get(key)
         return 0.0 if bucket is None else bucket.wait_s()
 
-    def charge(self, key: str, more: float) -> None:
+    def charge(self, key: str, cost: float) -> None:
         if (bucket := self._buckets.get(key)) is not None:
-            bucket.charge(more)
+            bucket.charge(cost)
 
-    def turn_s(self, key: str) -> float:
+    def delay_s(self, key: str) -> float:
         bucket = self._buckets.get(key)
-        return 0.0 if bucket is None else bucket.turn_s()
+        return 0.0 if bucket is None else bucket.delay_s()
 
 
 class Allowance:
     """The event bucket of a session; refilled once for all events that arrive together."""
 
-    __slots__ = ("_at", "_burst", "_least", "_left", "_rate_per_s", "_resumes_at", "refused")
+    __slots__ = (
+        "_burst",
+        "_left",
+        "_rate_per_s",
+        "_required",
+        "_resumes_at",
+        "_updated_at",
+        "refused",
+    )
 
     def __init__(self, rate_per_s: float, burst: float, now: float) -> None:
         self._rate_per_s = rate_per_s
         self._burst = burst
         self._left = burst
-        self._least = 1.0  # tokens needed for the next event
+        self._required = 1.0  # tokens needed for the next event
         self._resumes_at = max(1.0, min(burst, rate_per_s * PAUSE_S))
-        self._at = now
+        self._updated_at = now
         self.refused = 0  # since the bucket was last full
 
     def refill(self, now: float) -> None:
         """Add tokens for the time since the last call; call this before `take`."""
-        left = self._left + (now - self._at) * self._rate_per_s
-        self._at = now
+        left = self._left + (now - self._updated_at) * self._rate_per_s
+        self._updated_at = now
         if left >= self._burst:
             left = self._burst
             self.refused = 0
-        if left >= self._least:
-            self._least = 1.0
+        if left >= self._required:
+            self._required = 1.0
         self._left = left
 
     def take(self, size: int = 0) -> bool:
         """Return False for an event over the limit, and count it as refused."""
-        worth = min(1 + size // EVENT_BYTES, self._burst)
-        if self._left < self._least or self._left < worth:
-            self._least = max(self._least, self._resumes_at, worth)
+        cost = min(1 + size // EVENT_BYTES, self._burst)
+        if self._left < self._required or self._left < cost:
+            self._required = max(self._required, self._resumes_at, cost)
             self.refused += 1
             return False
-        self._left -= worth
+        self._left -= cost
         return True
 
     @property

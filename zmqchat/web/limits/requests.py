@@ -10,7 +10,7 @@ from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Buckets, per_minute, per_second
 
 REQUESTS_BURST_S = 10.0  # an office may open many pages at once
-ANSWER_BYTES = 16 * 1024  # a longer answer counts as several requests
+RESPONSE_BYTES = 16 * 1024  # a longer response counts as several requests
 
 
 class RequestLimiter:
@@ -33,12 +33,12 @@ class RequestLimiter:
 
     async def throttle(self, request: HTTPServerRequest) -> None:
         """Delay requests of an address over the rate, so that others are served first."""
-        await self._turn(request, self._requests_by_address)
+        await self._delay(request, self._requests_by_address)
 
     def charge_response(self, request: HTTPServerRequest, size: int) -> None:
-        """Count a long answer as several requests, since it costs as much."""
-        if size >= ANSWER_BYTES and (key := self._context.address_key(request)) is not None:
-            self._requests_by_address.charge(key, size / ANSWER_BYTES)
+        """Count a long response as several requests, since it costs as much."""
+        if size >= RESPONSE_BYTES and (key := self._context.address_key(request)) is not None:
+            self._requests_by_address.charge(key, size / RESPONSE_BYTES)
 
     async def check_page(self, request: HTTPServerRequest) -> None:
         """Raise `Limited`, or wait as in `throttle`."""
@@ -48,14 +48,14 @@ class RequestLimiter:
                 request, self._pages_by_address, "pages_per_address_per_s", text
             )
         finally:
-            await self._turn(request, self._pages_by_address)
+            await self._delay(request, self._pages_by_address)
 
     def check_file(self, request: HTTPServerRequest, user: str) -> None:
         text = f"more than {self._limits.files_per_min:g} files per minute from one user"
         self._context.take(user, self._files, "files_per_min", text)
         if (key := self._context.address_key(request)) is not None:
-            most = self._limits.files_per_address_per_min
-            text = f"more than {most:g} files per minute from one address"
+            maximum = self._limits.files_per_address_per_min
+            text = f"more than {maximum:g} files per minute from one address"
             self._context.take(key, self._files_by_address, "files_per_address_per_min", text)
 
     def check_new_identity(self, request: HTTPServerRequest) -> None:
@@ -71,7 +71,7 @@ class RequestLimiter:
             user, self._identities_by_address, "identities_per_address_per_min", text
         )
 
-    async def _turn(self, request: HTTPServerRequest, buckets: Buckets) -> None:
+    async def _delay(self, request: HTTPServerRequest, buckets: Buckets) -> None:
         key = self._context.address_key(request)
-        if key is not None and (wait_s := buckets.turn_s(key)) > 0:
+        if key is not None and (wait_s := buckets.delay_s(key)) > 0:
             await asyncio.sleep(wait_s)

@@ -24,8 +24,8 @@ class SignInLimiter:
 
         Without an account, such as for a link or an invalid name, only the address counts.
         """
-        tried = self._tried(account, request, device)
-        wait_s = self._failed_sign_ins.wait_s(*tried, self._context.now())
+        keys = self._keys(account, request, device)
+        wait_s = self._failed_sign_ins.wait_s(*keys, self._context.now())
         if wait_s > 0:
             self._context.counts["sign_in"] += 1
             text = f"too many failed sign-ins; try again in {wait_s:.0f} s"
@@ -34,9 +34,9 @@ class SignInLimiter:
     def record_failure(
         self, account: str | None, request: HTTPServerRequest, device: str | None = None
     ) -> None:
-        self._failed_sign_ins.failed(*self._tried(account, request, device), self._context.now())
+        self._failed_sign_ins.failed(*self._keys(account, request, device), self._context.now())
 
-    def _tried(
+    def _keys(
         self, account: str | None, request: HTTPServerRequest, device: str | None
     ) -> tuple[str, str, str | None]:
         """Return account, address and device; without an account a key that no account can have."""

@@ -14,12 +14,12 @@ class SlotCounter:
     def __len__(self) -> int:
         return len(self._taken)
 
-    def of(self, key: str) -> int:
+    def count(self, key: str) -> int:
         return self._taken[key]
 
-    def take(self, key: str, most: int) -> bool:
-        """Return False if a key has ``most`` slots already."""
-        if self._taken[key] >= most:
+    def take(self, key: str, maximum: int) -> bool:
+        """Return False if a key has ``maximum`` slots already."""
+        if self._taken[key] >= maximum:
             return False
         self._taken[key] += 1
         return True
@@ -38,9 +38,9 @@ class Slot:
     def __init__(self) -> None:
         self._taken: list[tuple[SlotCounter, str]] = []
 
-    def take(self, counter: SlotCounter, key: str, most: int) -> bool:
-        """Take a slot of a counter; return False if its key has ``most`` already."""
-        if not counter.take(key, most):
+    def take(self, counter: SlotCounter, key: str, maximum: int) -> bool:
+        """Take a slot of a counter; return False if its key has ``maximum`` already."""
+        if not counter.take(key, maximum):
             return False
         self._taken.append((counter, key))
         return True

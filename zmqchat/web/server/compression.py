@@ -12,14 +12,14 @@ from tornado.httputil import (
 )
 from tornado.web import GZipContentEncoding
 
-LONG_BYTES = 16 * 1024  # compressing more takes over half a millisecond
+MIN_THREADED_BYTES = 16 * 1024  # compressing more takes over half a millisecond
 PAGE_TYPES = frozenset({"text/html", "text/javascript", "text/css", "image/svg+xml"})
 
 
 class Compression(GZipContentEncoding):
-    """Compresses answers, except streamed ones, which are files of any size.
+    """Compresses responses, except streamed ones, which are files of any size.
 
-    Pages and their files are compressed once and cached; long answers are compressed before.
+    Pages and their files are compressed once and cached; long responses are compressed before.
     """
 
     MIN_LENGTH = 200  # most files of the pages are small
@@ -28,7 +28,7 @@ class Compression(GZipContentEncoding):
     def transform_first_chunk(
         self, status_code: int, headers: HTTPHeaders, chunk: bytes, finishing: bool
     ) -> tuple[int, HTTPHeaders, bytes]:
-        """Compress page files here; Tornado skips answers that have a Content-Encoding."""
+        """Compress page files here; Tornado skips responses that have a Content-Encoding."""
         self._gzipping &= finishing
         kind = headers.get("Content-Type", "").partition(";")[0]
         if self._gzipping and kind in PAGE_TYPES and len(chunk) >= self.MIN_LENGTH:
@@ -43,8 +43,8 @@ def compressed(text: bytes) -> bytes:
     return gzip.compress(text, mtime=0)
 
 
-async def compressed_aside(text: bytes, request: HTTPServerRequest) -> bytes | None:
-    """Compress a long answer in another thread; return None if it must be sent uncompressed."""
-    if len(text) < LONG_BYTES or "gzip" not in request.headers.get("Accept-Encoding", ""):
+async def compress_in_thread(text: bytes, request: HTTPServerRequest) -> bytes | None:
+    """Compress a long response in another thread; return None if it must be sent uncompressed."""
+    if len(text) < MIN_THREADED_BYTES or "gzip" not in request.headers.get("Accept-Encoding", ""):
         return None
     return await asyncio.to_thread(gzip.compress, text, Compression.GZIP_LEVEL, mtime=0)

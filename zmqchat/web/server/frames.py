@@ -12,7 +12,7 @@ _FIN = 0x80
 _RESERVED = 0x70
 _OPCODE = 0x0F
 _MASKED = 0x80
-_WHOLE_TEXT = 0x81  # FIN and opcode text: nearly every frame
+_FINAL_TEXT = 0x81  # FIN and opcode text: nearly every frame
 
 
 class Opcode(enum.IntEnum):
@@ -49,25 +49,25 @@ class FrameReader:
     with unchecked UTF-8, control frames as (opcode, payload), binary messages as a violation.
     """
 
-    __slots__ = ("_fragments", "_frames", "_max_bytes", "_rest", "_unmask", "_wanted")
+    __slots__ = ("_fragments", "_frame_size", "_frames", "_max_bytes", "_partial", "_unmask")
 
     def __init__(self, unmask: Unmask, max_bytes: int) -> None:
         self._unmask = unmask
         self._max_bytes = max_bytes
-        self._rest = bytearray()  # an incomplete frame
-        self._wanted = 0  # its full size, 0 if unknown
+        self._partial = bytearray()  # an incomplete frame
+        self._frame_size = 0  # its full size, 0 if unknown
         self._fragments: bytearray | None = None
         self._frames = 0  # of the fragmented message
 
     def feed(self, data: bytes) -> list[Received]:
         """Add received bytes; return the complete messages, up to the first violation."""
         buffer = data
-        if self._rest:
-            self._rest += data
-            if len(self._rest) < self._wanted:
+        if self._partial:
+            self._partial += data
+            if len(self._partial) < self._frame_size:
                 return []
-            buffer, self._rest = bytes(self._rest), bytearray()
-        self._wanted = 0
+            buffer, self._partial = bytes(self._partial), bytearray()
+        self._frame_size = 0
         position, end = 0, len(buffer)
         received: list[Received] = []
         while end - position >= 2:
@@ -84,25 +84,25 @@ class FrameReader:
                 return [*received, violation]
             stop = start + 4 + size
             if stop > end:
-                self._wanted = stop - position
+                self._frame_size = stop - position
                 break
             payload = self._unmask(buffer[start : start + 4], buffer[start + 4 : stop])
             position = stop
-            if first == _WHOLE_TEXT and self._fragments is None:
+            if first == _FINAL_TEXT and self._fragments is None:
                 received.append(payload)
-            elif (message := self._assembled(first, payload)) is not None:
+            elif (message := self._assemble(first, payload)) is not None:
                 received.append(message)
                 if isinstance(message, Violation):
                     return received
         if position < end:
-            self._rest += buffer[position:]
+            self._partial += buffer[position:]
         return received
 
     def _violation(self, first: int, second: int, size: int) -> Violation | None:
         """Check the header of a frame, before its payload has arrived."""
         if not second & _MASKED:
             return Violation(PROTOCOL_ERROR, "client frames must be masked")
-        if first == _WHOLE_TEXT and size <= self._max_bytes:
+        if first == _FINAL_TEXT and size <= self._max_bytes:
             return None
         if first & _RESERVED:
             return Violation(PROTOCOL_ERROR, "a reserved bit is set")
@@ -114,10 +114,10 @@ class FrameReader:
             return Violation(CloseCode.TOO_BIG, text)
         return None
 
-    def _assembled(self, first: int, payload: bytes) -> Received | None:
+    def _assemble(self, first: int, payload: bytes) -> Received | None:
         """Add a control frame or a fragment; return a completed message."""
         opcode = first & _OPCODE
-        if opcode == Opcode.CLOSE and (violation := _problem_of_close(payload)) is not None:
+        if opcode == Opcode.CLOSE and (violation := _check_close(payload)) is not None:
             return violation
         if opcode in (Opcode.CLOSE, Opcode.PING, Opcode.PONG):
             return Opcode(opcode), payload
@@ -139,7 +139,7 @@ class FrameReader:
         return message
 
 
-def _problem_of_close(payload: bytes) -> Violation | None:
+def _check_close(payload: bytes) -> Violation | None:
     """Check a close frame: it must be empty, or have a valid code and a reason in UTF-8."""
     if payload and int.from_bytes(payload[:2], "big") not in _CLOSE_CODES:
         return Violation(PROTOCOL_ERROR, "invalid code in a close frame")

@@ -1,7 +1,7 @@
 """The HTTP server of a node, with connection limits and a timeout for each step of a request.
 
 Tornado accepts up to a hundred connections before it serves open ones, has the same timeout for
-headers and idle connections, none for clients that do not read the answer, and reports neither.
+headers and idle connections, none for clients that do not read the response, and reports neither.
 Here a connection has one timer at a time:
 
     accepted -> header_timeout_s -> headers -> body_timeout_s -> body -> answer_timeout_s
@@ -53,7 +53,7 @@ from zmqchat.web.server.tls import Certificate
 log = logging.getLogger(__name__)
 _reports = RateLimitedLog(log)
 
-ACCEPTED_AT_ONCE = 8  # takes a millisecond without TLS
+ACCEPT_BATCH_SIZE = 8  # takes a millisecond without TLS
 PAUSE_S = 1.0  # after accept() has failed
 HALF_OPEN_PAUSE_S = 0.01  # while half-open connections may still send something
 MAX_BODY_BYTES = 64 * 1024
@@ -63,12 +63,12 @@ UPLOADS = "/api/files/"  # bodies are streamed, with their own size limit
 MAX_HEADER_BYTES = 16 * 1024
 MAX_HEADER_LINES = 100  # browsers and proxies send about thirty; Tornado needs 10 ms for thousands
 MAX_ARGUMENTS = 100  # of a query; the pages send five at most
-MAX_REFUSALS = 20  # consecutive answers with 429 before the connection is closed
+MAX_REFUSALS = 20  # consecutive responses with 429 before the connection is closed
 MAX_DIGITS = 19  # of Content-Length
 
 IDLE = "idle_timeout_s"  # not counted as a refusal, since every browser has idle connections
 
-_LAST_ANSWER = "HTTP/1.1 {}\r\nServer: zmqchat\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
+_FINAL_RESPONSE = "HTTP/1.1 {}\r\nServer: zmqchat\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
 
 
 class ClientStream(CallbackStream):
@@ -77,8 +77,8 @@ class ClientStream(CallbackStream):
     limiter: Limiter
     slot: Slot
     half_open_slot: Slot  # until the headers of the first request have arrived
-    is_answered = False  # whether it had a request before
-    refusals = 0  # consecutive answers with 429
+    had_request = False  # whether it had a request before
+    refusals = 0  # consecutive responses with 429
     _timer: asyncio.TimerHandle | None = None
 
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
@@ -129,9 +129,9 @@ class ClientStream(CallbackStream):
         self.limiter.sockets.remove_half_open(self)
 
     def _send_last(self, status: str) -> None:
-        """Write an answer without waiting; unsent bytes are lost."""
+        """Write a response without waiting; unsent bytes are lost."""
         with contextlib.suppress(OSError):
-            self.socket.send(_LAST_ANSWER.format(status).encode())
+            self.socket.send(_FINAL_RESPONSE.format(status).encode())
 
 
 class ClientTlsStream(ClientStream, CallbackTlsStream):
@@ -141,14 +141,14 @@ class ClientTlsStream(ClientStream, CallbackTlsStream):
 class Server(HTTPServer):
     """Serves an application with the configured limits, over TLS if there is a certificate."""
 
-    def initialize(  # type: ignore[override]  # what Tornado's takes is decided here
+    def initialize(  # type: ignore[override]  # Tornado passes on these arguments
         self, app: Application, limiter: Limiter, certificate: Certificate | None
     ) -> None:
         """Tornado calls this instead of a constructor."""
         super().initialize(app, max_body_size=MAX_BODY_BYTES, max_header_size=MAX_HEADER_BYTES)
         self._limiter = limiter
         self._certificate = certificate
-        gen_log.addFilter(_is_logged)
+        gen_log.addFilter(_should_log)
         # No route accepts forms, but Tornado parses them by default.
         set_parse_body_config(
             ParseBodyConfig(
@@ -174,7 +174,7 @@ class Server(HTTPServer):
             self._handlers[listener.fileno()] = stop
 
     def _accept(self, listener: socket.socket) -> None:
-        for _ in range(ACCEPTED_AT_ONCE):
+        for _ in range(ACCEPT_BATCH_SIZE):
             if self._limiter.sockets.must_wait:
                 self._pause(listener, HALF_OPEN_PAUSE_S)
                 return
@@ -190,14 +190,14 @@ class Server(HTTPServer):
                 )
                 self._pause(listener, PAUSE_S)
                 return
-            self._take(connection, str(address[0]), address)
+            self._admit(connection, str(address[0]), address)
 
     def _pause(self, listener: socket.socket, seconds: float) -> None:
         loop = asyncio.get_running_loop()
         loop.remove_reader(listener)
         loop.call_later(seconds, self._listen, listener)
 
-    def _take(self, connection: socket.socket, peer: str, address: Any) -> None:
+    def _admit(self, connection: socket.socket, peer: str, address: Any) -> None:
         if self._certificate is not None and not self._limiter.sockets.allows_tls(peer):
             connection.close()
             return
@@ -207,7 +207,7 @@ class Server(HTTPServer):
             return
         try:
             connection.setblocking(False)
-            stream = self._stream_of(connection)
+            stream = self._make_stream(connection)
         except OSError as error:  # the client has already disconnected
             _reports.warn(f"connection failed: {error.strerror}", peer)
             connection.close()
@@ -219,7 +219,7 @@ class Server(HTTPServer):
         self._limiter.sockets.add_half_open(peer, stream)
         self.handle_stream(stream, address)
 
-    def _stream_of(self, connection: socket.socket) -> ClientStream:
+    def _make_stream(self, connection: socket.socket) -> ClientStream:
         if self._certificate is None:
             return ClientStream(connection)
         context = self._certificate.context
@@ -245,46 +245,48 @@ class _Request(HTTPMessageDelegate):
         self._delegate = delegate
         self._connection = connection
         self._limiter = limiter
-        self._is_passed_on = False
+        self._is_delegated = False
         assert isinstance(connection.stream, ClientStream)  # nosec B101 # noqa: S101 - the server makes no others
         self._stream: ClientStream = connection.stream
         limits = limiter.limits
-        if self._stream.is_answered:
-            self._wait(IDLE, limits.idle_timeout_s)
+        if self._stream.had_request:
+            self._set_timeout(IDLE, limits.idle_timeout_s)
         else:
-            self._wait("header_timeout_s", limits.header_timeout_s)
+            self._set_timeout("header_timeout_s", limits.header_timeout_s)
 
     def headers_received(
         self, start_line: RequestStartLine | ResponseStartLine, headers: HTTPHeaders
     ) -> Any:
-        self._stream.is_answered = True
+        self._stream.had_request = True
         self._stream.end_half_open()
         if self._stream.refusals >= MAX_REFUSALS:
             return self._refuse(ErrorCode.RATE_LIMITED, "too many requests were refused")
         if _is_post(start_line, UPLOADS):
-            self._wait("upload_timeout_s", self._limiter.limits.upload_timeout_s)
+            self._set_timeout("upload_timeout_s", self._limiter.limits.upload_timeout_s)
         else:
-            self._wait("body_timeout_s", self._limiter.limits.body_timeout_s)
-            most = MAX_MESSAGE_BODY_BYTES if _is_post(start_line, MESSAGES) else MAX_BODY_BYTES
-            self._connection.set_max_body_size(most)
-            if content_length(headers) > most:
+            self._set_timeout("body_timeout_s", self._limiter.limits.body_timeout_s)
+            max_bytes = MAX_MESSAGE_BODY_BYTES if _is_post(start_line, MESSAGES) else MAX_BODY_BYTES
+            self._connection.set_max_body_size(max_bytes)
+            if content_length(headers) > max_bytes:
                 self._limiter.counts["body_bytes"] += 1
-                return self._refuse(ErrorCode.MESSAGE_TOO_LARGE, f"at most {most:,} bytes here")
-        self._is_passed_on = True
+                return self._refuse(
+                    ErrorCode.MESSAGE_TOO_LARGE, f"at most {max_bytes:,} bytes here"
+                )
+        self._is_delegated = True
         return self._delegate.headers_received(start_line, headers)
 
     def data_received(self, chunk: bytes) -> Any:
         return self._delegate.data_received(chunk)
 
     def finish(self) -> None:
-        self._wait("answer_timeout_s", self._limiter.limits.answer_timeout_s)
+        self._set_timeout("answer_timeout_s", self._limiter.limits.answer_timeout_s)
         self._delegate.finish()
 
     def on_connection_close(self) -> None:
-        if self._is_passed_on:
+        if self._is_delegated:
             self._delegate.on_connection_close()
 
-    def _wait(self, limit: str, seconds: float) -> None:
+    def _set_timeout(self, limit: str, seconds: float) -> None:
         self._stream.start_timer(limit, seconds, self._connection)
 
     def _refuse(self, code: ErrorCode, detail: str) -> None:
@@ -299,7 +301,7 @@ class _Request(HTTPMessageDelegate):
             }
         )
         line = ResponseStartLine("HTTP/1.1", code.status, HTTPStatus(code.status).phrase)
-        self._connection.set_max_body_size(2**63)  # or Tornado would write its own answer
+        self._connection.set_max_body_size(2**63)  # or Tornado would write its own response
         self._connection.write_headers(line, headers, body)
         self._connection.finish()  # and close, since the body is not read
 
@@ -312,7 +314,7 @@ def close_connection(handler: RequestHandler) -> None:
 
 
 def count_refusals(handler: RequestHandler) -> None:
-    """Count consecutive answers with 429 on a connection."""
+    """Count consecutive responses with 429 on a connection."""
     stream = getattr(handler.request.connection, "stream", None)
     if isinstance(stream, ClientStream):  # else it is closed, or a WebSocket has taken over
         stream.refusals = stream.refusals + 1 if handler.get_status() == 429 else 0
@@ -330,20 +332,20 @@ def _is_post(line: RequestStartLine | ResponseStartLine, path: str) -> bool:
     )
 
 
-def _is_logged(record: logging.LogRecord) -> bool:
+def _should_log(record: logging.LogRecord) -> bool:
     """Filter Tornado's log: log connection errors once per minute and address.
 
-    Client errors are not logged: the client was told, and limits are counted.
+    Client errors are not logged: the response reports them, and limits are counted.
     """
     match str(record.msg), record.args:
-        case str(said), (int(status), *_) if said.startswith("%d %s: "):
+        case str(message), (int(status), *_) if message.startswith("%d %s: "):
             return status >= 500
-        case str(said), _ if said.startswith("Unsatisfiable read"):
+        case str(message), _ if message.startswith("Unsatisfiable read"):
             return False
-        case str(said), (context, error) if said.startswith("Malformed HTTP message"):
+        case str(message), (context, error) if message.startswith("Malformed HTTP message"):
             _reports.warn("invalid HTTP request", str(context), str(error))
             return False
-        case str(said), (*_, peer, error) if said.startswith("SSL Error on"):
+        case str(message), (*_, peer, error) if message.startswith("SSL Error on"):
             reason = error.reason if isinstance(error, ssl.SSLError) else error
             address = peer[0] if isinstance(peer, tuple) else peer
             _reports.warn(f"TLS handshake failed: {reason}", str(address))

@@ -1,6 +1,6 @@
 """Client addresses behind trusted proxies, and requests from operators.
 
-Any client can send X-Forwarded-For. A proxy appends the address of its own peer, so the list is
+Any client can send X-Forwarded-For. A proxy appends its peer's address, so the list is
 read from the right, skipping trusted proxies.
 """
 
@@ -22,7 +22,7 @@ MAX_HOPS = 32
 MAX_CHARS = 100  # of an address, including an interface name
 
 # Headers that only proxies add: a request with one of them came through a proxy.
-SIGNS_OF_A_PROXY = (
+PROXY_HEADERS = (
     FORWARDED_FOR,
     "Forwarded",
     "Via",
@@ -37,8 +37,8 @@ _Ip = ipaddress.IPv4Address | ipaddress.IPv6Address
 
 def limit_key(address: str) -> str:
     """Return the key of an address for rate limits: for IPv6 its /64 network."""
-    known = _known(address)
-    return address if known is None else known.limit_key
+    parsed = _parse(address)
+    return address if parsed is None else parsed.limit_key
 
 
 class Networks:
@@ -63,18 +63,18 @@ class Proxies:
 
     def address_of(self, request: HTTPServerRequest) -> str:
         """Return a client's address; that of the trusted proxy if it sends none."""
-        return self.known_address_of(request) or _normal(peer_of(request))
+        return self.verified_address(request) or _normalize(peer_address(request))
 
-    def known_address_of(self, request: HTTPServerRequest) -> str | None:
+    def verified_address(self, request: HTTPServerRequest) -> str | None:
         """Return a client's address, None behind an untrusted proxy."""
-        peer = peer_of(request)
-        if not any(sign in request.headers for sign in SIGNS_OF_A_PROXY):
-            return _normal(peer)
+        peer = peer_address(request)
+        if not any(header in request.headers for header in PROXY_HEADERS):
+            return _normalize(peer)
         if not self.trusts(peer):
             return None
-        told = request.headers.get(FORWARDED_FOR, "").rsplit(",", MAX_HOPS)
+        hops = request.headers.get(FORWARDED_FOR, "").rsplit(",", MAX_HOPS)
         hop = None
-        for text in reversed(told):
+        for text in reversed(hops):
             if (hop := _ip(text.strip())) is None or not self.trusts(str(hop)):
                 break
         return None if hop is None else str(hop)
@@ -83,8 +83,8 @@ class Proxies:
         """Whether the client uses TLS, with this node or with a trusted proxy."""
         if request.protocol == "https":
             return True
-        told = request.headers.get("X-Forwarded-Proto", "").rpartition(",")[2]
-        return told.strip().lower() == "https" and self.trusts(peer_of(request))
+        scheme = request.headers.get("X-Forwarded-Proto", "").rpartition(",")[2]
+        return scheme.strip().lower() == "https" and self.trusts(peer_address(request))
 
 
 class Operators:
@@ -124,28 +124,28 @@ class Operators:
         requests for a host name that is not a node's: another site may point its own name to this
         address, so that its page in the operator's browser can read the answer (DNS rebinding).
         """
-        address = self._proxies.known_address_of(request)
-        return address is not None and address in self._networks and self._is_for_a_node(request)
+        address = self._proxies.verified_address(request)
+        return address is not None and address in self._networks and self._has_node_host(request)
 
-    def _is_for_a_node(self, request: HTTPServerRequest) -> bool:
+    def _has_node_host(self, request: HTTPServerRequest) -> bool:
         host = request.host_name.strip("[]")
         if host == "localhost" or _ip(host) is not None:
             return True
         return any(host == urlsplit(url).hostname for url in self._node_urls())
 
 
-def peer_of(request: HTTPServerRequest) -> str:
+def peer_address(request: HTTPServerRequest) -> str:
     return str(request.remote_ip)
 
 
-def _normal(address: str) -> str:
-    known = _known(address)
-    return address if known is None else known.text
+def _normalize(address: str) -> str:
+    parsed = _parse(address)
+    return address if parsed is None else parsed.text
 
 
 def _ip(text: str) -> _Ip | None:
-    known = _known(text)
-    return None if known is None else known.ip
+    parsed = _parse(text)
+    return None if parsed is None else parsed.ip
 
 
 class _Address(NamedTuple):
@@ -154,13 +154,13 @@ class _Address(NamedTuple):
     limit_key: str
 
 
-def _known(text: str) -> _Address | None:
+def _parse(text: str) -> _Address | None:
     """Parse an address; IPv4 mapped to IPv6 is IPv4."""
-    return _read(text) if len(text) <= MAX_CHARS else None
+    return _parse_cached(text) if len(text) <= MAX_CHARS else None
 
 
 @functools.lru_cache(maxsize=4096)  # used several times per request, and slow to parse
-def _read(text: str) -> _Address | None:
+def _parse_cached(text: str) -> _Address | None:
     try:
         ip = ipaddress.ip_address(text.partition("%")[0])
     except ValueError:

@@ -51,23 +51,23 @@ class CallbackStream(IOStream):
         if self.writing():
             return self.write(data)
         try:
-            gone = self.write_to_fd(memoryview(data))
+            sent = self.write_to_fd(memoryview(data))
         except BlockingIOError:
-            gone = 0
+            sent = 0
         except OSError as error:
             self.close(exc_info=error)
             raise StreamClosedError(real_error=error) from None
-        return None if gone == len(data) else self.write(data[gone:])
+        return None if sent == len(data) else self.write(data[sent:])
 
     def end_writing(self) -> None:
         """Close the sending direction after pending writes; the client may still send."""
 
-        def gone(written: asyncio.Future[None]) -> None:
+        def on_written(written: asyncio.Future[None]) -> None:
             if written.exception() is None and not self.closed():
                 with contextlib.suppress(OSError):  # the client has already closed
                     self._shut_down()
 
-        self.write(b"").add_done_callback(gone)
+        self.write(b"").add_done_callback(on_written)
 
     def _shut_down(self) -> None:
         self.socket.shutdown(socket.SHUT_WR)
@@ -106,8 +106,8 @@ class CallbackTlsStream(CallbackStream, SSLIOStream):
     def _handle_read(self) -> None:
         super()._handle_read()
         if self._sink is not None and not self.closed() and self.socket.pending():
-            self.io_loop.add_callback(self._read_on)
+            self.io_loop.add_callback(self._continue_reading)
 
-    def _read_on(self) -> None:
+    def _continue_reading(self) -> None:
         if self._sink is not None and not self.closed():
             self._handle_read()

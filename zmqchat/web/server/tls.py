@@ -25,7 +25,7 @@ from zmqchat.tasks import Repeating
 log = logging.getLogger(__name__)
 
 # For TLS 1.2: forward secrecy and authenticated encryption only.
-CIPHERS_OF_TLS_1_2 = "ECDHE+AESGCM:ECDHE+CHACHA20"
+TLS_1_2_CIPHERS = "ECDHE+AESGCM:ECDHE+CHACHA20"
 
 # The validity period of a certificate in ASN.1.
 _TIME = rb"(?:\x17\x0d(\d{12})Z|\x18\x0f(\d{14})Z)"
@@ -68,8 +68,8 @@ class Certificate:
 
     def problem(self) -> str:
         """Return a warning if it has expired, or will soon; otherwise ""."""
-        found = self._validity.problem(_now()) if self._validity else ""
-        return f"{self._cert} {found}" if found else ""
+        warning = self._validity.problem(_now()) if self._validity else ""
+        return f"{self._cert} {warning}" if warning else ""
 
     async def _check(self) -> None:
         """Log a problem once per day."""
@@ -115,9 +115,9 @@ def validity_of(pem: str) -> Validity | None:
     """Return the validity period of the first certificate in a PEM text."""
     if (first := _CERTIFICATE.search(pem)) is None:
         return None
-    if (found := _VALIDITY.search(ssl.PEM_cert_to_DER_cert(first[0]))) is None:
+    if (match := _VALIDITY.search(ssl.PEM_cert_to_DER_cert(first[0]))) is None:
         return None
-    return Validity(_time(*found.groups()[:2]), _time(*found.groups()[2:]))
+    return Validity(_time(*match.groups()[:2]), _time(*match.groups()[2:]))
 
 
 def _time(short: bytes | None, long: bytes | None) -> datetime.datetime:
@@ -130,28 +130,28 @@ def _time(short: bytes | None, long: bytes | None) -> datetime.datetime:
 def certificate_of(tls: Tls) -> Certificate | None:
     """Return None if the configuration has no certificate; raise `ConfigError`."""
     if tls.ca is not None:
-        trusting(tls)
+        client_context(tls)
     if tls.cert is None or tls.key is None:
         return None
     return Certificate(tls.cert, tls.key)
 
 
-def trusting(tls: Tls) -> ssl.SSLContext:
+def client_context(tls: Tls) -> ssl.SSLContext:
     """Make a context for requests to nodes; trusts system CAs, ``tls.ca``, ``tls.cert``.
 
     Raise `ConfigError` if ``tls.ca`` cannot be used.
     """
-    return _make_context(tls.ca, _changed_at(tls.ca), tls.cert, _changed_at(tls.cert))
+    return _make_context(tls.ca, _mtime_ns(tls.ca), tls.cert, _mtime_ns(tls.cert))
 
 
-async def trusted_at(urls: Iterable[str], tls: Tls) -> ssl.SSLContext | bool:
-    """Return the ``ssl`` argument of aiohttp for requests to these URLs; see `trusting`."""
+async def client_ssl(urls: Iterable[str], tls: Tls) -> ssl.SSLContext | bool:
+    """Return the ``ssl`` argument of aiohttp for requests to these URLs; see `client_context`."""
     if not any(url.startswith("https:") for url in urls):
         return True
-    return await asyncio.to_thread(trusting, tls)
+    return await asyncio.to_thread(client_context, tls)
 
 
-def _changed_at(path: str | None) -> int:
+def _mtime_ns(path: str | None) -> int:
     with contextlib.suppress(OSError):
         return Path(path).stat().st_mtime_ns if path is not None else 0
     return 0
@@ -187,17 +187,17 @@ def _read(cert: str, key: str) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.options |= ssl.OP_NO_RENEGOTIATION
-    context.set_ciphers(CIPHERS_OF_TLS_1_2)
+    context.set_ciphers(TLS_1_2_CIPHERS)
     context.set_alpn_protocols(["http/1.1"])
     try:
         # Without this argument OpenSSL would prompt for the password of a protected key.
         context.load_cert_chain(cert, key, password="")  # nosec B106 # there is none
     except ssl.SSLError as error:
-        raise ConfigError(f"tls: {cert} and {key}: {_in_words(error)}") from error
+        raise ConfigError(f"tls: {cert} and {key}: {_describe_error(error)}") from error
     return context
 
 
-def _in_words(error: ssl.SSLError) -> str:
+def _describe_error(error: ssl.SSLError) -> str:
     reason: str | None = error.reason
     if reason == "KEY_VALUES_MISMATCH":
         return "the key does not match the certificate"

@@ -88,15 +88,15 @@ class WebSocketConnection(WebSocketProtocol13):
 
     async def _receive_frame_loop(self) -> None:
         stream = self.stream
-        over: asyncio.Future[Violation | None] = asyncio.get_running_loop().create_future()
+        finished: asyncio.Future[Violation | None] = asyncio.get_running_loop().create_future()
 
         def end(violation: Violation | None = None) -> None:
             stream.stop_reading()
-            if not over.done():
-                over.set_result(violation)
+            if not finished.done():
+                finished.set_result(violation)
 
         def take(data: bytes) -> None:
-            violation = self._take(data)
+            violation = self._dispatch(data)
             if violation is not None or self.client_terminated:
                 end(violation)
 
@@ -104,7 +104,7 @@ class WebSocketConnection(WebSocketProtocol13):
         try:
             if not stream.closed():
                 stream.start_reading(take)
-                if (violation := await over) is not None:
+                if (violation := await finished) is not None:
                     await self._refuse(violation)
             if stream.closed():
                 self._abort()
@@ -113,7 +113,7 @@ class WebSocketConnection(WebSocketProtocol13):
         finally:
             self.handler.on_ws_connection_close(self.close_code, self.close_reason)
 
-    def _take(self, data: bytes) -> Violation | None:
+    def _dispatch(self, data: bytes) -> Violation | None:
         handler = self.handler
         arrived = self._reader.feed(data)
         handler.on_data()

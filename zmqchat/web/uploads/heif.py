@@ -22,7 +22,7 @@ _KEPT_ITEMS = frozenset(
 )
 _MAX_META_BYTES = 2**20
 _MAX_EXTENTS = 4096
-_HEAD_BYTES = 8
+_HEADER_BYTES = 8
 _NO_EXIF = bytes(4) + exif_with(UPRIGHT)  # the first bytes are the offset of the TIFF header
 
 
@@ -40,7 +40,7 @@ class HeifFilter(PictureFilter):
 
     def __init__(self) -> None:
         super().__init__()
-        self._left = 0  # missing bytes of the current box
+        self._remaining = 0  # missing bytes of the current box
         self._is_data = False  # whether that box may contain items
         self._kept: list[tuple[int, int]] | None = None  # ranges of the file, sorted
         self._exif = (0, 0)
@@ -52,33 +52,33 @@ class HeifFilter(PictureFilter):
         return b""
 
     def _next(self) -> bytes | None:
-        if self._left:
-            return self._part() if self._waiting else None
-        if len(self._waiting) < _HEAD_BYTES:
+        if self._remaining:
+            return self._part() if self._buffer else None
+        if len(self._buffer) < _HEADER_BYTES:
             return None
-        size, kind = struct.unpack_from(">I4s", self._waiting)
-        head_bytes = _HEAD_BYTES
+        size, kind = struct.unpack_from(">I4s", self._buffer)
+        header_bytes = _HEADER_BYTES
         if size == 1:
-            head_bytes += 8
-            if len(self._waiting) < head_bytes:
+            header_bytes += 8
+            if len(self._buffer) < header_bytes:
                 return None
-            (size,) = struct.unpack_from(">Q", self._waiting, _HEAD_BYTES)
+            (size,) = struct.unpack_from(">Q", self._buffer, _HEADER_BYTES)
         elif size == 0:
             size = 2**63  # up to the end of the file
-        if size < head_bytes or (self._taken == 0) != (kind == b"ftyp"):
+        if size < header_bytes or (self._offset == 0) != (kind == b"ftyp"):
             raise self._damaged()
         if kind in {b"ftyp", b"meta"}:
-            return self._whole_box(size, kind)
+            return self._read_box(size, kind)
         self._count_part()
-        self._left = size - head_bytes
+        self._remaining = size - header_bytes
         self._is_data = kind == b"mdat"
-        head = self._take(head_bytes)
-        return head if self._is_data else head[:4] + b"free" + head[8:]
+        header = self._take(header_bytes)
+        return header if self._is_data else header[:4] + b"free" + header[8:]
 
-    def _whole_box(self, size: int, kind: bytes) -> bytes | None:
+    def _read_box(self, size: int, kind: bytes) -> bytes | None:
         if size > _MAX_META_BYTES or (kind == b"meta" and self._kept is not None):
             raise self._damaged()
-        if len(self._waiting) < size:
+        if len(self._buffer) < size:
             return None
         box = self._take(size)
         return box if kind == b"ftyp" else self._read_meta(box)
@@ -87,7 +87,7 @@ class HeifFilter(PictureFilter):
         """Find the ranges of the file to keep, and return the filtered box."""
         try:
             parts = {
-                kind: (start, end) for kind, start, end in _boxes(box, _HEAD_BYTES + 4, len(box))
+                kind: (start, end) for kind, start, end in _boxes(box, _HEADER_BYTES + 4, len(box))
             }
             kinds = _item_kinds(box, *parts[b"iinf"])
             extents = list(itertools.islice(_extents(box, *parts[b"iloc"]), _MAX_EXTENTS + 1))
@@ -95,20 +95,26 @@ class HeifFilter(PictureFilter):
             raise self._damaged() from None
         if len(extents) > _MAX_EXTENTS:
             raise self._damaged()
-        kept = [one for one in extents if kinds.get(one.item) in _KEPT_ITEMS]
-        exif = [one for one in extents if kinds.get(one.item) == b"Exif" and not one.is_in_meta]
-        self._kept = _merged((one.start, one.end) for one in kept if not one.is_in_meta)
+        kept = [extent for extent in extents if kinds.get(extent.item) in _KEPT_ITEMS]
+        exif = [
+            extent
+            for extent in extents
+            if kinds.get(extent.item) == b"Exif" and not extent.is_in_meta
+        ]
+        self._kept = _merged((extent.start, extent.end) for extent in kept if not extent.is_in_meta)
         self._exif = (exif[0].start, exif[0].end) if exif else (0, 0)
         start, end = parts.get(b"idat", (0, 0))
-        inner = _merged((start + one.start, start + one.end) for one in kept if one.is_in_meta)
+        inner = _merged(
+            (start + extent.start, start + extent.end) for extent in kept if extent.is_in_meta
+        )
         return box[:start] + _masked(box[start:end], start, inner) + box[end:]
 
     def _part(self) -> bytes:
         if self._kept is None and self._is_data:  # data before meta cannot be filtered
             raise self._damaged()
-        at = self._taken
-        part = self._take(min(self._left, len(self._waiting)))
-        self._left -= len(part)
+        at = self._offset
+        part = self._take(min(self._remaining, len(self._buffer)))
+        self._remaining -= len(part)
         # Before meta there can only be other boxes, such as the uuid box of C2PA provenance data.
         return _with_empty_exif(_masked(part, at, self._kept or []), at, *self._exif)
 
@@ -123,9 +129,9 @@ def _boxes(data: bytes, at: int, end: int) -> Iterator[tuple[bytes, int, int]]:
     """Yield the kind of each box, with the start and end of its content."""
     while at < end:
         size, kind = struct.unpack_from(">I4s", data, at)
-        if size < _HEAD_BYTES or at + size > end:
+        if size < _HEADER_BYTES or at + size > end:
             raise IndexError
-        yield kind, at + _HEAD_BYTES, at + size
+        yield kind, at + _HEADER_BYTES, at + size
         at += size
 
 

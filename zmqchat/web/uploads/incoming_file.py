@@ -18,52 +18,54 @@ from zmqchat.web.uploads.webp import WebpFilter
 
 
 class IncomingFile:
-    """One upload; ``told`` is the type that the client sent. Raises `Refused`."""
+    """One upload; ``content_type`` is the type that the client sent. Raises `Refused`."""
 
-    def __init__(self, told: str, name: str, allowed: Collection[str], most_bytes: int) -> None:
+    def __init__(
+        self, content_type: str, name: str, allowed: Collection[str], max_bytes: int
+    ) -> None:
         self.file_type: FileType | None = None  # detected from the first bytes
         self.bytes = 0  # size of the returned chunks
-        self._told = told
+        self._content_type = content_type
         self._name = name
         self._allowed = allowed
-        self._most_bytes = most_bytes
-        self._came = 0
+        self._max_bytes = max_bytes
+        self._received = 0
         self._head = b""
         self._filter: Filter | None = None
         self._ready = bytearray()
 
     def feed(self, piece: bytes) -> Iterator[bytes]:
         """Add received bytes; yield complete chunks."""
-        self._came += len(piece)
-        if self._came > self._most_bytes:
-            raise too_large(self._came, self._most_bytes)
+        self._received += len(piece)
+        if self._received > self._max_bytes:
+            raise too_large(self._received, self._max_bytes)
         if self._filter is not None:
             self._ready += self._filter.feed(piece)
         else:
             self._head += piece
             if len(self._head) < HEAD_BYTES:
                 return
-            self._begin()
+            self._start_filter()
         while len(self._ready) >= CHUNK_BYTES:
             yield self._take(CHUNK_BYTES)
 
     def finish(self) -> Iterator[bytes]:
         """Yield the remaining chunks."""
-        if not self._came:
+        if not self._received:
             raise Refused(ErrorCode.FILE_TYPE, "the file is empty")
-        filtering = self._filter or self._begin()
-        self._ready += filtering.finish()
+        file_filter = self._filter or self._start_filter()
+        self._ready += file_filter.finish()
         while self._ready:
             yield self._take(CHUNK_BYTES)
 
-    def _begin(self) -> Filter:
+    def _start_filter(self) -> Filter:
         self.file_type = check_file_type(
-            self._told, self._name, self._head[:HEAD_BYTES], self._allowed
+            self._content_type, self._name, self._head[:HEAD_BYTES], self._allowed
         )
-        self._filter = filtering = _FILTERS.get(self.file_type.file_format, Filter)()
-        self._ready += filtering.feed(self._head)
+        self._filter = file_filter = _FILTERS.get(self.file_type.file_format, Filter)()
+        self._ready += file_filter.feed(self._head)
         self._head = b""
-        return filtering
+        return file_filter
 
     def _take(self, size: int) -> bytes:
         chunk = bytes(self._ready[:size])
@@ -81,5 +83,5 @@ _FILTERS: dict[FileFormat, type[Filter]] = {
 }
 
 
-def too_large(size: int, most: int) -> Refused:
-    return Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes exceed file_bytes {most}")
+def too_large(size: int, max_bytes: int) -> Refused:
+    return Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes exceed file_bytes {max_bytes}")

@@ -18,15 +18,15 @@ from zmqchat.web.uploads.picture import PictureFilter
 
 _SOI, _EOI, _SOS = 0xD8, 0xD9, 0xDA
 _APP0, _APP1, _APP2, _APP14, _APP15, _COM = 0xE0, 0xE1, 0xE2, 0xEE, 0xEF, 0xFE
-_ALONE = frozenset({0x01, *range(0xD0, 0xD8)})  # markers without a length
+_STANDALONE = frozenset({0x01, *range(0xD0, 0xD8)})  # markers without a length
 _KEPT = {_APP0: b"JF", _APP2: b"ICC_PROFILE\0", _APP14: b"Adobe"}  # prefixes of their content
 _EXIF = b"Exif\0\0"
 # In a scan 0xff is followed by 0 or by a restart marker, or it starts a segment.
 _END_OF_SCAN = re.compile(b"\xff[^\x00\xd0-\xd7\xff]")
-_FILLING = re.compile(b"\xff*")  # fill bytes before a marker
+_FILL_BYTES = re.compile(b"\xff*")  # fill bytes before a marker
 
 
-class _At(enum.Enum):
+class _JpegState(enum.Enum):
     START = enum.auto()
     SEGMENT = enum.auto()
     SCAN = enum.auto()
@@ -40,78 +40,78 @@ class JpegFilter(PictureFilter):
 
     def __init__(self) -> None:
         super().__init__()
-        self._at = _At.START
+        self._state = _JpegState.START
 
     def finish(self) -> bytes:
         """Accept a picture without an end marker: some cameras omit it."""
-        if self._at is _At.END:
+        if self._state is _JpegState.END:
             return b""
-        if self._at is not _At.SCAN:
+        if self._state is not _JpegState.SCAN:
             raise self._damaged()
-        return bytes(self._waiting)
+        return bytes(self._buffer)
 
     def _next(self) -> bytes | None:
-        if self._at is _At.START:
+        if self._state is _JpegState.START:
             return self._start()
-        if self._at is _At.SEGMENT:
+        if self._state is _JpegState.SEGMENT:
             if (segment := self._segment()) is not None:
                 self._count_part()
             return segment
-        if self._at is _At.SCAN:
+        if self._state is _JpegState.SCAN:
             return self._scan()
-        self._waiting.clear()
+        self._buffer.clear()
         return None
 
     def _start(self) -> bytes | None:
-        if len(self._waiting) < 2:
+        if len(self._buffer) < 2:
             return None
-        if self._waiting[:2] != bytes((0xFF, _SOI)):
+        if self._buffer[:2] != bytes((0xFF, _SOI)):
             raise self._damaged()
-        self._at = _At.SEGMENT
+        self._state = _JpegState.SEGMENT
         return self._take(2)
 
     def _segment(self) -> bytes | None:
-        if (filling := _FILLING.match(self._waiting)) is not None and filling.end() > 1:
-            del self._waiting[: filling.end() - 1]
-        if len(self._waiting) < 2:
+        if (filling := _FILL_BYTES.match(self._buffer)) is not None and filling.end() > 1:
+            del self._buffer[: filling.end() - 1]
+        if len(self._buffer) < 2:
             return None
-        first, marker = self._waiting[:2]
+        first, marker = self._buffer[:2]
         if first != 0xFF or marker in (0, _SOI):
             raise self._damaged()
         if marker == _EOI:
-            self._at = _At.END
+            self._state = _JpegState.END
             return self._take(2)
-        if marker in _ALONE:
+        if marker in _STANDALONE:
             return self._take(2)
-        if len(self._waiting) < 4:
+        if len(self._buffer) < 4:
             return None
-        length = int.from_bytes(self._waiting[2:4], "big")
+        length = int.from_bytes(self._buffer[2:4], "big")
         if length < 2:
             raise self._damaged()
-        if len(self._waiting) < 2 + length:
+        if len(self._buffer) < 2 + length:
             return None
         segment = self._take(2 + length)
         if marker == _SOS:
-            self._at = _At.SCAN
-        return _kept_of(marker, segment)
+            self._state = _JpegState.SCAN
+        return _filter_segment(marker, segment)
 
     def _scan(self) -> bytes | None:
-        if (end := _END_OF_SCAN.search(self._waiting)) is not None:
-            self._at = _At.SEGMENT
+        if (end := _END_OF_SCAN.search(self._buffer)) is not None:
+            self._state = _JpegState.SEGMENT
             return self._take(end.start())
         # A trailing 0xff must wait for the next byte.
-        size = len(self._waiting) - self._waiting.endswith(b"\xff")
+        size = len(self._buffer) - self._buffer.endswith(b"\xff")
         return self._take(size) if size else None
 
 
-def _kept_of(marker: int, segment: bytes) -> bytes:
+def _filter_segment(marker: int, segment: bytes) -> bytes:
     content = segment[4:]
     if marker == _APP1 and content.startswith(_EXIF):
         orientation = orientation_of(content[len(_EXIF) :])
         return b"" if orientation == UPRIGHT else _segment(_APP1, _EXIF + exif_with(orientation))
     if marker == _COM or _APP0 <= marker <= _APP15:
-        beginning = _KEPT.get(marker)
-        return segment if beginning is not None and content.startswith(beginning) else b""
+        prefix = _KEPT.get(marker)
+        return segment if prefix is not None and content.startswith(prefix) else b""
     return segment
 
 

@@ -12,15 +12,15 @@ import zlib
 
 from zmqchat.protocol.file_types import FileFormat
 from zmqchat.web.uploads.exif import UPRIGHT, exif_with, orientation_of
-from zmqchat.web.uploads.picture import ChunkFilter, nothing, whole
+from zmqchat.web.uploads.picture import ChunkFilter, drop_all, keep_all
 
 _SIGNATURE = b"\x89PNG\r\n\x1a\n"
 _FIRST, _LAST, _EXIF = b"IHDR", b"IEND", b"eXIf"
 _PICTURE = frozenset({b"IDAT", b"fdAT"})
 _COLOURS = frozenset({b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI"})
-_LOOKS = frozenset({b"PLTE", b"sBIT", b"bKGD", b"pHYs", b"acTL", b"fcTL"})
-_KEPT = _PICTURE | _COLOURS | _LOOKS | {_FIRST, _LAST}
-_CHECK_BYTES = 4  # after each body
+_RENDERING = frozenset({b"PLTE", b"sBIT", b"bKGD", b"pHYs", b"acTL", b"fcTL"})
+_KEPT = _PICTURE | _COLOURS | _RENDERING | {_FIRST, _LAST}
+_CRC_BYTES = 4  # after each body
 _MAX_BYTES = 2**31 - 1  # of a body
 _MAX_EXIF_BYTES = 64 * 1024  # that are parsed: the maximum of a JPEG
 
@@ -32,7 +32,7 @@ class PngFilter(ChunkFilter):
 
     def __init__(self) -> None:
         super().__init__(len(_SIGNATURE))
-        self._kind = b""  # of the chunk that came last
+        self._kind = b""  # of the current chunk
         self._exif = b""
 
     def _on_start(self, start: bytes) -> bytes:
@@ -40,32 +40,32 @@ class PngFilter(ChunkFilter):
             raise self._damaged()
         return start
 
-    def _on_head(self, head: bytes) -> bytes:
-        length, kind = struct.unpack(">I4s", head)
+    def _on_header(self, header: bytes) -> bytes:
+        length, kind = struct.unpack(">I4s", header)
         is_first = not self._kind
         if length > _MAX_BYTES or not kind.isalpha() or is_first != (kind == _FIRST):
             raise self._damaged()
         self._kind = kind
-        self._left = length + _CHECK_BYTES
+        self._remaining = length + _CRC_BYTES
         self._is_last = kind == _LAST
         if kind == _EXIF:
             self._exif = b""
-            self._treat = self._read_exif
+            self._transform = self._read_exif
             return b""
-        self._treat = whole if kind in _KEPT else nothing
-        return head if kind in _KEPT else b""
+        self._transform = keep_all if kind in _KEPT else drop_all
+        return header if kind in _KEPT else b""
 
     def _has_picture(self) -> bool:
         return self._kind in _PICTURE
 
     def _read_exif(self, part: bytes) -> bytes:
         self._exif += part[: _MAX_EXIF_BYTES - len(self._exif)]
-        if self._left:
+        if self._remaining:
             return b""
         orientation = orientation_of(self._exif)
         return b"" if orientation == UPRIGHT else _chunk(_EXIF, exif_with(orientation))
 
 
 def _chunk(kind: bytes, body: bytes) -> bytes:
-    check = zlib.crc32(kind + body)
-    return struct.pack(">I", len(body)) + kind + body + struct.pack(">I", check)
+    crc = zlib.crc32(kind + body)
+    return struct.pack(">I", len(body)) + kind + body + struct.pack(">I", crc)

@@ -10,12 +10,12 @@ from __future__ import annotations
 import struct
 
 from zmqchat.protocol.file_types import FileFormat
-from zmqchat.web.uploads.picture import ChunkFilter, whole
+from zmqchat.web.uploads.picture import ChunkFilter, keep_all
 
-_START_BYTES, _HEAD_BYTES = 12, 8
+_START_BYTES, _HEADER_BYTES = 12, 8
 _EXTENDED = b"VP8X"  # the first chunk of a picture with more than pixels
 _EXTENDED_BYTES = 10
-_SAYS_EXIF, _SAYS_XMP = 0x08, 0x04
+_EXIF_FLAG, _XMP_FLAG = 0x08, 0x04
 _PICTURE = frozenset({b"VP8 ", b"VP8L", b"ANMF"})
 _KEPT = _PICTURE | {_EXTENDED, b"ALPH", b"ANIM", b"ICCP"}
 _PADDING = b"JUNK"  # the padding chunk of RIFF
@@ -28,7 +28,7 @@ class WebpFilter(ChunkFilter):
 
     def __init__(self) -> None:
         super().__init__(_START_BYTES)
-        self._kind = b""  # of the chunk that came last
+        self._kind = b""  # of the current chunk
         self._room = 0  # bytes left for further chunks, by the size in the header
 
     def _on_start(self, start: bytes) -> bytes:
@@ -38,31 +38,31 @@ class WebpFilter(ChunkFilter):
         self._room = _even(size) - len(webp)
         return start
 
-    def _on_head(self, head: bytes) -> bytes:
-        kind, length = struct.unpack("<4sI", head)
+    def _on_header(self, header: bytes) -> bytes:
+        kind, length = struct.unpack("<4sI", header)
         is_first = not self._kind
         self._kind = kind
-        self._left = _even(length)
-        self._room -= _HEAD_BYTES + self._left
+        self._remaining = _even(length)
+        self._room -= _HEADER_BYTES + self._remaining
         self._is_last = self._room == 0
         is_misplaced = is_first and kind not in _PICTURE | {_EXTENDED}
-        if is_misplaced or 0 != self._room < _HEAD_BYTES:
+        if is_misplaced or 0 != self._room < _HEADER_BYTES:
             raise self._damaged()
         if kind == _EXTENDED:
             if length < _EXTENDED_BYTES:
                 raise self._damaged()
-            self._treat = self._without_flags
-            return head
-        self._treat = whole if kind in _KEPT else _zeros
-        return head if kind in _KEPT else _PADDING + head[4:]
+            self._transform = self._without_flags
+            return header
+        self._transform = keep_all if kind in _KEPT else _zeros
+        return header if kind in _KEPT else _PADDING + header[4:]
 
     def _has_picture(self) -> bool:
         return self._kind in _PICTURE
 
     def _without_flags(self, part: bytes) -> bytes:
         """Clear the flags for Exif and XMP, in the first byte of the body."""
-        self._treat = whole
-        return bytes((part[0] & ~(_SAYS_EXIF | _SAYS_XMP),)) + part[1:]
+        self._transform = keep_all
+        return bytes((part[0] & ~(_EXIF_FLAG | _XMP_FLAG),)) + part[1:]
 
 
 def _zeros(part: bytes) -> bytes:
