@@ -12,7 +12,7 @@ import enum
 class ErrorCode(enum.StrEnum):
     """Why a request was rejected: code, HTTP status, whether a retry can help, and text.
 
-    `Refused` appends details of the single case to the text. The pages have their own texts:
+    `Refused` appends the details of each error to the text. The pages have their own texts:
     ``refused.…`` in ``web/pages/i18n/``.
     """
 
@@ -113,15 +113,15 @@ class StartError(ZmqchatError):
     """Startup failed for a reason that an operator can fix."""
 
 
-class DatabaseDown(StartError):  # noqa: N818 - a state, not a mistake
+class DatabaseDown(StartError):  # noqa: N818 - names a state
     """The database server is unreachable; a later retry may succeed."""
 
 
-class NodeReplaced(StartError):  # noqa: N818 - a state of the cluster, said as one
+class NodeReplaced(StartError):  # noqa: N818 - names a state
     """Another instance of this node is running; supervisors must not restart this one."""
 
 
-class StoreUnavailable(ZmqchatError):  # noqa: N818 - a state of the store, said as one
+class StoreUnavailable(ZmqchatError):  # noqa: N818 - names a state
     """The database is unavailable, or failed for a temporary reason."""
 
 
@@ -154,7 +154,7 @@ class Limited(Refused):
         self.retry_after_s = retry_after_s
 
 
-class Unreachable(ZmqchatError, ConnectionError):  # noqa: N818 - what the nodes are
+class Unreachable(ZmqchatError, ConnectionError):  # noqa: N818 - names a state
     """No node is reachable, or the node asked the client to retry after ``retry_after_s``."""
 
     def __init__(self, text: str, retry_after_s: float = 0.0) -> None:

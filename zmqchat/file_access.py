@@ -17,10 +17,10 @@ def reason(error: OSError) -> str:
         return text
     path = Path(os.fsdecode(error.filename)).absolute()
     folders = reversed(path.parents)
-    closed = (one for one in folders if not os.access(one, os.X_OK, effective_ids=True))
-    refusing = next(closed, None) or (path if path.exists() else path.parent)
-    owner, own = _account(refusing.stat().st_uid), _account(os.geteuid())
-    return f"{text}; {refusing} belongs to {owner}, and this process runs as {own}"
+    inaccessible = (one for one in folders if not os.access(one, os.X_OK, effective_ids=True))
+    denied = next(inaccessible, None) or (path if path.exists() else path.parent)
+    owner, own = _user_name(denied.stat().st_uid), _user_name(os.geteuid())
+    return f"{text}; {denied} belongs to {owner}, and this process runs as {own}"
 
 
 def write_problem(path: Path) -> str:
@@ -38,7 +38,7 @@ def write_problem(path: Path) -> str:
     return f"cannot be written: {reason(OSError(number, os.strerror(number), str(path)))}"
 
 
-def _account(number: int) -> str:
+def _user_name(number: int) -> str:
     try:
         return pwd.getpwuid(number).pw_name
     except KeyError:

@@ -12,8 +12,8 @@ from typing import NamedTuple, TextIO
 INTERVAL_S = 60.0
 MAX_SUBJECTS = 1000
 
-_LINE = "%(asctime)s.%(msecs)03dZ %(levelname)-7s %(name)s: %(message)s"
-_TIME = "%Y-%m-%dT%H:%M:%S"
+_LINE_FORMAT = "%(asctime)s.%(msecs)03dZ %(levelname)-7s %(name)s: %(message)s"
+_TIME_FORMAT = "%Y-%m-%dT%H:%M:%S"
 
 
 class _Formatter(logging.Formatter):
@@ -29,14 +29,14 @@ class _Formatter(logging.Formatter):
 
 def _escaped(text: str) -> str:
     return "".join(
-        one if one.isprintable() else one.encode("unicode_escape").decode() for one in text
+        char if char.isprintable() else char.encode("unicode_escape").decode() for char in text
     )
 
 
 def timestamp(at_s: float | None = None) -> str:
     """Format a time for the log, by default now."""
     now_ms = int((time.time() if at_s is None else at_s) * 1000)
-    return f"{time.strftime(_TIME, time.gmtime(now_ms // 1000))}.{now_ms % 1000:03}Z"
+    return f"{time.strftime(_TIME_FORMAT, time.gmtime(now_ms // 1000))}.{now_ms % 1000:03}Z"
 
 
 def json_line(
@@ -78,16 +78,18 @@ def configure_logging(
 
     ``json_node`` is the name of the node in JSON lines; without it, the log is text.
     """
-    formatter = _Formatter(_LINE, _TIME) if json_node is None else _JsonFormatter(json_node)
+    formatter = (
+        _Formatter(_LINE_FORMAT, _TIME_FORMAT) if json_node is None else _JsonFormatter(json_node)
+    )
     formatter.converter = time.gmtime
     handler = logging.StreamHandler(stream or sys.stderr)
     handler.setFormatter(formatter)
     logging.basicConfig(level=level, handlers=[handler], force=True)
 
 
-class _Said(NamedTuple):
+class _LastWarning(NamedTuple):
     at_s: float
-    since: int  # how often it was suppressed since
+    suppressed: int  # how often it was suppressed since
 
 
 class RateLimitedLog:
@@ -100,27 +102,29 @@ class RateLimitedLog:
     def __init__(self, log: logging.Logger, now: Callable[[], float] = time.monotonic) -> None:
         self._log = log
         self._now = now
-        self._said: dict[tuple[str, str], _Said] = {}
+        self._said: dict[tuple[str, str], _LastWarning] = {}
 
-    def warn(self, what: str, address: str, detail: str = "") -> bool:
-        """Log ``what`` about an address unless it was logged recently; return whether it was.
+    def warn(self, message: str, address: str, detail: str = "") -> bool:
+        """Log ``message`` about an address unless it was logged recently; return whether it was.
 
         Text from clients, or that they can vary, must be in ``detail``.
         """
-        subject = (what, address)
+        subject = (message, address)
         if subject not in self._said and len(self._said) >= MAX_SUBJECTS:
-            self._forget_old()
+            self._prune()
             if len(self._said) >= MAX_SUBJECTS:
-                subject = (what, "further addresses")
-        said = self._said.get(subject)
-        if said is not None and self._now() - said.at_s < INTERVAL_S:
-            self._said[subject] = said._replace(since=said.since + 1)
+                subject = (message, "further addresses")
+        last = self._said.get(subject)
+        if last is not None and self._now() - last.at_s < INTERVAL_S:
+            self._said[subject] = last._replace(suppressed=last.suppressed + 1)
             return False
-        more = f"; {said.since} similar warnings suppressed" if said and said.since else ""
-        self._said[subject] = _Said(self._now(), 0)
-        self._log.warning("%s: %s%s%s", subject[1], what, detail and f": {detail}", more)
+        suffix = (
+            f"; {last.suppressed} similar warnings suppressed" if last and last.suppressed else ""
+        )
+        self._said[subject] = _LastWarning(self._now(), 0)
+        self._log.warning("%s: %s%s%s", subject[1], message, detail and f": {detail}", suffix)
         return True
 
-    def _forget_old(self) -> None:
+    def _prune(self) -> None:
         limit_s = self._now() - INTERVAL_S
-        self._said = {k: said for k, said in self._said.items() if said.at_s > limit_s}
+        self._said = {k: last for k, last in self._said.items() if last.at_s > limit_s}

@@ -23,7 +23,7 @@ from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.outbound.outbound import Outbound, Passwords, receivers_of
-from zmqchat.process import BEAT_S, file_limit, hangups, notify, raise_file_limit
+from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup_handler
 from zmqchat.protocol.mesh_frames import Codec
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.store import accounts, cases, nodes
@@ -51,10 +51,10 @@ log = logging.getLogger(__name__)
 
 DATABASE_RETRY_S = 2.0  # between two attempts to connect to a server that is down
 RESERVED_FILES = 256  # for the database, the mesh and the log, however many clients connect
-# Thresholds of the garbage collector. A connection has some hundred long-lived objects. With
+# Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
 # Python's default of 700, scanning them took a fifth of the time of a connect, and more frequent
 # full collections delayed 10,000 clients by 100 ms.
-GARBAGE_THRESHOLDS = (10_000, 2, 1000)
+GC_THRESHOLDS = (10_000, 2, 1000)
 # How long a thread may run while others wait. A message changes threads a dozen times until it is
 # acknowledged; with Python's default of 5 ms, it waited that long each time during a search.
 SWITCH_INTERVAL_S = 0.0001
@@ -70,7 +70,7 @@ def run(
     """
     check_open_mode(config, node, insecure=insecure)
     raise_file_limit()
-    gc.set_threshold(*GARBAGE_THRESHOLDS)
+    gc.set_threshold(*GC_THRESHOLDS)
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
         runner.run(_run(config, node, awaits_database=awaits_database))
@@ -86,8 +86,8 @@ async def _run(config: Config, node: Node, *, awaits_database: bool = False) -> 
             os._exit(1)
         stop.set()
 
-    def on_hangup() -> None:
-        if hangups().take():
+    def on_sighup() -> None:
+        if sighup_handler().handle():
             stop.set()
         elif certificate is not None:
             certificate.reload()
@@ -95,25 +95,25 @@ async def _run(config: Config, node: Node, *, awaits_database: bool = False) -> 
     certificate = certificate_of(config.tls)
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, on_signal)
-    loop.add_signal_handler(signal.SIGHUP, on_hangup)
+    loop.add_signal_handler(signal.SIGHUP, on_sighup)
     async with running(config, node, certificate, stop, awaits_database=awaits_database) as started:
         stopping = asyncio.ensure_future(stop.wait())
         failing = asyncio.ensure_future(started.failed.wait())
         replaced = asyncio.ensure_future(started.replaced.wait())
         joining = asyncio.ensure_future(started.join())
-        ending = {stopping, failing, replaced}
-        await asyncio.wait({*ending, joining}, return_when=asyncio.FIRST_COMPLETED)
+        exit_conditions = {stopping, failing, replaced}
+        await asyncio.wait({*exit_conditions, joining}, return_when=asyncio.FIRST_COMPLETED)
         if joining.done():
             joining.result()
             gc.freeze()  # excludes the long-lived objects from garbage collection
             print(started.ready_line, flush=True)  # noqa: T201 - for the supervisor
             notify("READY=1")
         joining.cancel()
-        while not any(one.done() for one in ending):
+        while not any(one.done() for one in exit_conditions):
             notify("WATCHDOG=1")
-            await asyncio.wait(ending, timeout=BEAT_S, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(exit_conditions, timeout=BEAT_S, return_when=asyncio.FIRST_COMPLETED)
         notify("STOPPING=1")
-        for one in ending:
+        for one in exit_conditions:
             one.cancel()
         newer = None if stop.is_set() else started.replaced_by
         if newer is not None:
@@ -262,8 +262,8 @@ class RunningNode:
         self.record = record
         self.failed = asyncio.Event()  # an essential background task has failed
         self._loops = Tasks(self.failed.set)
-        self._upkeep = Tasks()  # not essential for chat
-        self._rng = random.Random()  # nosec B311 # noqa: S311 - spreads load, guards nothing
+        self._maintenance = Tasks()  # not essential for chat
+        self._rng = random.Random()  # nosec B311 # noqa: S311 - only for load balancing
         self._bus = bus
         self._certificate = certificate
         self._sockets = OpenSockets()
@@ -273,8 +273,8 @@ class RunningNode:
         proxies = Proxies(config.trusted_proxies)
         connections = max(1, file_limit() - RESERVED_FILES)
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
-        signing = Tokens(secrets.cluster, config.cluster)
-        self._outbound = Outbound(config, passwords, store, cluster, signing, clock.now_ms)
+        tokens = Tokens(secrets.cluster, config.cluster)
+        self._outbound = Outbound(config, passwords, store, cluster, tokens, clock.now_ms)
         vitals = Vitals(config, store, clock, chat, bus, self._outbound, certificate)
         self.services = Services(
             config=config,
@@ -290,7 +290,7 @@ class RunningNode:
             ),
             tasks=tasks,
             vitals=vitals,
-            tokens=signing,
+            tokens=tokens,
             stopping=stopping,
         )
         self._server = Server(make_app(self.services, self._sockets), limiter, certificate)
@@ -327,10 +327,10 @@ class RunningNode:
             self._loops.spawn(part.run())
         self._loops.spawn(services.vitals.run())
         for part in (*maintenance_tasks(services.store), *self._outbound.repeating):
-            self._upkeep.spawn(part.run())
+            self._maintenance.spawn(part.run())
         if self._certificate is not None:
             self._certificate.watching.soon()
-            self._upkeep.spawn(self._certificate.watching.run())
+            self._maintenance.spawn(self._certificate.watching.run())
         self._server.add_sockets(listeners)
 
     async def join(self) -> None:
@@ -342,7 +342,7 @@ class RunningNode:
         cluster.drain()
         await self._sockets.drain(cluster.peers.elsewhere, self._rng)
         await self._loops.cancel()
-        await self._upkeep.cancel()
+        await self._maintenance.cancel()
         await self._outbound.stop()
         await services.tasks.finish()
         await services.chat.stop()

@@ -79,7 +79,7 @@ def notify(state: str) -> None:
         sender.sendto(state.encode(), f"\0{address[1:]}" if is_abstract else address)
 
 
-class Hangups:
+class SighupHandler:
     """Handles SIGHUP: the log was rotated, or the terminal of this process was closed.
 
     Create it early: until then the signal ends the process.
@@ -90,9 +90,9 @@ class Hangups:
         fds = (0, 1, 2)
         self._terminal = None if is_ignored else next(filter(os.isatty, fds), None)
         self._files = {fd: path for fd in fds[1:] if (path := _file_of(fd)) is not None}
-        signal.signal(signal.SIGHUP, lambda _number, _frame: self.take())
+        signal.signal(signal.SIGHUP, lambda _number, _frame: self.handle())
 
-    def take(self) -> bool:
+    def handle(self) -> bool:
         """Reopen the log files; return True if the process must stop.
 
         It must stop when its terminal was closed. A signal sent manually never ends it.
@@ -120,9 +120,9 @@ def _file_of(fd: int) -> str | None:
 
 
 @functools.cache
-def hangups() -> Hangups:
+def sighup_handler() -> SighupHandler:
     """Return the handler of this process; call this first in the main thread."""
-    return Hangups()
+    return SighupHandler()
 
 
 def notify_while_starting() -> None:

@@ -45,7 +45,7 @@ class Tasks:
     def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.get_running_loop().create_task(work)
         self._running.add(task)
-        task.add_done_callback(self._ended)
+        task.add_done_callback(self._on_done)
         if self._cancelled:
             task.cancel()
         return task
@@ -62,7 +62,7 @@ class Tasks:
             task.cancel()
         await asyncio.gather(*self._running, return_exceptions=True)
 
-    def _ended(self, task: asyncio.Task[None]) -> None:
+    def _on_done(self, task: asyncio.Task[None]) -> None:
         self._running.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
             log.error("background task failed", exc_info=error)
@@ -71,9 +71,9 @@ class Tasks:
 
 async def in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
     """Call ``work`` for thousands of values, in batches that let other tasks run in between."""
-    left = iter(list(values))
-    while some := list(itertools.islice(left, BATCH_SIZE)):
-        for value in some:
+    remaining = iter(list(values))
+    while batch := list(itertools.islice(remaining, BATCH_SIZE)):
+        for value in batch:
             work(value)
         await asyncio.sleep(BATCH_PAUSE_S)
 
@@ -96,19 +96,19 @@ class Repeating:
         self._what = what
         self._work = work
         self._every_s = every_s
-        self._least_s = min_s
-        self._asked = asyncio.Event()
+        self._min_s = min_s
+        self._wake = asyncio.Event()
         self.failing = False  # the database was unavailable in the last run
 
     def soon(self) -> None:
-        self._asked.set()
+        self._wake.set()
 
     async def run(self) -> None:
         while True:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(self._every_s()):
-                    await self._asked.wait()
-            self._asked.clear()
+                    await self._wake.wait()
+            self._wake.clear()
             try:
                 await self._work()
             except StoreUnavailable as error:
@@ -119,4 +119,4 @@ class Repeating:
                 if self.failing:
                     log.info("can %s again", self._what)
                 self.failing = False
-            await asyncio.sleep(self._least_s)
+            await asyncio.sleep(self._min_s)

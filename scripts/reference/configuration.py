@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any, Literal, get_args, get_origin
 
 from zmqchat.config import formats
-from zmqchat.config.formats import Form
-from zmqchat.config.schema import Config, Key, keys
+from zmqchat.config.formats import ValueFormat
+from zmqchat.config.schema import Config, KeySpec, keys
 
 FILE = Path(__file__).parents[2] / "docs" / "configuration.md"
 
@@ -29,7 +29,7 @@ auth:
       look: {colour: green, name: Garden shop}
 """
 
-HEAD = f"""\
+HEADER = f"""\
 <!-- Written by scripts/configuration from zmqchat/config/schema.py. -->
 # Configuration
 
@@ -49,7 +49,7 @@ Nodes read the file when they start: restart them after a change. Environment va
 some keys, see [operating.md](operating.md#configuration). Keys with an empty default are not set.
 """
 
-VALUES_HEAD = """\
+VALUES_HEADER = """\
 ## Values
 
 Other spellings are accepted if they can mean only one thing. Spaces around a value are ignored,
@@ -59,14 +59,14 @@ and so is the case of options such as `info`.
 |---|---|---|
 """
 
-VALUES_FOOT = """
+VALUES_FOOTER = """
 In YAML, a value that begins with `#`, `*` or `[` needs quotes: `"#2f6b3a"`, `"*:443"`. Dates and
 `off` need none. Save the file as UTF-8, or as UTF-16 with a byte-order mark.
 """
 
 
 # Kinds of values that several keys have: the name, and other spellings with the stored one.
-VALUES: dict[Form, tuple[str, dict[str, str]]] = {
+VALUES: dict[ValueFormat, tuple[str, dict[str, str]]] = {
     formats.SHIFTS: (
         "hours",
         {
@@ -109,22 +109,24 @@ def text() -> str:
     links = " · ".join(f"[{name}](#{name})" for name in parts)
     seen: dict[Any, str] = {}
     sections = (
-        f"## {name}\n\n{_marked(key)}\n\n{_table(_rows(_section(key), seen, name))}"
+        f"## {name}\n\n{_description(key)}\n\n{_table(_rows(_section(key), seen, name))}"
         for name, key in parts.items()
     )
     rows = [_row(name, key) for name, key in others.items()]
     return "\n".join(
         [
-            HEAD,
+            HEADER,
             f"{links} · [values](#values)\n",
             f"## Top-level keys\n\n{_table(rows)}",
             *sections,
-            VALUES_HEAD + "".join(_value_row(form) for form in VALUES) + VALUES_FOOT,
+            VALUES_HEADER
+            + "".join(_value_row(value_format) for value_format in VALUES)
+            + VALUES_FOOTER,
         ]
     )
 
 
-def _section(key: Key) -> Any:
+def _section(key: KeySpec) -> Any:
     return (key.item or key).kind
 
 
@@ -132,37 +134,37 @@ def _table(rows: Iterator[str] | list[str]) -> str:
     return "| Key | Value | Default | Meaning |\n|---|---|---|---|\n" + "".join(rows)
 
 
-def _rows(section: Any, seen: dict[Any, str], path: str, below: str = "") -> Iterator[str]:
+def _rows(section: Any, seen: dict[Any, str], path: str, prefix: str = "") -> Iterator[str]:
     """Yield a row per key of a section and of those in it, each kind of section once."""
     seen[section] = path
     for name, key in keys(section).items():
         inner = _section(key)
         if not (key.item or key).is_section:
-            yield _row(below + name, key)
+            yield _row(prefix + name, key)
         elif inner in seen:
-            yield f"| `{below}{name}` | as `{seen[inner]}` | | {_marked(key)} |\n"
+            yield f"| `{prefix}{name}` | as `{seen[inner]}` | | {_description(key)} |\n"
         else:
             kind = "section" if key.item is None else "list of sections"
-            yield f"| `{below}{name}` | {kind} | | {_marked(key)} |\n"
+            yield f"| `{prefix}{name}` | {kind} | | {_description(key)} |\n"
             mark = "" if key.item is None else "[]"
-            yield from _rows(inner, seen, f"{path}.{name}", f"{below}{name}{mark}.")
+            yield from _rows(inner, seen, f"{path}.{name}", f"{prefix}{name}{mark}.")
 
 
-def _row(name: str, key: Key) -> str:
-    return f"| `{name}` | {_expected(key)} | {_default(key)} | {_marked(key)} |\n"
+def _row(name: str, key: KeySpec) -> str:
+    return f"| `{name}` | {_expected(key)} | {_default(key)} | {_description(key)} |\n"
 
 
-def _expected(key: Key) -> str:
+def _expected(key: KeySpec) -> str:
     if key.item is not None:
         return f"list: {_expected(key.item)}"
-    if key.form in VALUES:
-        return f"[{VALUES[key.form][0]}](#values)"
+    if key.value_format in VALUES:
+        return f"[{VALUES[key.value_format][0]}](#values)"
     if get_origin(key.kind) is Literal:
         return ", ".join(f"`{option}`" for option in get_args(key.kind))
-    return _code(key.expected)
+    return _markdown(key.expected)
 
 
-def _default(key: Key) -> str:
+def _default(key: KeySpec) -> str:
     if key.required:
         return "required"
     if key.default in (None, "", []):
@@ -173,22 +175,22 @@ def _default(key: Key) -> str:
     return ", ".join(f"`{one if isinstance(one, str) else json.dumps(one)}`" for one in values)
 
 
-def _marked(key: Key) -> str:
+def _description(key: KeySpec) -> str:
     """Return the meaning of a key with code in backticks and links to other pages."""
-    meaning = _code(key.meaning.replace("``", "`"))
+    description = _markdown(key.description.replace("``", "`"))
     for option in get_args(key.kind) if get_origin(key.kind) is Literal else ():
-        meaning = re.sub(rf"(?<![\w`.]){option}(?![\w`])", f"`{option}`", meaning, count=1)
-    return meaning
+        description = re.sub(rf"(?<![\w`.]){option}(?![\w`])", f"`{option}`", description, count=1)
+    return description
 
 
-def _code(words: str) -> str:
-    return _PAGE.sub(r"[\1](\1)", _CODE.sub(r"`\g<0>`", words))
+def _markdown(prose: str) -> str:
+    return _PAGE.sub(r"[\1](\1)", _CODE.sub(r"`\g<0>`", prose))
 
 
-def _value_row(form: Form) -> str:
-    name, also = VALUES[form]
-    spellings = ", ".join(f"`{typed}` for `{stored}`" for typed, stored in also.items())
-    return f"| {name} | {_code(form.expected)} | {spellings} |\n"
+def _value_row(value_format: ValueFormat) -> str:
+    name, alternatives = VALUES[value_format]
+    spellings = ", ".join(f"`{typed}` for `{stored}`" for typed, stored in alternatives.items())
+    return f"| {name} | {_markdown(value_format.expected)} | {spellings} |\n"
 
 
 if __name__ == "__main__":

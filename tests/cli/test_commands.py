@@ -465,7 +465,7 @@ def test_a_file_shrinks_after_a_purge(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Not by itself: while nodes run, the room is left for new messages."""
-    monkeypatch.setattr(privacy, "WORTH_COMPACTING", 1)
+    monkeypatch.setattr(privacy, "COMPACT_HINT_BYTES", 1)
     place = SqlitePlace(tmp_path)
     (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
     assert "does not exist yet" in run("db", "compact").err[0]
@@ -491,8 +491,8 @@ def test_a_long_command_reports_how_far_it_is(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """In a log a line now and then, on a terminal one that changes."""
-    monkeypatch.setattr(progress, "LOG_EVERY_S", 0)
-    monkeypatch.setattr(progress, "TERMINAL_EVERY_S", 0)
+    monkeypatch.setattr(progress, "LOG_INTERVAL_S", 0)
+    monkeypatch.setattr(progress, "TERMINAL_INTERVAL_S", 0)
     for is_terminal, expected in (
         (False, "1 row\n2 rows\n"),
         (True, "\r\x1b[K1 row\r\x1b[K2 rows\r\x1b[K"),

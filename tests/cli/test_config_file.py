@@ -122,7 +122,7 @@ def test_variables_as_people_write_them(tmp_path: Path, line: str, value: str | 
     """Values are read as systemd reads them: nothing is expanded."""
     (file := tmp_path / "environment").write_text(line)
     expected = [] if value is None else [("ZMQCHAT_DB_PASSWORD", value)]
-    assert list(config_file.variables(file, file.read_text())) == expected
+    assert list(config_file.parse_variables(file, file.read_text())) == expected
 
 
 def test_a_service_has_its_variables(

@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, Process, of_threads, wait_until
-from zmqchat.cli.supervisor import Backoff, Times, ending
+from zmqchat.cli.supervisor import Backoff, Times, describe_exit
 from zmqchat.cli.up import stages
 from zmqchat.config import Config, Forwarder, Mesh, Node
 from zmqchat.log import json_line
@@ -158,8 +158,8 @@ def test_the_delay_doubles_until_a_child_settles() -> None:
 
 def test_how_a_process_ended() -> None:
     """An exit code and a signal are told apart."""
-    assert ending(3) == "exit code 3"
-    assert ending(-signal.SIGKILL) == "killed by SIGKILL"
+    assert describe_exit(3) == "exit code 3"
+    assert describe_exit(-signal.SIGKILL) == "killed by SIGKILL"
 
 
 # -- start and stop -----------------------------------------------------------------------------

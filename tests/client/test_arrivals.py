@@ -19,8 +19,8 @@ def message(seq: int, conversation: str = "u1") -> Message:
 def settled() -> MessageOrder:
     """A client that has had the first message."""
     order = MessageOrder()
-    order.settle()
-    order.take(message(1))
+    order.end_backfill()
+    order.add_live(message(1))
     return order
 
 
@@ -30,11 +30,11 @@ def settled() -> MessageOrder:
 def test_each_message_comes_once_and_in_order(live: list[int], missed: int, new: list[int]) -> None:
     """After a reconnect live ones come in any order and copies, before what was missed."""
     order = settled()
-    order.unsettle()
-    turns = [one for seq in live for one in order.take(message(seq))]
-    turns += order.read([message(seq) for seq in range(2, missed + 1)])
-    turns += order.settle()
-    turns += [one for seq in new for one in order.take(message(seq))]
+    order.start_backfill()
+    turns = [one for seq in live for one in order.add_live(message(seq))]
+    turns += order.add_history([message(seq) for seq in range(2, missed + 1)])
+    turns += order.end_backfill()
+    turns += [one for seq in new for one in order.add_live(message(seq))]
     turns += order.skip_to("u1", 12)
     seqs = [one.seq for one in turns]
     assert seqs == sorted(set(seqs))
@@ -44,11 +44,11 @@ def test_each_message_comes_once_and_in_order(live: list[int], missed: int, new:
 def test_what_is_new_begins_where_it_is_heard_of_first() -> None:
     """While something may be missing it is held, and after that it is not."""
     order = settled()
-    assert [one.seq for one in order.take(message(7, "u2"))] == [7]
-    order.unsettle()
-    assert order.take(message(4, "u3")) == []
-    assert [one.seq for one in order.settle()] == [4]
-    assert order.take(message(4, "u3")) == []
+    assert [one.seq for one in order.add_live(message(7, "u2"))] == [7]
+    order.start_backfill()
+    assert order.add_live(message(4, "u3")) == []
+    assert [one.seq for one in order.end_backfill()] == [4]
+    assert order.add_live(message(4, "u3")) == []
 
 
 def test_a_node_that_leaves_out_or_repeats_something_is_told_on() -> None:
@@ -57,7 +57,7 @@ def test_a_node_that_leaves_out_or_repeats_something_is_told_on() -> None:
     assert order.problem(message(2)) is None
     assert order.problem(message(3)) == "arrived out of order, after 1"
     assert order.problem(message(1)) == "arrived again"
-    order.unsettle()
+    order.start_backfill()
     assert order.problem(message(3)) is None
-    order.settle()
+    order.end_backfill()
     assert order.problem(message(1)) is None

@@ -8,7 +8,7 @@ import pytest
 
 from tests.web.one_node import one_node
 from zmqchat.client import Client, ErrorCode, Name, Refused, Unanswered, Unreachable
-from zmqchat.client.session import Session
+from zmqchat.client.session import NodeSession
 from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.client_frames import Ack
 
@@ -34,14 +34,14 @@ async def test_refused_is_only_what_is_not_stored(
     """A try without an answer may have been stored, whatever is said to the next."""
     left = iter(answers)
 
-    async def send(_session: Session, _send: Send, _client_id: str) -> Ack:
+    async def send(_session: NodeSession, _send: Send, _client_id: str) -> Ack:
         raise next(left)
 
     async with (
         one_node(tmp_path) as node,
         Client.connect(node.record.url, Name("u1")) as customer,
     ):
-        monkeypatch.setattr(Session, "send", send)
+        monkeypatch.setattr(NodeSession, "send", send)
         with pytest.raises(expected):
             await customer.send("hello?")
         assert list(left) == []

@@ -607,7 +607,7 @@ def all_keys(section: type[msgspec.Struct] = Config, path: str = "") -> list[tup
     """List every key of the configuration as its path and its meaning."""
     found = []
     for name, key in keys(section).items():
-        found.append((path + name, key.meaning))
+        found.append((path + name, key.description))
         below = key.item or key
         if below.is_section:
             found += all_keys(below.kind, f"{path}{name}.")
@@ -617,9 +617,9 @@ def all_keys(section: type[msgspec.Struct] = Config, path: str = "") -> list[tup
 def test_every_key_is_documented() -> None:
     """Each key has a sentence, and all of it stands in what `config default` prints."""
     words = " ".join(default_yaml().replace("#", " ").split())
-    for path, meaning in all_keys():
-        assert meaning.endswith("."), path
-        assert meaning in words, path
+    for path, description in all_keys():
+        assert description.endswith("."), path
+        assert description in words, path
         assert f"{path.rpartition('.')[2]}:" in words, path
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from scripts.reference.configuration import EXAMPLE, FILE, VALUES, text
 from tests.config.test_config import load_text
-from zmqchat.config.formats import SHIFTS, Form
+from zmqchat.config.formats import SHIFTS, ValueFormat
 from zmqchat.config.opening_hours import parse_shifts
 
 
@@ -19,13 +19,13 @@ def test_the_example_loads(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("form", "typed", "stored"),
-    [(form, *pair) for form, (_, also) in VALUES.items() for pair in also.items()],
+    ("value_format", "typed", "stored"),
+    [(value_format, *pair) for value_format, (_, also) in VALUES.items() for pair in also.items()],
 )
-def test_other_spellings_are_accepted(form: Form, typed: str, stored: str):
+def test_other_spellings_are_accepted(value_format: ValueFormat, typed: str, stored: str):
     """Each means what the page says."""
-    assert form.fits(form.normal(typed))
-    if form is SHIFTS:
+    assert value_format.is_valid(value_format.normalize(typed))
+    if value_format is SHIFTS:
         assert parse_shifts(typed) == parse_shifts(stored)
     else:
-        assert form.normal(typed) == stored
+        assert value_format.normalize(typed) == stored

@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 
 from tests.outbound.post_office import text_of
-from zmqchat.outbound.email_templates import Links, build_email
+from zmqchat.outbound.email_templates import MailLinks, build_email
 from zmqchat.protocol.client_events import Message
 
-LINKS = Links(
+LINKS = MailLinks(
     "https://c.example/mail#open=a",
     "https://c.example/mail#stop=b",
     "https://c.example/" + "x" * 800,
@@ -53,7 +53,7 @@ def test_a_mail_speaks_the_language_and_wears_the_look() -> None:
     assert mail["Subject"] == "帐篷 Bcc: x@y.z：您有新的回复"
     assert mail["Bcc"] is None
     assert mail["From"].addresses[0].addr_spec == "chat@shop.example"
-    assert mail["List-Unsubscribe"] == f"<{LINKS.stop_at_once}>"
+    assert mail["List-Unsubscribe"] == f"<{LINKS.one_click_stop}>"
     for kind in ("plain", "html"):
         text = text_of(mail, kind)
         assert all(part in text for part in ("今天发货", "打开对话", LINKS.open, LINKS.stop))
@@ -104,6 +104,6 @@ def test_a_quoted_recipient() -> None:
 
 def test_one_click_needs_https() -> None:
     """Else there is only the link in the text."""
-    links = LINKS._replace(stop_at_once="http://10.0.0.1:8001/api/mail/stop?token=x")
+    links = LINKS._replace(one_click_stop="http://10.0.0.1:8001/api/mail/stop?token=x")
     mail = written(answer("hi"), links=links)
     assert mail["List-Unsubscribe"] is mail["List-Unsubscribe-Post"] is None

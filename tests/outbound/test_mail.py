@@ -124,14 +124,14 @@ async def test_who_is_refused(
 
 def test_servers_may_take_their_time() -> None:
     """Timeouts follow RFC 5321: a client that gives up sooner sends a duplicate."""
-    assert mail.REPLY_WITHIN_S >= 5 * 60
-    assert mail.ACCEPT_WITHIN_S >= 10 * 60
+    assert mail.REPLY_TIMEOUT_S >= 5 * 60
+    assert mail.DATA_TIMEOUT_S >= 10 * 60
 
 
 @pytest.mark.parametrize("url", [None, "http://localhost:8001", "http://10.0.0.1:8001"])
 def test_a_greeting_has_a_public_name(url: str | None) -> None:
     """Many servers refuse any other."""
-    assert mail.greeting_name(Mail(sender="chat@shop.example", url=url)) == "shop.example"
+    assert mail.ehlo_name(Mail(sender="chat@shop.example", url=url)) == "shop.example"
 
 
 MULTIPART = (

@@ -71,7 +71,7 @@ async def test_a_receiver_that_hangs_holds_up_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Neither other conversations, nor other webhooks; a redirect is a failure, not a way."""
-    monkeypatch.setattr(webhooks, "ANSWER_WITHIN_S", 1)
+    monkeypatch.setattr(webhooks, "REQUEST_TIMEOUT_S", 1)
     monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
     (tmp_path / "other").mkdir()
     hook, other = Hook(tmp_path), Hook(tmp_path / "other")

@@ -1,1 +1,1 @@
-"""The command line: `main` puts it together."""
+"""The command line interface; `main` is the entry point."""

@@ -29,14 +29,14 @@ def backup(settings: Config, path: Path) -> None:
 @_path
 def verify(path: Path) -> int:
     """Check that the backup FILE is complete and intact; exit code 1 if not."""
-    from zmqchat.store.backup import verify as look_into
+    from zmqchat.store.backup import verify as verify_backup
 
     with Progress() as progress:
-        contents, wrong = look_into(path, progress)
+        contents, problems = verify_backup(path, progress)
     click.echo(f"{path}: {contents}")
-    for line in wrong:
+    for line in problems:
         click.echo(f"wrong: {line}")
-    return ERROR if wrong else SUCCESS
+    return ERROR if problems else SUCCESS
 
 
 @click.command()
@@ -45,26 +45,25 @@ def verify(path: Path) -> int:
 @click.option("--yes", is_flag=True, help="Replace existing messages without asking.")
 def restore(settings: Config, path: Path, yes: bool) -> int:
     """Replace the database with the backup FILE; all nodes must be stopped."""
-    from zmqchat.store.backup import restore as put_back
-    from zmqchat.store.backup import verify as look_into
+    from zmqchat.store.backup import restore as restore_backup
+    from zmqchat.store.backup import verify as verify_backup
     from zmqchat.store.dialects import dialect_of
-    from zmqchat.store.migrate import inspect_database as look_at_database
-    from zmqchat.store.migrate import migrate
+    from zmqchat.store.migrate import inspect_database, migrate
 
     with Progress() as progress:
-        contents, wrong = look_into(path, progress)
-    if wrong:
-        raise click.ClickException(f"{path}: {wrong[0]}; zmqchat verify lists all problems")
+        contents, problems = verify_backup(path, progress)
+    if problems:
+        raise click.ClickException(f"{path}: {problems[0]}; zmqchat verify lists all problems")
     migrate(dialect_of(settings.database))
-    there = look_at_database(settings.database)
-    messages = there.rows["messages"]
-    question = f"Permanently replace {there.database}, which has {messages:,} messages?"
+    current = inspect_database(settings.database)
+    messages = current.rows["messages"]
+    question = f"Permanently replace {current.database}, which has {messages:,} messages?"
     if messages and not confirmed(question, yes=yes):
         return ERROR
     with Progress() as progress:
         desk = settings.support.account
-        erased = put_back(settings.database, path, desk=desk, report=progress)
-    click.echo(f"{there.database}: restored the backup {contents}")
+        erased = restore_backup(settings.database, path, desk=desk, report=progress)
+    click.echo(f"{current.database}: restored the backup {contents}")
     if erased:
         click.echo(f"erased again, as after the backup: {erased}")
     return SUCCESS

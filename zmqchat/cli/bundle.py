@@ -17,21 +17,21 @@ import msgspec
 
 from zmqchat import __version__, config
 from zmqchat.cli.common import config_option, load
-from zmqchat.cli.doctor import examine
+from zmqchat.cli.doctor import run_checks
 from zmqchat.cli.nodes import ask_nodes
 from zmqchat.cli.ops import fetch_status
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import reason
 
-HIDDEN = b"(a secret)"
-_FORMS = (
+REDACTED = b"(a secret)"
+_SECRET_PATTERNS = (
     re.compile(rb"(?<=#link=)[^\s\"]+"),  # one-time sign-in links; `zmqchat up` prints one
     re.compile(rb"[0-9A-Fa-f]{64}"),  # mesh keys, and the cluster secret
 )
-_WITH_PATH = re.compile(rb"https?://[^\s\"/?#]+[/?#][^\s\"]+")
-MIN_HIDDEN_BYTES = 6  # shorter ones would match unrelated text
-METRICS_S = 5.0
-LOG_BYTES = 50_000_000  # of a longer log, only the end is included
+_URL_WITH_PATH = re.compile(rb"https?://[^\s\"/?#]+[/?#][^\s\"]+")
+MIN_REDACTED_BYTES = 6  # shorter ones would match unrelated text
+METRICS_TIMEOUT_S = 5.0
+MAX_LOG_BYTES = 50_000_000  # a longer log is truncated to its end
 
 
 @click.command()
@@ -53,9 +53,9 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
     """
     target = target or Path(f"zmqchat-{time.strftime('%Y%m%d-%H%M%S')}.tar.gz")
     parts = dict(_parts(file, logs))
-    hidden = sorted(_secrets(file), key=len, reverse=True)  # one may contain another
-    # Without a readable configuration, any URL may be a secret one of a webhook.
-    forms = _FORMS if "config.yaml" in parts else (_WITH_PATH, *_FORMS)
+    secrets = sorted(_secrets(file), key=len, reverse=True)  # one may contain another
+    # Without a readable configuration, any URL may be a secret webhook URL.
+    patterns = _SECRET_PATTERNS if "config.yaml" in parts else (_URL_WITH_PATH, *_SECRET_PATTERNS)
     try:
         # Readable by its owner only: it still reveals much about the cluster.
         descriptor = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -67,7 +67,7 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
             tarfile.open(fileobj=output, mode="w:gz") as tar,
         ):
             for name, content in parts.items():
-                _add(tar, name, content, hidden, forms)
+                _add_redacted(tar, name, content, secrets, patterns)
     except BaseException as error:
         target.unlink(missing_ok=True)  # an incomplete archive is useless
         if not isinstance(error, OSError):
@@ -76,17 +76,17 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
     click.echo(f"{target}: {', '.join(parts)}")
 
 
-def _add(
+def _add_redacted(
     tar: tarfile.TarFile,
     name: str,
     content: bytes,
-    hidden: Sequence[bytes],
-    forms: Sequence[re.Pattern[bytes]],
+    secrets: Sequence[bytes],
+    patterns: Sequence[re.Pattern[bytes]],
 ) -> None:
-    for secret in hidden:
-        content = content.replace(secret, HIDDEN)
-    for form in forms:
-        content = form.sub(HIDDEN, content)
+    for secret in secrets:
+        content = content.replace(secret, REDACTED)
+    for pattern in patterns:
+        content = pattern.sub(REDACTED, content)
     entry = tarfile.TarInfo(f"zmqchat/{name}")
     entry.size, entry.mtime, entry.mode = len(content), int(time.time()), 0o600
     tar.addfile(entry, io.BytesIO(content))
@@ -94,32 +94,32 @@ def _add(
 
 def _parts(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
     yield "version.txt", f"{__version__}\n".encode()
-    yield "doctor.json", msgspec.json.format(msgspec.json.encode(examine(file)), indent=2)
+    yield "doctor.json", msgspec.json.format(msgspec.json.encode(run_checks(file)), indent=2)
     with suppress(ConfigError):  # doctor.json has the errors
         settings = load(file)
         yield "config.yaml", config.as_yaml(settings).encode()
-        yield from _of_nodes(settings)
+        yield from _node_reports(settings)
     for number, log in enumerate(logs, 1):
         with log.open("rb") as lines:
-            lines.seek(max(0, log.stat().st_size - LOG_BYTES))
+            lines.seek(max(0, log.stat().st_size - MAX_LOG_BYTES))
             yield f"logs/{number}-{log.name}", lines.read()
 
 
-def _of_nodes(settings: config.Config) -> Iterator[tuple[str, bytes]]:
+def _node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
     yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(settings)), indent=2)
     # A node waits 2 s for a database that hangs before it writes its metrics.
-    for answer in ask_nodes(settings, "/metrics", within_s=METRICS_S):
+    for answer in ask_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
         yield f"metrics/{answer.node.name}.txt", (answer.problem or answer.data).encode()
 
 
 def _secrets(file: Path | None) -> Iterator[bytes]:
     """Yield all known secrets, to remove them from the archive."""
-    for text in _written(file):
-        if len(secret := text.strip()) >= MIN_HIDDEN_BYTES:
+    for text in _raw_secrets(file):
+        if len(secret := text.strip()) >= MIN_REDACTED_BYTES:
             yield secret
 
 
-def _written(file: Path | None) -> Iterator[bytes]:
+def _raw_secrets(file: Path | None) -> Iterator[bytes]:
     for variable in (config.SECRET_VARIABLE, config.KEYS_VARIABLE, "ZMQCHAT_DB_PASSWORD"):
         yield os.fsencode(os.environ.get(variable, ""))
     with suppress(ConfigError):

@@ -19,9 +19,11 @@ from zmqchat import config
 from zmqchat.cli.common import open_database
 from zmqchat.errors import ConfigError, StartError
 
-MAX_CLOCK_ERROR_MS = 30_000  # above, nodes reject the identity tokens of sites
-CONNECT_S = 2.0
-_FREE_DISK = "delete other files on it: nodes cannot store messages, and zmqchat purge cannot run"
+MAX_CLOCK_ERROR_MS = 30_000  # with a larger one, nodes reject the identity tokens of sites
+CONNECT_TIMEOUT_S = 2.0
+_FULL_DISK_ADVICE = (
+    "delete other files on it: nodes cannot store messages, and zmqchat purge cannot run"
+)
 
 
 class Verdict(enum.StrEnum):
@@ -63,19 +65,19 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
     except ConfigError as error:
         for line in str(error).splitlines():
             yield wrong("secrets", line, "correct the file, or its path in nodes.yaml")
-    found: dict[Path, int] = {}  # with their modes
+    modes: dict[Path, int] = {}
     for path in _secret_files(settings, file):
         with suppress(OSError):  # unreadable files are reported above, or with the database
-            found[path] = path.stat().st_mode
-    exposed = [path for path, mode in found.items() if mode & 0o007]
+            modes[path] = path.stat().st_mode
+    exposed = [path for path, mode in modes.items() if mode & 0o007]
     database = config.sqlite_path(settings.database)
     for path in exposed:
         # Release 0.2 created databases that every account can read.
-        judge = doubtful if str(path) == database else wrong
+        report = doubtful if str(path) == database else wrong
         text = f"{path} is accessible to all accounts on this machine"
-        yield judge("secrets", text, f"chmod o= {path}")
-    if found and not exposed:
-        yield fine("secrets", f"{len(found)} files are not accessible to other accounts")
+        yield report("secrets", text, f"chmod o= {path}")
+    if modes and not exposed:
+        yield fine("secrets", f"{len(modes)} files are not accessible to other accounts")
 
 
 def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
@@ -85,14 +87,14 @@ def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
         yield file.resolve().parent / mesh.keys_file
     elif mesh.keys and not os.environ.get(config.KEYS_VARIABLE):
         yield file
-    named = [
+    paths = [
         settings.tls.key,
         settings.mail.password_file,
         *(site.secret_file for site in settings.auth.sites),
         *(webhook.secret_file for webhook in settings.webhooks),
         config.sqlite_path(settings.database),
     ]
-    yield from (Path(path) for path in named if path is not None)
+    yield from (Path(path) for path in paths if path is not None)
 
 
 # -- certificates -------------------------------------------------------------------------------
@@ -118,7 +120,7 @@ def check_served_certificate(url: str) -> Iterator[Finding]:
         return
     address = (parts.hostname, parts.port or 443)
     with suppress(OSError, ValueError):
-        yield _check_validity(url, ssl.get_server_certificate(address, timeout=CONNECT_S))
+        yield _check_validity(url, ssl.get_server_certificate(address, timeout=CONNECT_TIMEOUT_S))
 
 
 def _check_validity(where: str, pem: str) -> Finding:
@@ -129,8 +131,8 @@ def _check_validity(where: str, pem: str) -> Finding:
         return doubtful("certificate", f"{where}: no end date found", "inspect it with openssl")
     now = datetime.datetime.now(datetime.UTC)
     if problem := validity.problem(now):
-        judge = wrong if now > validity.until else doubtful
-        return judge("certificate", f"{where} {problem}", "renew it, then send the nodes SIGHUP")
+        report = wrong if now > validity.until else doubtful
+        return report("certificate", f"{where} {problem}", "renew it, then send the nodes SIGHUP")
     return fine("certificate", f"{where}: valid until {validity.until:%Y-%m-%d}")
 
 
@@ -152,11 +154,11 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         for warning in overview.warnings:
             yield doubtful("database", warning, "see docs/databases.md")
         if overview.full_disk:
-            yield wrong("disk", overview.full_disk, _FREE_DISK)
+            yield wrong("disk", overview.full_disk, _FULL_DISK_ADVICE)
         with open_database(settings) as transactions:
-            asked_ms = time.time_ns() // 1_000_000
-            told_ms = transactions.now_ms()
-            behind_ms = told_ms - (asked_ms + time.time_ns() // 1_000_000) // 2
+            started_ms = time.time_ns() // 1_000_000
+            database_ms = transactions.now_ms()
+            behind_ms = database_ms - (started_ms + time.time_ns() // 1_000_000) // 2
             free = dialect_of(settings.database).free_bytes(transactions.database)
     except StartError as error:
         text = str(error).removeprefix("database ")
@@ -165,7 +167,7 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         else:
             advice = "let this account read and write the file, or correct database in nodes.yaml"
             if "the disk is full" in text:
-                advice = _FREE_DISK
+                advice = _FULL_DISK_ADVICE
         yield wrong("database", text, advice)
         return
     yield check_clock("this machine", behind_ms)
@@ -173,16 +175,16 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         yield _check_disk(free, settings.limits.free_disk_bytes)
 
 
-def check_clock(whose: str, behind_ms: int) -> Finding:
+def check_clock(machine: str, behind_ms: int) -> Finding:
     from zmqchat.store.maintenance import WRONG_MS, off_by
 
-    text = f"{whose}: {off_by(behind_ms)}"
+    text = f"{machine}: {off_by(behind_ms)}"
     advice = "synchronize the clocks of all machines with NTP"
     if abs(behind_ms) > MAX_CLOCK_ERROR_MS:
         return wrong("clock", text, advice)
     if abs(behind_ms) > WRONG_MS:
         return doubtful("clock", text, advice)
-    return fine("clock", f"{whose}: synchronized with the database")
+    return fine("clock", f"{machine}: synchronized with the database")
 
 
 def _check_disk(free: int, reserved: int) -> Finding:
@@ -204,17 +206,17 @@ def check_forwarders(settings: config.Config) -> Iterator[Finding]:
     """Check that each forwarder responds: while one does, the failure of another goes unnoticed."""
     if settings.mesh.topology != "forwarder":
         return
-    for one in settings.forwarders:
-        for endpoint in (one.xsub, one.xpub):
+    for forwarder in settings.forwarders:
+        for endpoint in (forwarder.xsub, forwarder.xpub):
             host, _, port = endpoint.removeprefix("tcp://").rpartition(":")
             host = host.strip("[]")
             try:
-                with socket.create_connection((host, int(port)), CONNECT_S) as connection:
+                with socket.create_connection((host, int(port)), CONNECT_TIMEOUT_S) as connection:
                     connection.recv(1)  # ZeroMQ speaks first, unless its process hangs
             except OSError as error:
-                text = f"{one.name} does not respond at {endpoint}: {error.strerror or error}"
-                advice = f"start or restart it: zmqchat forwarder --name {one.name}"
+                text = f"{forwarder.name} does not respond at {endpoint}: {error.strerror or error}"
+                advice = f"start or restart it: zmqchat forwarder --name {forwarder.name}"
                 yield wrong("forwarder", text, advice)
                 break
         else:
-            yield fine("forwarder", f"{one.name} is reachable")
+            yield fine("forwarder", f"{forwarder.name} is reachable")

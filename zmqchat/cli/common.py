@@ -27,7 +27,7 @@ USAGE = 2
 
 DEFAULT_FILE = config_file.DEFAULT_FILE
 
-_Answer = TypeVar("_Answer")
+_Result = TypeVar("_Result")
 
 config_option = click.option(
     "--config",
@@ -53,12 +53,12 @@ def load(file: Path | None) -> config.Config:
     return settings
 
 
-def with_config(command: Callable[..., _Answer]) -> Callable[..., _Answer]:
+def with_config(command: Callable[..., _Result]) -> Callable[..., _Result]:
     """Add the option --config to a command, and pass it the loaded configuration."""
 
     @config_option
     @functools.wraps(command)
-    def run(file: Path | None, **options: Any) -> _Answer:
+    def run(file: Path | None, **options: Any) -> _Result:
         return command(load(file), **options)
 
     return run
@@ -74,10 +74,10 @@ def open_database(settings: config.Config, *, may_create: bool = False) -> Itera
 
 
 def account_name(_: click.Context, param: click.Parameter, name: str) -> str:
-    typed = normalize_name(name)
-    if (problem := name_problem(typed)) is not None:
+    normalized = normalize_name(name)
+    if (problem := name_problem(normalized)) is not None:
         raise click.BadParameter(problem, param=param)
-    return typed
+    return normalized
 
 
 def days(_: click.Context, param: click.Parameter, age: str) -> int:
@@ -109,10 +109,10 @@ def confirmed(question: str, *, yes: bool) -> bool:
     return click.confirm(question)
 
 
-WIDE = 1000  # characters per line if the output is not a terminal
+PIPE_WIDTH = 1000  # characters per line if the output is not a terminal
 
 
-def show(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
+def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
     """Print a table; control characters in cells are replaced."""
     from rich import box
     from rich.console import Console
@@ -121,13 +121,13 @@ def show(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
 
     table = Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False, collapse_padding=True)
     for row in rows:
-        table.add_row(*(Text(_harmless(cell)) for cell in row))
-    Console(width=None if sys.stdout.isatty() else WIDE).print(table)
+        table.add_row(*(Text(_printable(cell)) for cell in row))
+    Console(width=None if sys.stdout.isatty() else PIPE_WIDTH).print(table)
 
 
-def _harmless(text: str) -> str:
+def _printable(text: str) -> str:
     """Replace control characters: names of failed sign-ins may contain anything."""
-    return "".join(one if one.isprintable() else "\N{REPLACEMENT CHARACTER}" for one in text)
+    return "".join(char if char.isprintable() else "\N{REPLACEMENT CHARACTER}" for char in text)
 
 
 def write_json(content: object) -> None:

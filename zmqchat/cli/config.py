@@ -23,20 +23,20 @@ def config_check(file: Path | None) -> None:
     settings = load(file)
     config.check_files(settings)
     # Not an error: services may run this before they start a node.
-    for problem in config.doubtful_values(settings):
+    for problem in config.find_warnings(settings):
         click.echo(f"warning: {problem}", err=True)
     click.echo(f"OK: {file or find_file() or 'defaults'}: {summary(settings)}")
 
 
 def summary(settings: config.Config) -> str:
     return (
-        f"cluster {settings.cluster}, {_counted(len(settings.nodes), 'node')},"
-        f" {_counted(len(settings.forwarders), 'forwarder')}, topology {settings.mesh.topology}"
+        f"cluster {settings.cluster}, {_pluralize(len(settings.nodes), 'node')},"
+        f" {_pluralize(len(settings.forwarders), 'forwarder')}, topology {settings.mesh.topology}"
     )
 
 
-def _counted(count: int, what: str) -> str:
-    return f"{count} {what}" if count == 1 else f"{count} {what}s"
+def _pluralize(count: int, noun: str) -> str:
+    return f"{count} {noun}" if count == 1 else f"{count} {noun}s"
 
 
 @config_commands.command("show")

@@ -2,7 +2,7 @@
 
 1. ``nodes.yaml`` in the current folder
 2. ``/etc/zmqchat/nodes.yaml``, which the services use
-3. the defaults, with the database that `zmqchat up` has made in the current folder
+3. the defaults, with the database that `zmqchat up` created in the current folder
 
 Variables come from the environment, else from the file ``environment`` beside nodes.yaml: services
 read it, and a shell or a cron job wouldn't have them.
@@ -25,10 +25,10 @@ from zmqchat.file_access import reason
 
 DEFAULT_FILE = Path("nodes.yaml")
 SERVICE_FILE = Path("/etc/zmqchat/nodes.yaml")
-FIRST_PORT = 8001  # of the examples
+DEFAULT_PORT = 8001  # as in the examples
 
 # A file for EnvironmentFile of systemd, as src/basic/env-file.c reads it: quoted parts come first,
-# and any part may go on in the next line.
+# and any part may continue on the next line.
 _IGNORED = re.compile(r"\s*(?:[#;][^\r\n]*)?(?:[\r\n]|\Z)")
 _VARIABLE = re.compile(
     r"""\s*(?:export\s+)?(?P<name>[A-Za-z_][A-Za-z0-9_]*)[ \t]*=[ \t]*
@@ -42,13 +42,13 @@ _ESCAPED = re.compile(r"\\(.)", re.DOTALL)
 
 def find_file() -> Path | None:
     """Return the configuration file to use, None if there is none."""
-    # os.path: a folder that this account must not enter has no file for it.
+    # os.path: unlike pathlib, it treats a file in an inaccessible folder as missing.
     return next((file for file in (DEFAULT_FILE, SERVICE_FILE) if os.path.exists(file)), None)  # noqa: PTH110
 
 
 def without_file() -> config.Config:
-    """Return the configuration of `zmqchat up` in a folder without a file, where it has run."""
-    settings = config.without_file(f"127.0.0.1:{FIRST_PORT}")
+    """Return the configuration that `zmqchat up` has used in this folder without a file."""
+    settings = config.without_file(f"127.0.0.1:{DEFAULT_PORT}")
     database = config.sqlite_path(settings.database)
     if database is not None and not os.path.exists(database):  # noqa: PTH110
         try:
@@ -61,10 +61,10 @@ def without_file() -> config.Config:
             " zmqchat init writes one",
             click.get_current_context(silent=True),
         )
-    return config.without_file(_address(settings) or f"127.0.0.1:{FIRST_PORT}")
+    return config.without_file(_registered_address(settings) or f"127.0.0.1:{DEFAULT_PORT}")
 
 
-def _address(settings: config.Config) -> str | None:
+def _registered_address(settings: config.Config) -> str | None:
     """Return where the node of `zmqchat up` listens: on another port if the usual one was taken."""
     from zmqchat.store import nodes
     from zmqchat.store.transactions import open_database
@@ -72,7 +72,7 @@ def _address(settings: config.Config) -> str | None:
     try:
         with open_database(settings.database) as transactions:
             live = nodes.registered(transactions.database)
-    except StartError:  # the command itself will say so, if it needs the database
+    except StartError:  # the command itself reports this if it needs the database
         return None
     return next((one.http for one in live if one.name == settings.nodes[0].name and one.http), None)
 
@@ -81,11 +81,11 @@ def _address(settings: config.Config) -> str | None:
 
 
 def set_environment(file: Path) -> None:
-    """Set the variables of a file that the environment doesn't have.
+    """Load environment variables from a file, without overriding existing ones.
 
-    A service has them already: its supervisor has read the file, also if only root may.
+    A service has them already: its supervisor has read the file, even if only root can.
     """
-    # os.path: reading nodes.yaml will report a folder that this account must not enter.
+    # os.path: reading nodes.yaml will report an inaccessible folder.
     if "NOTIFY_SOCKET" in os.environ or not os.path.isfile(file):  # noqa: PTH113
         return
     try:
@@ -97,22 +97,22 @@ def set_environment(file: Path) -> None:
         raise ConfigError(f"{file}: cannot be read: {reason(error)}") from error
     except ValueError as error:
         raise ConfigError(f"{file}: {error}") from error
-    for name, value in variables(file, text):
+    for name, value in parse_variables(file, text):
         os.environ.setdefault(name, value)
 
 
-def variables(file: Path, text: str) -> Iterator[tuple[str, str]]:
-    at = 0
-    while at < len(text):
-        if (ignored := _IGNORED.match(text, at)) is not None:
-            at = ignored.end()
+def parse_variables(file: Path, text: str) -> Iterator[tuple[str, str]]:
+    position = 0
+    while position < len(text):
+        if (ignored := _IGNORED.match(text, position)) is not None:
+            position = ignored.end()
             continue
-        if (found := _VARIABLE.match(text, at)) is None:
-            line = text.count("\n", 0, at) + 1
+        if (match := _VARIABLE.match(text, position)) is None:
+            line = text.count("\n", 0, position) + 1
             raise ConfigError(f"{file}: line {line}: expected NAME=VALUE")  # it may be a secret
-        quoted = "".join(map(_unquoted, _QUOTED.finditer(found["quoted"])))
-        yield found["name"], quoted + _ESCAPED.sub(_unescaped, found["plain"])
-        at = found.end()
+        quoted = "".join(map(_unquoted, _QUOTED.finditer(match["quoted"])))
+        yield match["name"], quoted + _ESCAPED.sub(_unescaped, match["plain"])
+        position = match.end()
 
 
 def _unquoted(part: re.Match[str]) -> str:

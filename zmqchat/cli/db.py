@@ -21,9 +21,9 @@ def db_migrate(settings: Config) -> None:
     from zmqchat.store.migrate import migrate
 
     dialect = dialect_of(settings.database)
-    done = migrate(dialect)
-    what = f"ran {', '.join(done)}" if done else "schema is current"
-    click.echo(f"{dialect.where}: {what}")
+    applied = migrate(dialect)
+    result = f"ran {', '.join(applied)}" if applied else "schema is current"
+    click.echo(f"{dialect.where}: {result}")
 
 
 @db_commands.command("compact")

@@ -30,21 +30,22 @@ _COLOURS = {Verdict.FINE: "green", Verdict.DOUBTFUL: "yellow", Verdict.WRONG: "r
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def doctor(file: Path | None, json: bool) -> int:
     """Diagnose problems and suggest fixes; exit code 1 if there are errors."""
-    found = examine(file)
+    found = run_checks(file)
     if json:
         write_json(found)
     else:
-        for one in found:
-            click.echo(f"{click.style(f'{one.verdict:8}', _COLOURS[one.verdict])}  {shown(one)}")
-    return ERROR if any(one.verdict is Verdict.WRONG for one in found) else SUCCESS
+        for finding in found:
+            verdict = click.style(f"{finding.verdict:8}", _COLOURS[finding.verdict])
+            click.echo(f"{verdict} {_format_finding(finding)}")
+    return ERROR if any(finding.verdict is Verdict.WRONG for finding in found) else SUCCESS
 
 
-def shown(one: Finding) -> str:
-    advice = f"\n{'':10}-> {one.advice}" if one.advice else ""
-    return f"{one.subject}: {one.text}{advice}"
+def _format_finding(finding: Finding) -> str:
+    advice = f"\n{'':10}-> {finding.advice}" if finding.advice else ""
+    return f"{finding.subject}: {finding.text}{advice}"
 
 
-def examine(file: Path | None) -> list[Finding]:
+def run_checks(file: Path | None) -> list[Finding]:
     """Run all checks that the configuration and the state of the cluster allow."""
     try:
         settings = load(file)
@@ -69,19 +70,19 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
     found = fetch_status(settings)
     names = {node.name for node in found.nodes}
     running = {node.name: node.status for node in found.nodes if node.status is not None}
-    for trouble in found.troubles:
-        if trouble.kind is Kind.DATABASE and trouble.subject not in names:
+    for problem in found.troubles:
+        if problem.kind is Kind.DATABASE and problem.subject not in names:
             continue  # checked from here already
-        if trouble.kind is Kind.CERTIFICATE and trouble.subject in running:
+        if problem.kind is Kind.CERTIFICATE and problem.subject in running:
             continue  # its expiry is checked below
-        judge = wrong if trouble.kind in _WRONG else doubtful
+        report = wrong if problem.kind in _ERROR_KINDS else doubtful
         # The system still accepts connections to the port of a process that hangs.
-        hangs = trouble.kind is Kind.SILENT and trouble.detail.startswith("no answer within")
-        advice = _HANGS if hangs else _ADVICE[trouble.kind]
-        yield judge("cluster", trouble.text, advice.format(trouble.subject))
+        hangs = problem.kind is Kind.SILENT and problem.detail.startswith("no answer within")
+        advice = _HANG_ADVICE if hangs else _ADVICE[problem.kind]
+        yield report("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():
         yield from _check_node(settings, name, status)
-    links = sum(how == "alive" for status in running.values() for how in status.hears.values())
+    links = sum(state == "alive" for status in running.values() for state in status.hears.values())
     if links:
         yield fine(
             "links", f"{links} of {len(running) * (len(running) - 1)} links between nodes are up"
@@ -92,10 +93,10 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
         yield from checks.check_served_certificate(url)
 
 
-_WRONG = frozenset(
+_ERROR_KINDS = frozenset(
     {"database", "silent", "forwarder", "unheard", "receiver", "twice", "certificate"}
 )
-_HANGS = (
+_HANG_ADVICE = (
     "its process hangs: zmqchat up and systemd restart it after 20 s; otherwise kill it, then start"
     " it: zmqchat node --name {}"
 )
@@ -128,9 +129,9 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
         yield doubtful(
             "node", f"{name} accepts no clients: it is {status.state}", "wait, or check its log"
         )
-    here = config.shared_hashes(settings)
-    if other := sorted(key for key in here if status.config.get(key) != here[key]):
-        text = f"{name} is running with a different configuration: {', '.join(other)}"
+    local = config.shared_hashes(settings)
+    if differing := sorted(key for key in local if status.config.get(key) != local[key]):
+        text = f"{name} is running with a different configuration: {', '.join(differing)}"
         yield doubtful("configuration", text, "restart it if the file here is correct")
     if not status.database:  # else its clock was not measured
         yield checks.check_clock(name, round(status.clock_behind * 1000))

@@ -44,9 +44,9 @@ from zmqchat.log import configure_logging
 from zmqchat.process import (
     EXIT_REPLACED,
     end_with_parent,
-    hangups,
     notify_while_starting,
     raise_file_limit,
+    sighup_handler,
 )
 from zmqchat.protocol.client_events import To
 
@@ -62,37 +62,37 @@ _insecure = click.option(
 def main(args: Sequence[str] | None = None) -> NoReturn:
     """Run a command line, the process's own by default, and exit."""
     try:
-        answer = commands.main(args, prog_name="zmqchat", standalone_mode=False)
-        code = answer if isinstance(answer, int) else SUCCESS
+        result = commands.main(args, prog_name="zmqchat", standalone_mode=False)
+        code = result if isinstance(result, int) else SUCCESS
     except click.exceptions.NoArgsIsHelpError as error:
         click.echo(error.format_message(), err=True)
         code = USAGE
     except click.UsageError as error:
         path = error.ctx.command_path if error.ctx else "zmqchat"
-        code = _complain(f"{_one_line(error.format_message())}; see {path} --help", USAGE)
+        code = _print_error(f"{_one_line(error.format_message())}; see {path} --help", USAGE)
     except click.ClickException as error:
-        code = _complain(_one_line(error.format_message()), ERROR)
+        code = _print_error(_one_line(error.format_message()), ERROR)
     except ConfigError as error:
-        code = _complain(str(error), USAGE)
+        code = _print_error(str(error), USAGE)
     except NodeReplaced as error:
-        code = _complain(str(error), EXIT_REPLACED)
+        code = _print_error(str(error), EXIT_REPLACED)
     except ZmqchatError as error:
-        code = _complain(str(error), ERROR)
+        code = _print_error(str(error), ERROR)
     except OSError as error:
         where = (
             f"{os.fsdecode(error.filename)}: " if isinstance(error.filename, str | bytes) else ""
         )
-        code = _complain(f"{where}{reason(error)}", ERROR)
+        code = _print_error(f"{where}{reason(error)}", ERROR)
     except UnicodeEncodeError as error:
         if error.reason != "surrogates not allowed":
             raise
-        code = _complain(f"{os.fsencode(error.object)!r} is not UTF-8 text", USAGE)
+        code = _print_error(f"{os.fsencode(error.object)!r} is not UTF-8 text", USAGE)
     except click.Abort:
         code = INTERRUPTED
     sys.exit(code)
 
 
-def _complain(text: str, code: int) -> int:
+def _print_error(text: str, code: int) -> int:
     for line in text.splitlines():
         click.echo(f"zmqchat: {line}", err=True)
     return code
@@ -168,7 +168,7 @@ def node(
         chosen = config.find_node(settings, name)
     end_with_parent(parent)
     notify_while_starting()
-    _log_as(settings.log, chosen.name)
+    _set_up_logging(settings.log, chosen.name)
 
     from zmqchat.node import run
 
@@ -223,12 +223,12 @@ def forwarder(
         log = config.effective_log(config.Log())
     end_with_parent(parent)
     notify_while_starting()
-    _log_as(log, chosen.name)
+    _set_up_logging(log, chosen.name)
     _run_forwarder(chosen, keys)
 
 
-def _log_as(log: config.Log, name: str) -> None:
-    hangups()
+def _set_up_logging(log: config.Log, name: str) -> None:
+    sighup_handler()
     configure_logging(level=log.level.upper(), json_node=name if log.format == "json" else None)
 
 
@@ -242,11 +242,11 @@ def _run_forwarder(chosen: config.Forwarder, keys: Sequence[str]) -> None:
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: running.stop())
 
-    def on_hangup(_number: int, _frame: object) -> None:
-        if hangups().take():
+    def on_sighup(_number: int, _frame: object) -> None:
+        if sighup_handler().handle():
             running.stop()
 
-    signal.signal(signal.SIGHUP, on_hangup)
+    signal.signal(signal.SIGHUP, on_sighup)
     click.echo(f"{chosen.name} ready: xsub {running.xsub} xpub {running.xpub}")
     running.run()
 
@@ -259,11 +259,11 @@ def up(file: Path | None, insecure: bool) -> int:
 
     Without a configuration file, run one node with a database in the current folder.
     """
-    from zmqchat.cli.up import first_address, run, stages, welcome
+    from zmqchat.cli.up import default_address, run, stages, welcome
 
     if file is None and DEFAULT_FILE.exists():
         file = DEFAULT_FILE
-    settings = config.without_file(first_address()) if file is None else load(file)
+    settings = config.without_file(default_address()) if file is None else load(file)
     for one in settings.nodes:
         config.check_open_mode(settings, one, insecure=insecure)
     return run(

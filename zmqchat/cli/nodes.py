@@ -39,7 +39,7 @@ def ask_nodes(
 
     from zmqchat.web.node_client import ask_all
 
-    live, header, problem = nodes_to_ask(settings)
+    live, header, problem = find_targets(settings)
     if problem:
         text = f"{problem}{secret_hint()}; asking the nodes of the configuration"
         click.echo(text, err=True)
@@ -49,11 +49,11 @@ def ask_nodes(
             raise StartError(
                 f"no node {name!r} is running; expected one of {', '.join(known) or 'none'}"
             )
-    asked = [one for one in live if not names or one.name in names]
-    return asyncio.run(ask_all(asked, path, header, body, within_s=within_s, tls=settings.tls))
+    selected = [one for one in live if not names or one.name in names]
+    return asyncio.run(ask_all(selected, path, header, body, within_s=within_s, tls=settings.tls))
 
 
-class NodesToAsk(NamedTuple):
+class Targets(NamedTuple):
     """Nodes, and the header that authenticates a command to them."""
 
     nodes: list[NodeRecord]
@@ -61,7 +61,7 @@ class NodesToAsk(NamedTuple):
     problem: str = ""  # with the database; the nodes then come from the configuration
 
 
-def nodes_to_ask(settings: config.Config) -> NodesToAsk:
+def find_targets(settings: config.Config) -> Targets:
     """Return the live nodes, or those in the configuration if the database is unavailable."""
     try:
         return _registered(settings)
@@ -69,17 +69,17 @@ def nodes_to_ask(settings: config.Config) -> NodesToAsk:
         return _configured(settings, str(error))
 
 
-def _registered(settings: config.Config) -> NodesToAsk:
+def _registered(settings: config.Config) -> Targets:
     from zmqchat.protocol.tokens import Tokens
     from zmqchat.store import nodes
 
     with open_database(settings) as transactions:
         live = [one for one in nodes.registered(transactions.database) if one.http]
         header = Tokens(nodes_secret(transactions), settings.cluster).command(transactions.now_ms())
-    return NodesToAsk(live, header)
+    return Targets(live, header)
 
 
-def _configured(settings: config.Config, problem: str) -> NodesToAsk:
+def _configured(settings: config.Config, problem: str) -> Targets:
     from zmqchat.protocol.tokens import Tokens
     from zmqchat.store.records import NodeRecord
 
@@ -88,7 +88,7 @@ def _configured(settings: config.Config, problem: str) -> NodesToAsk:
         NodeRecord(0, one.name, 0, one.http, _url(settings, one), "") for one in settings.nodes
     ]
     header = Tokens(secret or b"", settings.cluster).command(time.time_ns() // 1_000_000)
-    return NodesToAsk(listed, header, problem)
+    return Targets(listed, header, problem)
 
 
 def secret_hint() -> str:

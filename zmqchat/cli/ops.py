@@ -11,8 +11,8 @@ import click
 import msgspec
 
 from zmqchat import config
-from zmqchat.cli.common import ERROR, SUCCESS, account_name, show, with_config, write_json
-from zmqchat.cli.nodes import ask_nodes, nodes_to_ask, secret_hint
+from zmqchat.cli.common import ERROR, SUCCESS, account_name, print_table, with_config, write_json
+from zmqchat.cli.nodes import ask_nodes, find_targets, secret_hint
 from zmqchat.errors import StartError
 
 if TYPE_CHECKING:
@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from zmqchat.web.cluster_status import ClusterStatus, NodeReport
     from zmqchat.web.ops import OpenSession
 
-WATCH_S = 2.0
-STOPPED_WITHIN_S = 30.0
+WATCH_INTERVAL_S = 2.0
+STOP_TIMEOUT_S = 30.0
 _json = click.option("--json", "json", is_flag=True, help="Write JSON.")
 
 
@@ -38,10 +38,10 @@ def status(settings: config.Config, watch: bool, json: bool) -> int:
         if json:
             write_json(found)
         else:
-            _show(found)
+            _print_status(found)
         if not watch:
             return ERROR if found.troubles else SUCCESS
-        time.sleep(WATCH_S)
+        time.sleep(WATCH_INTERVAL_S)
 
 
 def fetch_status(settings: config.Config) -> ClusterStatus:
@@ -50,23 +50,23 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
 
     from zmqchat.web.cluster_status import Kind, Trouble, look
 
-    nodes, header, problem = nodes_to_ask(settings)
+    nodes, header, problem = find_targets(settings)
     found = asyncio.run(look(settings, nodes, header))
     if not problem:
         return found
     if any(one.kind is Kind.REFUSED for one in found.troubles):
         problem += secret_hint()
-    known = Trouble(Kind.DATABASE, "status", problem, problem)
-    return msgspec.structs.replace(found, troubles=[known, *found.troubles])
+    database_problem = Trouble(Kind.DATABASE, "status", problem, problem)
+    return msgspec.structs.replace(found, troubles=[database_problem, *found.troubles])
 
 
-def _show(found: ClusterStatus) -> None:
-    for trouble in found.troubles:
-        click.secho(f"! {trouble.text}", fg="red", bold=True)
+def _print_status(found: ClusterStatus) -> None:
+    for problem in found.troubles:
+        click.secho(f"! {problem.text}", fg="red", bold=True)
     if not found.troubles:
         click.secho(f"{found.cluster}: no problems", fg="green")
     silent = {one.subject for one in found.troubles if one.kind == "silent"}
-    show(
+    print_table(
         (
             "node",
             "state",
@@ -91,7 +91,7 @@ def _show(found: ClusterStatus) -> None:
     }
     click.echo(f"database: {found.database}")
     if forwarders:
-        show(
+        print_table(
             ("forwarder", "connected to"),
             [(name, ", ".join(nodes) or "no node") for name, nodes in forwarders.items()],
         )
@@ -100,12 +100,12 @@ def _show(found: ClusterStatus) -> None:
 def _row(report: NodeReport, silent: Collection[str]) -> Sequence[str]:
     since = "?"
     if report.since:
-        since = _age(time.time() - datetime.datetime.fromisoformat(report.since).timestamp())
+        since = _format_age(time.time() - datetime.datetime.fromisoformat(report.since).timestamp())
     one = report.status
     if one is None:
         return (report.name, "SILENT" if report.name in silent else "?", "", since, *[""] * 6)
     memory = "?" if one.memory_bytes is None else f"{one.memory_bytes / 2**20:.0f} MiB"
-    heard = sum(how == "alive" for how in one.hears.values())
+    alive = sum(state == "alive" for state in one.hears.values())
     return (
         report.name,
         one.state,
@@ -114,16 +114,16 @@ def _row(report: NodeReport, silent: Collection[str]) -> Sequence[str]:
         f"{one.customers} + {one.agents}",
         memory,
         f"{100 * one.cpu:.0f}%",
-        _ms(one.loop_lag),
-        _ms(one.commit_p95),
-        f"{heard}/{len(one.hears)}",
+        _format_latency(one.loop_lag),
+        _format_latency(one.commit_p95),
+        f"{alive}/{len(one.hears)}",
     )
 
 
-def _age(seconds: float) -> str:
+def _format_age(seconds: float) -> str:
     """Format a duration in the largest unit that gives at least 2.
 
-    >>> [_age(seconds) for seconds in (-1, 119, 120, 7200, 172_800)]
+    >>> [_format_age(seconds) for seconds in (-1, 119, 120, 7200, 172_800)]
     ['0 s', '119 s', '2 min', '2 h', '2 d']
     """
     for unit, length in (("d", 86_400), ("h", 3600), ("min", 60)):
@@ -132,7 +132,7 @@ def _age(seconds: float) -> str:
     return f"{max(0.0, seconds):.0f} s"
 
 
-def _ms(seconds: float | None) -> str:
+def _format_latency(seconds: float | None) -> str:
     if seconds is None:
         return "-"
     return f"{seconds:.1f} s" if seconds >= 1 else f"{1000 * seconds:.0f} ms"
@@ -164,7 +164,7 @@ def conns(settings: config.Config, user: str | None, json: bool) -> int:
         write_json(found)
     else:
         rows = [(o.user, o.role, o.node, o.since, f"{o.waiting_bytes:,}") for o in found]
-        show(("user", "role", "node", "since", "unsent bytes"), rows)
+        print_table(("user", "role", "node", "since", "unsent bytes"), rows)
     return ERROR if any(answer.problem for answer in answers) else SUCCESS
 
 
@@ -176,13 +176,13 @@ def kick(settings: config.Config, user: str) -> int:
     from zmqchat.web.ops import SESSIONS, Kick, kicked
 
     answers = ask_nodes(settings, SESSIONS, Kick(user))
-    done = kicked(answers)
-    click.echo(f"closed {done.sessions} sessions of {user}")
+    result = kicked(answers)
+    click.echo(f"closed {result.sessions} sessions of {user}")
     for answer in answers:
         if answer.problem:
             text = f"{answer.node.name}: {answer.problem}; sessions there may continue"
             click.echo(text, err=True)
-    return ERROR if done.silent or not done.sessions else SUCCESS
+    return ERROR if result.silent or not result.sessions else SUCCESS
 
 
 @click.command()
@@ -195,21 +195,21 @@ def drain(settings: config.Config, node: str) -> int:
     (answer,) = ask_nodes(settings, DRAIN, {}, names=[node])
     if answer.problem:
         raise StartError(f"{node}: {answer.problem}")
-    end = time.monotonic() + STOPPED_WITHIN_S
-    while time.monotonic() < end:
-        if not _runs(settings, answer.node):
+    deadline = time.monotonic() + STOP_TIMEOUT_S
+    while time.monotonic() < deadline:
+        if not _is_running(settings, answer.node):
             click.echo(f"{node} moved its clients to other nodes and is stopping")
             return SUCCESS
         time.sleep(0.2)
-    raise StartError(f"{node} is still running after {STOPPED_WITHIN_S:g} s")
+    raise StartError(f"{node} is still running after {STOP_TIMEOUT_S:g} s")
 
 
-def _runs(settings: config.Config, node: NodeRecord) -> bool:
+def _is_running(settings: config.Config, node: NodeRecord) -> bool:
     import asyncio
 
     from zmqchat.web.node_client import ask_all
 
-    live, header, problem = nodes_to_ask(settings)
+    live, header, problem = find_targets(settings)
     if problem:
         return not asyncio.run(ask_all([node], "/livez", header, tls=settings.tls))[0].silent
     return (node.number, node.incarnation) in {(one.number, one.incarnation) for one in live}

@@ -19,7 +19,7 @@ from zmqchat.config import Config
 
 _AUDIT_COLUMNS = ("at", "action", "actor", "subject", "address", "node", "detail")
 
-WORTH_COMPACTING = 10_000_000  # bytes
+COMPACT_HINT_BYTES = 10_000_000
 
 _user = click.option(
     "--user", "name", required=True, callback=account_name, metavar="NAME", help="Account name."
@@ -49,7 +49,7 @@ def audit(settings: Config, name: str | None, limit: int, json: bool) -> None:
         common.write_json(records)
     else:
         rows = [[str(record[column] or "") for column in _AUDIT_COLUMNS] for record in records]
-        common.show(_AUDIT_COLUMNS, rows)
+        common.print_table(_AUDIT_COLUMNS, rows)
 
 
 @click.command()
@@ -67,12 +67,12 @@ def export(settings: Config, name: str, output: Path | None) -> None:
 
     with open_database(settings) as transactions:
         records = privacy.export(transactions, name)
-        with _opened(output) as target:
+        with _open_output(output) as target:
             _write_lines(records, target)
 
 
 @contextlib.contextmanager
-def _opened(output: Path | None) -> Iterator[IO[bytes]]:
+def _open_output(output: Path | None) -> Iterator[IO[bytes]]:
     """Open a file that only its owner can read; remove it if writing fails."""
     if output is None:
         yield sys.stdout.buffer
@@ -109,16 +109,16 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
             if not confirmed(f"Permanently erase all data of {name!r}?", yes=yes):
                 return ERROR
             rows = privacy.erase(transactions, name, desk=settings.support.account)
-            click.echo(f"erased {name}: {_counted(rows)}")
-        left = {table: n for table, n in privacy.left_of(transactions, name).items() if n}
-        strays = {table: n for table, n in privacy.strays(transactions).items() if n}
-    for table, count in left.items():
+            click.echo(f"erased {name}: {_format_counts(rows)}")
+        remaining = {table: n for table, n in privacy.left_of(transactions, name).items() if n}
+        orphans = {table: n for table, n in privacy.strays(transactions).items() if n}
+    for table, count in remaining.items():
         click.echo(f"{table}: rows that contain {name}: {count}")
-    for table, count in strays.items():
+    for table, count in orphans.items():
         click.echo(f"{table}: orphaned rows: {count}")
-    if not left:
+    if not remaining:
         click.echo(f"no data of {name} remains")
-    return ERROR if left or strays else SUCCESS
+    return ERROR if remaining or orphans else SUCCESS
 
 
 @click.command()
@@ -145,8 +145,8 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
         with Progress() as progress:
             rows = purge.purge(transactions, days=days, dry_run=dry_run, report=progress)
         unused = dialect_of(settings.database).unused_bytes(transactions.database)
-    click.echo(f"{'would delete' if dry_run else 'deleted'} {_counted(rows)}")
-    if unused > WORTH_COMPACTING:
+    click.echo(f"{'would delete' if dry_run else 'deleted'} {_format_counts(rows)}")
+    if unused > COMPACT_HINT_BYTES:
         click.echo(
             f"{unused / 1e6:,.0f} MB of the database file are unused;"
             " zmqchat db compact returns them to the disk"
@@ -154,7 +154,7 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
     return SUCCESS
 
 
-def _counted(rows: dict[str, int]) -> str:
+def _format_counts(rows: dict[str, int]) -> str:
     return ", ".join(f"{kind} {count:,}" for kind, count in rows.items())
 
 

@@ -8,8 +8,8 @@ from typing import Self
 
 import click
 
-TERMINAL_EVERY_S = 0.5
-LOG_EVERY_S = 30.0
+TERMINAL_INTERVAL_S = 0.5
+LOG_INTERVAL_S = 30.0
 _CLEAR = "\r\x1b[K"
 
 
@@ -22,8 +22,8 @@ class Progress:
 
     def __init__(self) -> None:
         self._is_terminal = sys.stderr.isatty()
-        self._every_s = TERMINAL_EVERY_S if self._is_terminal else LOG_EVERY_S
-        self._next_at = time.monotonic() + self._every_s
+        self._interval_s = TERMINAL_INTERVAL_S if self._is_terminal else LOG_INTERVAL_S
+        self._next_at = time.monotonic() + self._interval_s
 
     def __enter__(self) -> Self:
         return self
@@ -31,7 +31,7 @@ class Progress:
     def __call__(self, text: str) -> None:
         if time.monotonic() < self._next_at:
             return
-        self._next_at = time.monotonic() + self._every_s
+        self._next_at = time.monotonic() + self._interval_s
         if self._is_terminal:
             click.echo(f"{_CLEAR}{text}", err=True, nl=False)
         else:

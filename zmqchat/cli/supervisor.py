@@ -23,10 +23,10 @@ from zmqchat.process import EXIT_REPLACED
 _MAX_LINE_BYTES = 65_536
 _LAST_OUTPUT_S = 1.0  # timeout for reading the last output of a child
 _MAX_POLL_S = 1.0  # between two checks for heartbeats
-_POLLS = 5  # at least, before a deadline
+_MIN_POLLS = 5  # before a deadline
 _MAX_STATE_BYTES = 4096
 
-Say = Callable[[str, str], None]  # takes the name of the source, and a line
+WriteLine = Callable[[str, str], None]  # takes the name of the source, and a line
 
 
 class Program(NamedTuple):
@@ -54,8 +54,8 @@ class Backoff:
         self._times = times
         self._delay_s = 0.0
 
-    def after(self, lived_s: float) -> float:
-        if lived_s >= self._times.settled_s or not self._delay_s:
+    def after(self, uptime_s: float) -> float:
+        if uptime_s >= self._times.settled_s or not self._delay_s:
             self._delay_s = self._times.first_delay_s
         else:
             self._delay_s = min(2 * self._delay_s, self._times.longest_delay_s)
@@ -85,7 +85,7 @@ class Watchdog:
             Phase.UNWATCHED: math.inf,
             Phase.STOPPING: times.stop_s,
         }
-        self._poll_s = min(_MAX_POLL_S, *(one / _POLLS for one in self._deadlines.values()))
+        self._poll_s = min(_MAX_POLL_S, *(one / _MIN_POLLS for one in self._deadlines.values()))
         self._phase = Phase.STARTING
         self._silent_s = 0.0
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -143,7 +143,7 @@ class Child:
         self,
         program: Program,
         times: Times,
-        say: Say,
+        write_line: WriteLine,
         log: Callable[[str], None],
         on_ready: Callable[[], None],
     ) -> None:
@@ -153,12 +153,12 @@ class Child:
         self.url: str | None = None  # for browsers, from its ready line
         self._argv = program.argv
         self._times = times
-        self._say = say  # forwards its output
+        self._write_line = write_line  # forwards its output
         self._log = log  # reports what happens to it
         self._on_ready = on_ready
         self._process: asyncio.subprocess.Process | None = None
 
-    async def keep(self) -> int:
+    async def supervise(self) -> int:
         """Keep it running until cancelled, or return the exit code of a failed start.
 
         A start failed if the program ended by itself, not by a signal, and never was ready: its
@@ -169,11 +169,11 @@ class Child:
         while True:
             started = time.monotonic()
             with contextlib.closing(Watchdog(self._times)) as watchdog:
-                code = await self._live(watchdog)
+                code = await self._run_once(watchdog)
             if code == EXIT_REPLACED or (code > 0 and not self.was_ready):
                 return code
             delay_s = backoff.after(time.monotonic() - started)
-            self._log(f"{self.name} ended, {ending(code)}; restarting in {delay_s:g} s")
+            self._log(f"{self.name} ended, {describe_exit(code)}; restarting in {delay_s:g} s")
             await asyncio.sleep(delay_s)
 
     def kill(self) -> None:
@@ -181,13 +181,13 @@ class Child:
             with contextlib.suppress(ProcessLookupError):
                 self._process.kill()
 
-    def hang_up(self) -> None:
+    def send_sighup(self) -> None:
         """Make it reload its certificate; a starting child loads it anyway."""
         if self._process is not None and self._is_ready:
             with contextlib.suppress(ProcessLookupError):
                 self._process.send_signal(signal.SIGHUP)
 
-    async def _live(self, watchdog: Watchdog) -> int:
+    async def _run_once(self, watchdog: Watchdog) -> int:
         self._is_ready = False
         self._process = process = await asyncio.create_subprocess_exec(
             *self._argv,
@@ -198,8 +198,8 @@ class Child:
             env=watchdog.environment,
         )
         assert process.stdout is not None  # nosec B101 # noqa: S101 - a pipe was asked for
-        reading = asyncio.create_task(self._read(process.stdout, watchdog))
-        watching = asyncio.create_task(self._watch(watchdog))
+        reader = asyncio.create_task(self._read(process.stdout, watchdog))
+        watcher = asyncio.create_task(self._watch(watchdog))
         try:
             return await process.wait()
         except asyncio.CancelledError:
@@ -209,9 +209,9 @@ class Child:
             await process.wait()
             raise
         finally:
-            watching.cancel()
-            await asyncio.wait({reading}, timeout=_LAST_OUTPUT_S)
-            reading.cancel()
+            watcher.cancel()
+            await asyncio.wait({reader}, timeout=_LAST_OUTPUT_S)
+            reader.cancel()
             self._process = None
 
     async def _watch(self, watchdog: Watchdog) -> None:
@@ -224,16 +224,16 @@ class Child:
         while chunk := await output.read(_MAX_LINE_BYTES):
             *lines, rest = (rest + chunk).split(b"\n")
             for line in lines:
-                self._take(line, watchdog)
+                self._on_line(line, watchdog)
             if len(rest) >= _MAX_LINE_BYTES:
-                self._take(rest, watchdog)
+                self._on_line(rest, watchdog)
                 rest = b""
         if rest:
-            self._take(rest, watchdog)
+            self._on_line(rest, watchdog)
 
-    def _take(self, line: bytes, watchdog: Watchdog) -> None:
+    def _on_line(self, line: bytes, watchdog: Watchdog) -> None:
         text = line.decode(errors="replace").rstrip()
-        self._say(self.name, text)
+        self._write_line(self.name, text)
         _, ready, where = text.partition(f"{self.name} ready: ")
         if ready and text.startswith(ready):
             address = where.partition(" ")[0]
@@ -243,5 +243,5 @@ class Child:
             self._on_ready()
 
 
-def ending(code: int) -> str:
+def describe_exit(code: int) -> str:
     return f"exit code {code}" if code >= 0 else f"killed by {signal.Signals(-code).name}"

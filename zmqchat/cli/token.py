@@ -39,10 +39,10 @@ def token_create(settings: config.Config, name: str, display_name: str | None) -
         tokens = Tokens(nodes_secret(transactions), settings.cluster)
         bot = bots.renew(transactions, name, display_name)
         now_s = transactions.now_ms() // 1000
-    shown = Identified(
+    claims = Identified(
         bot.name, bot.role, bot.display_name, now_s, now_s + LIFETIME_S, bot.password_version
     )
-    click.echo(tokens.make(Purpose.RENEWAL, shown))
+    click.echo(tokens.make(Purpose.RENEWAL, claims))
     click.echo("It is not shown again. It gives access to every conversation.", err=True)
 
 
@@ -71,4 +71,4 @@ def token_list(settings: config.Config, json: bool) -> None:
         common.write_json([bot.to_record() for bot in found])
     else:
         rows = [(one.name, one.display_name, "disabled" if one.disabled else "") for one in found]
-        common.show(("name", "display name", "state"), rows)
+        common.print_table(("name", "display name", "state"), rows)

@@ -20,32 +20,32 @@ from pathlib import Path
 
 import click
 
-from zmqchat.cli.config_file import FIRST_PORT, find_file
-from zmqchat.cli.supervisor import Child, Program, Times, ending
+from zmqchat.cli.config_file import DEFAULT_PORT, find_file
+from zmqchat.cli.supervisor import Child, Program, Times, describe_exit
 from zmqchat.config import Config
 from zmqchat.errors import ZmqchatError
 from zmqchat.log import json_line, timestamp
-from zmqchat.process import EXIT_REPLACED, hangups
+from zmqchat.process import EXIT_REPLACED, sighup_handler
 from zmqchat.store.accounts import LINK_MINUTES, make_link
 from zmqchat.store.transactions import open_database
 
 _COLOURS = ("cyan", "yellow", "green", "magenta", "blue", "bright_cyan", "bright_yellow")
 
 
-def first_address() -> str:
+def default_address() -> str:
     """Return the address for the node that runs without a file: the usual port, or a free one."""
-    for port in (FIRST_PORT, 0):
+    for port in (DEFAULT_PORT, 0):
         with socket.socket() as listener, contextlib.suppress(OSError):
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as nodes do
             listener.bind(("127.0.0.1", port))
             return f"127.0.0.1:{listener.getsockname()[1]}"
-    return f"127.0.0.1:{FIRST_PORT}"  # the node will report the error
+    return f"127.0.0.1:{DEFAULT_PORT}"  # the node will report the error
 
 
 def stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Program]]:
     def program(kind: str, name: str, *flags: str) -> Program:
-        how = ("--only", config.nodes[0].http) if file is None else ("--config", str(file))
-        common = (*how, "--name", name, "--parent", str(os.getpid()))
+        source = ("--only", config.nodes[0].http) if file is None else ("--config", str(file))
+        common = (*source, "--name", name, "--parent", str(os.getpid()))
         # -P: never import modules from the current folder, where others may be able to write.
         return Program(name, (sys.executable, "-P", "-m", "zmqchat", kind, *common, *flags))
 
@@ -61,12 +61,12 @@ def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
     """Return a function that makes the last lines of the startup output from the URL of a node."""
 
     def lines(url: str) -> list[str]:
-        said = [_desk_link(config, url)] if config.auth.mode == "accounts" else []
+        result = [_desk_link(config, url)] if config.auth.mode == "accounts" else []
         if file is None and (used := find_file()) is not None:
-            said.append(f"other commands use {used}; for a configuration here, run: zmqchat init")
+            result.append(f"other commands use {used}; for a configuration here, run: zmqchat init")
         elif file is None:
-            said.append("to customize it, create a nodes.yaml in this folder: zmqchat init")
-        return said
+            result.append("to customize it, create a nodes.yaml in this folder: zmqchat init")
+        return result
 
     return lines
 
@@ -118,25 +118,25 @@ class _Up:
         self._colours = {name: _COLOURS[i % len(_COLOURS)] for i, name in enumerate(names)}
 
     async def run(self) -> int:
-        hangups()
+        sighup_handler()
         loop = asyncio.get_running_loop()
-        loop.add_signal_handler(signal.SIGHUP, self._on_hangup)
+        loop.add_signal_handler(signal.SIGHUP, self._on_sighup)
         for number in (signal.SIGINT, signal.SIGTERM):
             if signal.getsignal(number) is not signal.SIG_IGN:
                 loop.add_signal_handler(number, self._on_signal)
         try:
             for stage in self._programs:
                 self._stages.append(dict(map(self._launch, stage)))
-                await self._until(self._are_ready)
+                await self._wait_until(self._are_ready)
             await self._announce()
-            await self._until(lambda: False)
+            await self._wait_until(lambda: False)
         finally:
             await self._stop_all()
         return self._exit_code or 0
 
     def _launch(self, program: Program) -> tuple[Child, asyncio.Task[int]]:
-        child = Child(program, self._times, self._say, self._log, self._changed.set)
-        task = asyncio.create_task(child.keep(), name=program.name)
+        child = Child(program, self._times, self._write_line, self._log, self._changed.set)
+        task = asyncio.create_task(child.supervise(), name=program.name)
         task.add_done_callback(self._on_failed_start)
         return child, task
 
@@ -151,7 +151,7 @@ class _Up:
             for child, task in stage.items()
         )
 
-    async def _until(self, condition: Callable[[], bool]) -> None:
+    async def _wait_until(self, condition: Callable[[], bool]) -> None:
         while self._exit_code is None and not condition():
             self._changed.clear()
             await self._changed.wait()
@@ -161,10 +161,10 @@ class _Up:
             return
         urls = {child.name: child.url for child in self._children() if child.url is not None}
         for name, url in urls.items():
-            self._say("up", f"customer {url}/  desk {url}/desk  ({name})")
+            self._write_line("up", f"customer {url}/  desk {url}/desk  ({name})")
         if urls:
             for line in await asyncio.to_thread(self._welcome, next(iter(urls.values()))):
-                self._say("up", line)
+                self._write_line("up", line)
 
     # -- stopping -------------------------------------------------------------------------------
 
@@ -176,27 +176,29 @@ class _Up:
             for child in self._children():
                 child.kill()
 
-    def _on_hangup(self) -> None:
-        if hangups().take():
+    def _on_sighup(self) -> None:
+        if sighup_handler().handle():
             self._stop(0)
         else:
             for child in self._children():
-                child.hang_up()
+                child.send_sighup()
 
     def _on_failed_start(self, task: asyncio.Task[int]) -> None:
         if task.cancelled():
             return
         code = 1 if task.exception() else task.result()  # `_stop_all` raises the exception
-        what = "was replaced" if code == EXIT_REPLACED else "did not start"
+        outcome = "was replaced" if code == EXIT_REPLACED else "did not start"
         if code == EXIT_REPLACED:
             name = task.get_name()
             self._log(f"to run {name} here, stop its other instance, then restart zmqchat up")
         others = next(stage for stage in self._stages if task in stage.values()).values()
         if code == EXIT_REPLACED and not all(other.done() for other in others):
-            self._log(f"{task.get_name()} {what}, {ending(code)}; the other nodes continue")
+            self._log(
+                f"{task.get_name()} {outcome}, {describe_exit(code)}; the other nodes continue"
+            )
             self._changed.set()
             return
-        self._log(f"{task.get_name()} {what}, {ending(code)}; stopping")
+        self._log(f"{task.get_name()} {outcome}, {describe_exit(code)}; stopping")
         self._stop(code)
 
     def _stop(self, code: int) -> None:
@@ -218,9 +220,9 @@ class _Up:
 
     def _log(self, event: str) -> None:
         """Write a line of this process, with the time as in the lines of its children."""
-        self._say("up", event if self._as_json else f"{timestamp()} {event}")
+        self._write_line("up", event if self._as_json else f"{timestamp()} {event}")
 
-    def _say(self, name: str, line: str) -> None:
+    def _write_line(self, name: str, line: str) -> None:
         if not self._as_json:
             width = max(map(len, self._colours), default=0)
             label = click.style(f"{name:{width}} |", fg=self._colours.get(name), bold=name == "up")

@@ -15,7 +15,7 @@ from zmqchat.protocol.client_events import Role
 if TYPE_CHECKING:
     from zmqchat.store.records import Account
 
-LINK = "/sign-in#link="
+LINK_PATH = "/sign-in#link="
 
 _name = click.argument("name", callback=account_name)
 _password_stdin = click.option(
@@ -42,8 +42,8 @@ def user_add(
     settings: Config, name: str, role: str | None, display_name: str | None, password_stdin: bool
 ) -> None:
     """Create the account NAME and prompt for its password; customers have none."""
-    usual = Role.ADMIN if name == settings.support.account else Role.AGENT
-    chosen = usual if role is None else Role(role)
+    default = Role.ADMIN if name == settings.support.account else Role.AGENT
+    chosen = default if role is None else Role(role)
     if chosen is Role.CUSTOMER and password_stdin:
         raise click.UsageError("a customer's account has no password")
 
@@ -109,7 +109,7 @@ def user_list(settings: Config, customers: bool, json: bool) -> None:
         common.write_json([account.to_record() for account in found])
     else:
         columns = ("name", "role", "display name", "password", "state")
-        common.show(columns, [_row(account) for account in found])
+        common.print_table(columns, [_row(account) for account in found])
 
 
 def _new_password(*, from_stdin: bool) -> str:
@@ -145,7 +145,7 @@ def user_link(settings: Config, name: str) -> None:
             accounts.make_desk(transactions, name, name)  # as every node does at startup
         link = accounts.make_link(transactions, name)
     for url in _urls(settings) or [""]:
-        click.echo(f"{url}{LINK}{link}")
+        click.echo(f"{url}{LINK_PATH}{link}")
     click.echo(f"It works once, in the next {accounts.LINK_MINUTES} minutes.", err=True)
 
 

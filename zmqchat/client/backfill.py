@@ -15,8 +15,8 @@ import msgspec
 from msgspec.json import Decoder
 
 from zmqchat.client.ordering import MessageOrder
-from zmqchat.client.rest import PAGE_SIZE, Answer, Rest
-from zmqchat.client.session import Session
+from zmqchat.client.rest import PAGE_SIZE, Rest, RestResponse
+from zmqchat.client.session import NodeSession
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import (
     MAX_NUMBER,
@@ -40,7 +40,7 @@ class _Row(msgspec.Struct, rename="camel"):
     cursor: str
 
 
-_ROWS = Decoder(Answer[list[_Row]])
+_ROWS = Decoder(RestResponse[list[_Row]])
 
 
 class Backfill:
@@ -55,7 +55,7 @@ class Backfill:
         self._rest = rest
         self._deliver = deliver
         self._since_ms = since_ms
-        self._answered_ms = 0  # last time at which the previous connection is known to have worked
+        self._confirmed_ms = 0  # last time at which the previous connection is known to have worked
         self._epoch = ""
         self._order = MessageOrder()
         self._gaps: asyncio.Queue[str] = asyncio.Queue()
@@ -66,15 +66,15 @@ class Backfill:
             self._order.forget()
             self._epoch = welcome.database_epoch
             if self._since_ms is not None:  # received messages are unknown, too
-                self._since_ms = max(self._since_ms, self._answered_ms - LOOK_BACK_MS)
-        self._order.unsettle()
+                self._since_ms = max(self._since_ms, self._confirmed_ms - LOOK_BACK_MS)
+        self._order.start_backfill()
 
-    def take(self, message: Message) -> None:
+    def add_live(self, message: Message) -> None:
         """Handle a live message."""
         if (problem := self._order.problem(message)) is not None:
             log.warning("message %d of %r %s", message.seq, message.conversation, problem)
-        self._deliver(self._order.take(message))
-        if self._order.waits(message.conversation):
+        self._deliver(self._order.add_live(message))
+        if self._order.has_gap(message.conversation):
             self._gaps.put_nowait(message.conversation)  # handled after the backfill
 
     def forget(self, conversation: str | None) -> None:
@@ -82,7 +82,7 @@ class Backfill:
         if conversation is not None:
             self._order.forget(conversation)
 
-    async def run(self, session: Session) -> None:
+    async def run(self, session: NodeSession) -> None:
         """Fetch all missed messages, then fill gaps in the live messages, until cancelled."""
         welcome = await session.welcome()
         if self._since_ms is None:
@@ -90,22 +90,22 @@ class Backfill:
         else:
             heads = {welcome.user: MAX_NUMBER}
             if welcome.role != Role.CUSTOMER:
-                heads = await self._changed(session, self._since_ms)
+                heads = await self._changed_conversations(session, self._since_ms)
             for conversation, seq in heads.items():
                 await self._recover(session, conversation, seq)
             # Not later: the node may have been disconnected from the others.
             self._since_ms = max(self._since_ms, welcome.time - LOOK_BACK_MS)
-        self._deliver(self._order.settle())
+        self._deliver(self._order.end_backfill())
         try:
             while True:
                 conversation = await self._gaps.get()
-                if self._order.waits(conversation):
+                if self._order.has_gap(conversation):
                     await self._recover(session, conversation, MAX_NUMBER)
         finally:
-            if self._order.whole:
-                self._answered_ms = session.answered_ms
+            if self._order.is_complete:
+                self._confirmed_ms = session.confirmed_ms
 
-    async def _changed(self, session: Session, since_ms: int) -> dict[str, int]:
+    async def _changed_conversations(self, session: NodeSession, since_ms: int) -> dict[str, int]:
         """Return the newest seq of each changed conversation."""
         resumed = await session.resume(ResumeHeads(since_ms))
         if resumed.complete:
@@ -114,49 +114,51 @@ class Backfill:
         heads: dict[str, int] = {}
         cursor = ""
         while True:  # the most recently changed come first
-            page = await self._rest.ask("/api/conversations", _ROWS, limit=PAGE_SIZE, before=cursor)
+            page = await self._rest.request(
+                "/api/conversations", _ROWS, limit=PAGE_SIZE, before=cursor
+            )
             heads |= {row.conversation: row.last_seq for row in page.data}
             if not page.has_more or page.data[-1].updated_at < earliest:
                 return heads
             cursor = page.data[-1].cursor
 
-    async def _recover(self, session: Session, conversation: str, seq: int) -> None:
+    async def _recover(self, session: NodeSession, conversation: str, seq: int) -> None:
         """Fetch the missing messages of a conversation, at least up to a seq."""
         last = self._order.last(conversation)
         try:
             if last is None:
-                await self._read_back(conversation)
+                await self._fetch_recent(conversation)
             elif seq > last:
                 resumed = await session.resume(Resume(conversation, last))
                 if resumed.complete:
                     self._deliver(self._order.skip_to(conversation, resumed.up_to))
                 else:
-                    await self._read_on(conversation, last)
+                    await self._fetch_after(conversation, last)
         except Refused as refused:
             if refused.code is not ErrorCode.ERASED:
                 raise
             self._order.forget(conversation)
 
-    async def _read_on(self, conversation: str, last: int) -> None:
+    async def _fetch_after(self, conversation: str, last: int) -> None:
         """Read all messages after a seq from the history."""
         has_more = True
         while has_more:
             page = await self._rest.history(conversation, after=last)
-            self._deliver(self._order.read(page.data))
+            self._deliver(self._order.add_history(page.data))
             last = page.data[-1].seq if page.data else last
             has_more = page.has_more
 
-    async def _read_back(self, conversation: str) -> None:
+    async def _fetch_recent(self, conversation: str) -> None:
         """Read the messages written since `since_ms` from the history."""
-        wanted = iso_time(self._since_ms or 0)
+        earliest = iso_time(self._since_ms or 0)
         found: list[Message] = []
         page = await self._rest.history(conversation)
         newest = page.data[-1].seq if page.data else 0
         while True:
-            fresh = [message for message in page.data if message.create_time >= wanted]
+            fresh = [message for message in page.data if message.create_time >= earliest]
             found[:0] = fresh
             if len(fresh) < len(page.data) or not page.has_more:
                 break
             page = await self._rest.history(conversation, before=page.data[0].seq)
-        self._deliver(self._order.read(found))
+        self._deliver(self._order.add_history(found))
         self._deliver(self._order.skip_to(conversation, newest))

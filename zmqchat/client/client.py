@@ -16,24 +16,24 @@ from urllib.parse import quote
 import msgspec
 from msgspec.json import Decoder
 
-from zmqchat.client.connection import pause_s
+from zmqchat.client.connection import retry_delay_s
 from zmqchat.client.events import Event
 from zmqchat.client.logins import Login
-from zmqchat.client.outbox import Outbox
+from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
-from zmqchat.client.rest import Answer
-from zmqchat.client.scheduling import Due, When, due_of, to_ms
+from zmqchat.client.rest import RestResponse
+from zmqchat.client.scheduling import Due, When, due_fields, to_ms
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
 from zmqchat.protocol.client_frames import Ack, Receipt, ToCome, Welcome
 
-FINISH_S = 10.0  # timeout for pending messages when the client closes
+FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_UNREAD = 1000  # events that are queued while the program reads none
-SCHEDULED = "/api/messages/scheduled"
+SCHEDULED_PATH = "/api/messages/scheduled"
 
-_RECEIPT = Decoder(Answer[Receipt])
-_TO_COME = Decoder(Answer[list[ToCome]])
+_RECEIPT = Decoder(RestResponse[Receipt])
+_SCHEDULED_LIST = Decoder(RestResponse[list[ToCome]])
 
 
 class _Changed(msgspec.Struct):
@@ -45,7 +45,7 @@ class _Entries(msgspec.Struct):
     case: Case | None
 
 
-_CHANGED = Decoder(Answer[_Changed])
+_CHANGED = Decoder(RestResponse[_Changed])
 _ENTRIES = Decoder(_Entries)
 
 
@@ -78,8 +78,8 @@ class Client:
         self._readers = 0
         self._retries = retries
         self._timeout_s = timeout_s
-        self._outbox = Outbox(self._attempt, retries, timeout_s)
-        self._reconnector = Reconnector(nodes, login, since_ms, tls, self._take)
+        self._outbox = SendQueue(self._attempt, retries, timeout_s)
+        self._reconnector = Reconnector(nodes, login, since_ms, tls, self._on_event)
         self._reconnector.running.add_done_callback(lambda _: self._arrived.set())
 
     @classmethod
@@ -111,7 +111,7 @@ class Client:
         try:
             await client._reconnector.start()
             yield client
-            await client._outbox.finish(FINISH_S)
+            await client._outbox.finish(FLUSH_TIMEOUT_S)
         finally:
             await client._reconnector.close()
             await client._outbox.finish()  # pending calls get an error
@@ -152,7 +152,7 @@ class Client:
         finally:
             self._readers -= 1
 
-    def _take(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         if not self._readers and len(self._events) >= MAX_UNREAD:
             self._events.popleft()
         self._events.append(event)
@@ -187,7 +187,7 @@ class Client:
         Agents must specify the customer in ``to``. Messages with the same ``client_id`` are stored
         once. Raise `Refused` with the node's error code, or `Unanswered`.
         """
-        return await self._put(text, to, client_id or new_client_id(), due_of(when))
+        return await self._enqueue(text, to, client_id or new_client_id(), due_fields(when))
 
     def send_soon(
         self,
@@ -204,12 +204,12 @@ class Client:
             failure = outcome.exception()
             on_done(failure if isinstance(failure, Exception) else outcome.result())
 
-        outcome = self._put(text, to, client_id or new_client_id(), due_of(when))
+        outcome = self._enqueue(text, to, client_id or new_client_id(), due_fields(when))
         outcome.add_done_callback(done)
 
     def send_and_forget(self, text: str, *, to: str | None = None, **when: Unpack[When]) -> None:
         """Send a message once, without waiting for the result or retrying."""
-        self._put(text, to, None, due_of(when))
+        self._enqueue(text, to, None, due_fields(when))
 
     async def tell(self, event: MarkRead | Typing | Rate) -> None:
         """Send an event other than a message: a read mark, a typing status, or a rating."""
@@ -219,15 +219,17 @@ class Client:
 
     async def history(self, conversation: str, *, before: int | None = None) -> list[Message]:
         """Return the newest messages, or those before a seq, oldest first; at most 500."""
-        beyond = {} if before is None else {"before": before}
-        return (await self._reconnector.rest.history(conversation, **beyond)).data
+        bounds = {} if before is None else {"before": before}
+        return (await self._reconnector.rest.history(conversation, **bounds)).data
 
     async def case(self, conversation: str) -> tuple[Case, list[Entry]]:
         """Return the case of a conversation and its entries, oldest first.
 
         Raise `Refused` if the conversation does not exist.
         """
-        found = await self._reconnector.rest.ask(f"{_path_of(conversation)}/entries", _ENTRIES)
+        found = await self._reconnector.rest.request(
+            f"{_conversation_path(conversation)}/entries", _ENTRIES
+        )
         if found.case is None:
             raise Refused(ErrorCode.NOT_FOUND, f"no conversation {conversation!r}")
         return found.case, found.data
@@ -241,7 +243,9 @@ class Client:
         agent has taken it since.
         """
         body = {"act": act, "to": to, "seen": seen}
-        return (await self._reconnector.rest.ask(f"{_path_of(on)}/case", _CHANGED, body)).data.case
+        return (
+            await self._reconnector.rest.request(f"{_conversation_path(on)}/case", _CHANGED, body)
+        ).data.case
 
     # Scheduled messages.
 
@@ -251,8 +255,8 @@ class Client:
         has_more = True
         while has_more:
             after = found[-1].client_id if found else ""
-            page = await self._reconnector.rest.ask(
-                SCHEDULED, _TO_COME, sender=self._speaker, after=after
+            page = await self._reconnector.rest.request(
+                SCHEDULED_PATH, _SCHEDULED_LIST, sender=self._sender, after=after
             )
             found += page.data
             has_more = page.has_more
@@ -260,7 +264,7 @@ class Client:
 
     async def cancel(self, client_id: str) -> None:
         """Cancel a scheduled message; raise `Refused` with ``delivered`` if it is too late."""
-        await self._act(client_id, "cancel")
+        await self._update_scheduled(client_id, "cancel")
 
     @contextlib.asynccontextmanager
     async def prepared(
@@ -276,37 +280,37 @@ class Client:
         message expires after ``timeout`` seconds without being sent.
         """
         client_id = new_client_id()
-        held = await self._put(text, to, client_id, {"holdMs": round(timeout * 1000)})
+        held = await self._enqueue(text, to, client_id, {"holdMs": round(timeout * 1000)})
         try:
             yield cast("Receipt", held)
         except BaseException:
             with contextlib.suppress(ZmqchatError):  # it expires anyway
                 await self.cancel(client_id)
             raise
-        await self._act(client_id, "deliver")
+        await self._update_scheduled(client_id, "deliver")
 
     @property
-    def _speaker(self) -> str:
+    def _sender(self) -> str:
         """The sender of this user's messages: for agents the desk account."""
         welcome = self.welcome
         return welcome.user if welcome.role == Role.CUSTOMER else welcome.desk
 
-    async def _act(self, client_id: str, act: str) -> Receipt:
+    async def _update_scheduled(self, client_id: str, act: str) -> Receipt:
         """Release or cancel a scheduled message, with retries; this is idempotent."""
-        path = f"{SCHEDULED}/{quote(client_id, safe='')}"
-        body = {"act": act, "sender": self._speaker}
+        path = f"{SCHEDULED_PATH}/{quote(client_id, safe='')}"
+        body = {"act": act, "sender": self._sender}
         for failures in range(self._retries):
             with contextlib.suppress(Unreachable):
-                return (await self._reconnector.rest.ask(path, _RECEIPT, body)).data
-            await asyncio.sleep(pause_s(failures))
-        return (await self._reconnector.rest.ask(path, _RECEIPT, body)).data
+                return (await self._reconnector.rest.request(path, _RECEIPT, body)).data
+            await asyncio.sleep(retry_delay_s(failures))
+        return (await self._reconnector.rest.request(path, _RECEIPT, body)).data
 
     # Sending.
 
-    def _put(
+    def _enqueue(
         self, text: str, to: str | None, client_id: str | None, due: Due | None
     ) -> asyncio.Future[Message | Receipt]:
-        sender, desk = self._speaker, self.welcome.desk
+        sender, desk = self._sender, self.welcome.desk
         if sender != desk:
             if to not in (None, desk):
                 raise ValueError(f"to: customers can only write to {desk!r}, got {to!r}")
@@ -320,24 +324,28 @@ class Client:
         if due is not None:
             await self._reconnector.session()  # raises if the client is closed
             body = msgspec.to_builtins(send) | due
-            return (await self._reconnector.rest.ask("/api/messages", _RECEIPT, body)).data
-        broke = False
+            return (await self._reconnector.rest.request("/api/messages", _RECEIPT, body)).data
+        connection_lost = False
         while True:
             session = await self._reconnector.session()
             if send.client_id is None:
                 await session.post(send)
                 return None
-            doubt = asyncio.get_running_loop().call_later(self._timeout_s / 2, session.doubt)
+            ping_timer = asyncio.get_running_loop().call_later(
+                self._timeout_s / 2, session.ping_now
+            )
             try:
                 return self._stored(send, await session.send(send, send.client_id))
             except Unreachable:
-                broke = True
+                connection_lost = True
             except Refused as refused:
-                if broke and refused.code.retryable:  # the previous node may have stored it
+                if (
+                    connection_lost and refused.code.retryable
+                ):  # the previous node may have stored it
                     raise Unreachable(refused.text) from None
                 raise
             finally:
-                doubt.cancel()
+                ping_timer.cancel()
 
     def _stored(self, send: Send, ack: Ack) -> Message:
         """Return the stored message."""
@@ -356,7 +364,7 @@ class Client:
         )
 
 
-def _path_of(conversation: str) -> str:
+def _conversation_path(conversation: str) -> str:
     return f"/api/conversations/{quote(conversation, safe='')}"
 
 

@@ -27,10 +27,10 @@ from yarl import URL
 
 from zmqchat.errors import Unreachable
 
-CONNECT_S = 5.0  # a frozen node accepts connections, but does not answer
-CLOSE_S = 2.0  # timeout for the closing handshake
-FIRST_PAUSE_S = 0.5  # maximum delay before the first retry; doubles after each failure
-MAX_PAUSE_S = 30.0
+CONNECT_TIMEOUT_S = 5.0  # a frozen node accepts connections, but does not answer
+CLOSE_TIMEOUT_S = 2.0  # timeout for the closing handshake
+FIRST_RETRY_DELAY_S = 0.5  # maximum delay before the first retry; doubles after each failure
+MAX_RETRY_DELAY_S = 30.0
 
 _rng = random.SystemRandom()
 
@@ -38,13 +38,13 @@ _rng = random.SystemRandom()
 class Connection:
     """An open WebSocket; create it with `open`."""
 
-    def __init__(self, session: ClientSession, opened: ClientWebSocketResponse) -> None:
+    def __init__(self, session: ClientSession, websocket: ClientWebSocketResponse) -> None:
         self.close_code: int | None = None  # None if the node has not closed it, or sent no code
         self.close_reason = ""
         self._session = session
-        self._socket = opened
+        self._socket = websocket
         self._now = asyncio.get_running_loop().time
-        self.heard_at = self._now()
+        self.received_at = self._now()
 
     @classmethod
     async def open(
@@ -52,17 +52,17 @@ class Connection:
         address: str,
         *subprotocols: str,
         tls: SSLContext | None = None,
-        within_s: float = CONNECT_S,
+        within_s: float = CONNECT_TIMEOUT_S,
     ) -> Self:
         """Connect to a WebSocket address; raise `Unreachable`."""
         session = ClientSession(connector=TCPConnector(ssl=tls or True))
         try:
             async with asyncio.timeout(within_s):
-                opened = await session.ws_connect(
+                websocket = await session.ws_connect(
                     URL(address, encoded=True),
                     protocols=subprotocols,
                     max_msg_size=0,
-                    timeout=ClientWSTimeout(ws_close=CLOSE_S),
+                    timeout=ClientWSTimeout(ws_close=CLOSE_TIMEOUT_S),
                 )
         except BaseException as error:
             await session.close()
@@ -75,7 +75,7 @@ class Connection:
             if isinstance(error, ClientError | OSError):
                 raise Unreachable(f"{where}: {error_text(error)}") from None
             raise
-        return cls(session, opened)
+        return cls(session, websocket)
 
     async def send(self, text: str | bytes) -> None:
         """Send a text, or bytes for tests; raise `OSError` if the connection is closed."""
@@ -87,7 +87,7 @@ class Connection:
     async def receive(self) -> str | None:
         """Return the next text, None if the connection is closed."""
         message = await self._socket.receive()
-        self.heard_at = self._now()
+        self.received_at = self._now()
         if message.type is WSMsgType.TEXT:
             return str(message.data)
         if message.type is WSMsgType.CLOSE:
@@ -103,9 +103,9 @@ class Connection:
 
     async def drop(self) -> None:
         """Close the connection at once, and discard unsent data."""
-        if (known := self._socket.get_extra_info("socket")) is not None:
-            with contextlib.suppress(OSError), socket.socket(fileno=os.dup(known.fileno())) as own:
-                own.shutdown(socket.SHUT_RDWR)
+        if (raw := self._socket.get_extra_info("socket")) is not None:
+            with contextlib.suppress(OSError), socket.socket(fileno=os.dup(raw.fileno())) as copy:
+                copy.shutdown(socket.SHUT_RDWR)
         await self._session.close()
 
 
@@ -115,9 +115,9 @@ def retry_after_s(headers: Mapping[str, str] | None) -> float:
     return float(text) if text.isdecimal() else 0.0
 
 
-def pause_s(failures: int) -> float:
+def retry_delay_s(failures: int) -> float:
     """Return a random retry delay, so that clients of a failed node do not reconnect at once."""
-    return _rng.uniform(0.0, min(MAX_PAUSE_S, FIRST_PAUSE_S * 2**failures))
+    return _rng.uniform(0.0, min(MAX_RETRY_DELAY_S, FIRST_RETRY_DELAY_S * 2**failures))
 
 
 def error_text(error: BaseException) -> str:

@@ -99,7 +99,7 @@ class Failure(msgspec.Struct, frozen=True, rename="camel"):
     retryable: bool
 
     def error(self) -> Refused:
-        return refusal(self.code, self.msg, self.client_id, retryable=self.retryable)
+        return to_exception(self.code, self.msg, self.client_id, retryable=self.retryable)
 
 
 class ReOpen(msgspec.Struct, frozen=True, rename="camel"):
@@ -153,12 +153,12 @@ Event = (
 )
 
 
-class _Incoming(msgspec.Struct):
+class _Envelope(msgspec.Struct):
     key: int
     data: msgspec.Raw = msgspec.Raw(b"{}")
 
 
-_decode = msgspec.json.Decoder(_Incoming).decode
+_decode = msgspec.json.Decoder(_Envelope).decode
 _decode_presence = msgspec.json.Decoder(PresenceChange).decode
 _DECODERS: dict[int, msgspec.json.Decoder[Event]] = {
     key: msgspec.json.Decoder(kind)
@@ -211,7 +211,7 @@ def encode(event: ClientEvent) -> str:
     return msgspec.json.encode({"key": _KEYS[type(event)], "data": event}).decode()
 
 
-def refusal(code: str, text: str, client_id: str | None = None, *, retryable: bool) -> Refused:
+def to_exception(code: str, text: str, client_id: str | None = None, *, retryable: bool) -> Refused:
     """Create the exception for an error of a node, even if its code is unknown."""
     try:
         known = msgspec.convert(code, ErrorCode)

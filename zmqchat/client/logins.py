@@ -18,7 +18,7 @@ class LoginResult(msgspec.Struct, frozen=True):
     token: str | None = None
 
 
-Ask = Callable[[str, object, str | None], Awaitable[LoginResult]]  # by path, body and token
+LoginRequest = Callable[[str, object, str | None], Awaitable[LoginResult]]  # path, body, token
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,8 +28,8 @@ class Visitor:
     display_name: str
     site: str | None = None  # the site that the visitor comes from
 
-    async def log_in(self, ask: Ask) -> LoginResult:
-        return await ask(
+    async def log_in(self, request: LoginRequest) -> LoginResult:
+        return await request(
             "/api/identity", {"displayName": self.display_name, "site": self.site}, None
         )
 
@@ -40,12 +40,12 @@ class SiteUser:
 
     token: str | Callable[[], str] = dataclasses.field(repr=False)
 
-    async def log_in(self, ask: Ask) -> LoginResult:
+    async def log_in(self, request: LoginRequest) -> LoginResult:
         try:
             token = self.token if isinstance(self.token, str) else self.token()
         except Exception as error:  # a retry may succeed
             raise Unreachable(f"cannot get a token from the site: {error_text(error)}") from error
-        return await ask("/api/identity", {"token": token.strip()}, None)
+        return await request("/api/identity", {"token": token.strip()}, None)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -55,8 +55,8 @@ class Account:
     name: str
     password: str = dataclasses.field(repr=False)
 
-    async def log_in(self, ask: Ask) -> LoginResult:
-        return await ask("/api/sign-in", {"name": self.name, "password": self.password}, None)
+    async def log_in(self, request: LoginRequest) -> LoginResult:
+        return await request("/api/sign-in", {"name": self.name, "password": self.password}, None)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -65,9 +65,9 @@ class Token:
 
     token: str = dataclasses.field(repr=False)
 
-    async def log_in(self, ask: Ask) -> LoginResult:
-        token = self.token.strip()  # a file ends with a line
-        return LoginResult((await ask("/api/me", None, token)).user, token)
+    async def log_in(self, request: LoginRequest) -> LoginResult:
+        token = self.token.strip()  # a token read from a file ends with a newline
+        return LoginResult((await request("/api/me", None, token)).user, token)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,7 +76,7 @@ class Name:
 
     name: str
 
-    async def log_in(self, ask: Ask) -> LoginResult:  # noqa: ARG002
+    async def log_in(self, request: LoginRequest) -> LoginResult:  # noqa: ARG002
         return LoginResult(self.name)
 
 

@@ -17,39 +17,45 @@ class MessageOrder:
     def __init__(self) -> None:
         self._last: dict[str, int] = {}  # the highest seq returned or skipped
         self._held: dict[str, dict[int, Message]] = {}
-        self._settled = False
-        self._again: dict[str, int] = {}  # up to this seq another node may send duplicates
+        self._backfill_done = False
+        self._duplicates_up_to: dict[
+            str, int
+        ] = {}  # up to this seq another node may send duplicates
 
     def last(self, conversation: str) -> int | None:
         return self._last.get(conversation)
 
-    def waits(self, conversation: str) -> bool:
+    def has_gap(self, conversation: str) -> bool:
         """Whether messages are held because earlier ones are missing."""
         return conversation in self._held
 
     @property
-    def whole(self) -> bool:
+    def is_complete(self) -> bool:
         """Whether no message is known to be missing."""
         return not self._held
 
     def problem(self, message: Message) -> str | None:
         """Return why a node should not have sent this message now, None if it is correct."""
         last = self._last.get(message.conversation)
-        if last is None or not self._settled or message.seq == last + 1:
+        if last is None or not self._backfill_done or message.seq == last + 1:
             return None
         if message.seq > last:
             return f"arrived out of order, after {last}"
-        return "arrived again" if message.seq > self._again.get(message.conversation, 0) else None
+        return (
+            "arrived again"
+            if message.seq > self._duplicates_up_to.get(message.conversation, 0)
+            else None
+        )
 
-    def unsettle(self) -> None:
+    def start_backfill(self) -> None:
         """Handle a new connection: unknown conversations may have started before it."""
-        self._settled = False
+        self._backfill_done = False
         self._held.clear()  # read again together with the missing ones
 
-    def settle(self) -> list[Message]:
+    def end_backfill(self) -> list[Message]:
         """End the backfill: unknown conversations start with their held messages."""
-        self._settled = True
-        self._again = self._last.copy()
+        self._backfill_done = True
+        self._duplicates_up_to = self._last.copy()
         unknown = {name: held for name, held in self._held.items() if name not in self._last}
         return [
             message
@@ -57,25 +63,25 @@ class MessageOrder:
             for message in self.skip_to(name, min(held) - 1)
         ]
 
-    def take(self, message: Message) -> list[Message]:
+    def add_live(self, message: Message) -> list[Message]:
         """Add a live message; return the messages that are next in order."""
         conversation, seq = message.conversation, message.seq
         last = self._last.get(conversation)
-        if last is None and self._settled:
+        if last is None and self._backfill_done:
             last = seq - 1
         if last is not None and seq <= last:
             return []
         self._held.setdefault(conversation, {})[seq] = message
         return [] if last is None else self.skip_to(conversation, last)
 
-    def read(self, messages: Sequence[Message]) -> list[Message]:
+    def add_history(self, messages: Sequence[Message]) -> list[Message]:
         """Add a part of the history; messages missing in it do not exist."""
         return [
-            turn
+            ready
             for message in messages
-            for turn in (
+            for ready in (
                 *self.skip_to(message.conversation, message.seq - 1),
-                *self.take(message),
+                *self.add_live(message),
             )
         ]
 
@@ -83,16 +89,16 @@ class MessageOrder:
         """Stop waiting for messages up to a seq; return the held ones, and those that follow."""
         last = self._last.get(conversation, 0)
         held = self._held.pop(conversation, {})
-        turn = []
+        ready = []
         for number in sorted(held):
             if number > max(seq, last) + 1:
                 self._held[conversation] = {n: held[n] for n in held if n >= number}
                 break
             if number > last:
-                turn.append(held[number])
+                ready.append(held[number])
                 last = number
         self._last[conversation] = max(seq, last)
-        return turn
+        return ready
 
     def forget(self, conversation: str | None = None) -> None:
         """Forget an erased conversation, or all of them after a change of the database."""

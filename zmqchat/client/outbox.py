@@ -13,21 +13,21 @@ from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 from weakref import WeakValueDictionary
 
-from zmqchat.client.connection import pause_s
+from zmqchat.client.connection import retry_delay_s
 from zmqchat.client.scheduling import Due
 from zmqchat.errors import ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Receipt
 
-MAX_IN_FLIGHT = 16  # messages; a customer may send 20 a second
-LIMITED_S = 1.0  # minimum delay after a rate limit error
+MAX_IN_FLIGHT = 16  # messages; a customer may send 20 per second
+RATE_LIMIT_DELAY_S = 1.0  # minimum delay after a rate limit error
 MAX_FAILURES = 3  # further failures do not increase the retry delay
 
 Outcome = Message | Receipt
 Attempt = Callable[[Send, Due | None], Awaitable[Outcome | None]]
 
 
-class Parcel(NamedTuple):
+class PendingMessage(NamedTuple):
     """A message with the future for its outcome."""
 
     send: Send
@@ -35,7 +35,7 @@ class Parcel(NamedTuple):
     outcome: asyncio.Future[Outcome]
 
 
-class Outbox:
+class SendQueue:
     """Queues messages until they are sent and acknowledged.
 
     ``attempt`` sends a message and returns its outcome. It has a timeout of ``timeout_s``, and is
@@ -49,21 +49,21 @@ class Outbox:
         self._timeout_s = timeout_s
         self._slots = asyncio.Semaphore(MAX_IN_FLIGHT)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
-        self._queues: dict[str, collections.deque[Parcel]] = {}
+        self._queues: dict[str, collections.deque[PendingMessage]] = {}
         self._workers: set[asyncio.Task[None]] = set()
 
     def put(self, conversation: str, send: Send, due: Due | None) -> asyncio.Future[Outcome]:
         """Queue a message."""
         loop = asyncio.get_running_loop()
-        parcel = Parcel(send, due, loop.create_future())
+        pending = PendingMessage(send, due, loop.create_future())
         if (queue := self._queues.get(conversation)) is not None:
-            queue.append(parcel)
+            queue.append(pending)
         else:
-            self._queues[conversation] = collections.deque([parcel])
+            self._queues[conversation] = collections.deque([pending])
             worker = loop.create_task(self._work(conversation))
             self._workers.add(worker)
             worker.add_done_callback(self._workers.discard)
-        return parcel.outcome
+        return pending.outcome
 
     async def finish(self, within_s: float | None = None) -> None:
         """Wait until all messages are sent."""
@@ -73,10 +73,10 @@ class Outbox:
     async def _work(self, conversation: str) -> None:
         queue = self._queues[conversation]
         while queue:
-            parcel = queue[0]
-            if not parcel.outcome.done():  # the caller may have been cancelled
-                async with self._lock(parcel.send.client_id), self._slots:
-                    await self._deliver(parcel)
+            pending = queue[0]
+            if not pending.outcome.done():  # the caller may have been cancelled
+                async with self._lock(pending.send.client_id), self._slots:
+                    await self._deliver(pending)
             queue.popleft()
         del self._queues[conversation]
 
@@ -85,9 +85,9 @@ class Outbox:
         lock = asyncio.Lock()
         return lock if client_id is None else self._locks.setdefault(client_id, lock)
 
-    async def _deliver(self, parcel: Parcel) -> None:
+    async def _deliver(self, pending: PendingMessage) -> None:
         """Send a message, with retries, and set its outcome."""
-        client_id = parcel.send.client_id
+        client_id = pending.send.client_id
         failure: Exception = Unanswered(client_id or "")
         may_be_stored = False
         wait_s = 0.0
@@ -96,31 +96,31 @@ class Outbox:
             wait_s = 0.0
             try:
                 async with asyncio.timeout(self._timeout_s):
-                    outcome = await self._attempt(parcel.send, parcel.due)
+                    outcome = await self._attempt(pending.send, pending.due)
             except TimeoutError:
                 may_be_stored = True
             except Unreachable:
                 may_be_stored = True
-                wait_s = pause_s(min(number, MAX_FAILURES))
+                wait_s = retry_delay_s(min(number, MAX_FAILURES))
             except Refused as refused:
                 failure = refused
                 if not refused.code.retryable:
                     break
-                wait_s = pause_s(min(number, MAX_FAILURES))
+                wait_s = retry_delay_s(min(number, MAX_FAILURES))
                 if refused.code is ErrorCode.RATE_LIMITED:
-                    wait_s += LIMITED_S
+                    wait_s += RATE_LIMIT_DELAY_S
             except Exception as error:  # noqa: BLE001 - passed to the caller
                 failure = error
                 break
             else:
                 if outcome is None:
-                    parcel.outcome.cancel()
-                elif not parcel.outcome.done():
-                    parcel.outcome.set_result(outcome)
+                    pending.outcome.cancel()
+                elif not pending.outcome.done():
+                    pending.outcome.set_result(outcome)
                 return
         if may_be_stored and isinstance(failure, Refused) and failure.code.retryable:
             # Only the last attempt was rejected; the program must not send it as a new message.
             failure = Unanswered(client_id or "")
-        if not parcel.outcome.done():
-            parcel.outcome.set_exception(failure)
-            parcel.outcome.exception()  # nobody may be waiting
+        if not pending.outcome.done():
+            pending.outcome.set_exception(failure)
+            pending.outcome.exception()  # mark it as retrieved: it may never be awaited

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable
 from ssl import SSLContext
 
 from zmqchat.client.backfill import Backfill
-from zmqchat.client.connection import Connection, pause_s
+from zmqchat.client.connection import Connection, retry_delay_s
 from zmqchat.client.events import Erased, Event
 from zmqchat.client.logins import Login
-from zmqchat.client.rest import Rest, node_of
-from zmqchat.client.session import Session
+from zmqchat.client.rest import Rest, node_url
+from zmqchat.client.session import NodeSession
 from zmqchat.errors import CloseCode, Closed, Limited, Unreachable, may_reconnect
 from zmqchat.protocol.client_events import PROOF_PREFIX, PROTOCOL_V1, Message
 from zmqchat.protocol.client_frames import Welcome
@@ -20,12 +20,12 @@ from zmqchat.protocol.client_frames import Welcome
 log = logging.getLogger(__name__)
 
 START_S = 15.0  # timeout for the first connection
-STEADY_S = 5.0  # a connection that lasted this long resets the retry delay
+STABLE_AFTER_S = 5.0  # a connection that lasted this long resets the retry delay
 MAX_NEW_TICKETS = 2  # in a row, after rejected tickets
 
 
 class Reconnector:
-    """Connects a client, and reconnects after a loss; passes events to ``take``."""
+    """Connects a client, and reconnects after a loss; passes events to ``emit``."""
 
     def __init__(
         self,
@@ -33,21 +33,21 @@ class Reconnector:
         login: Login,
         since_ms: int | None,
         tls: SSLContext | None,
-        take: Callable[[Event], None],
+        emit: Callable[[Event], None],
     ) -> None:
         loop = asyncio.get_running_loop()
         self.rest = Rest(nodes, login, tls)
         self.welcome: Welcome  # from the last node; set once `start` returns
         self._tls = tls
-        self._take = take
+        self._emit = emit
         self._backfill = Backfill(self.rest, self._deliver, since_ms)
-        self._continue: str | None = None  # proves that the next connection is no new login
-        self._trouble: Exception = Unreachable("no node is reachable")
+        self._login_proof: str | None = None  # proves that the next connection is not a new login
+        self._last_error: Exception = Unreachable("no node is reachable")
         self._failures = 0  # in a row
         self._new_tickets = 0
-        self._session: asyncio.Future[Session] = loop.create_future()  # the one in use
+        self._session: asyncio.Future[NodeSession] = loop.create_future()  # the one in use
         self.running = loop.create_task(self._stay_connected())
-        self.running.add_done_callback(self._ended)
+        self.running.add_done_callback(self._on_stopped)
 
     async def start(self) -> None:
         """Wait for the first connection; raise an error if it fails."""
@@ -55,17 +55,17 @@ class Reconnector:
             async with asyncio.timeout(START_S):
                 await self.session()
         except TimeoutError:
-            raise self._trouble from None
+            raise self._last_error from None
 
     @property
     def connected(self) -> bool:
         return self._session.done() and self._session.exception() is None
 
-    async def session(self) -> Session:
+    async def session(self) -> NodeSession:
         """Return the current connection, or wait for the next; raise an error if closed."""
         session = await asyncio.shield(self._session)
-        if session.over:
-            await asyncio.sleep(0)  # `_visit` is about to notice
+        if session.closed:
+            await asyncio.sleep(0)  # `_connect_once` is about to notice
             return await self.session()
         return session
 
@@ -84,22 +84,27 @@ class Reconnector:
                     await self.rest.log_in()
                 address = await self.rest.socket_address()
                 try:
-                    await self._visit(address)
+                    await self._connect_once(address)
                 except Unreachable:
-                    self.rest.nodes.failed(node_of(address))
+                    self.rest.nodes.mark_failed(node_url(address))
                     raise
             except (Unreachable, Limited) as error:
                 log.info("not connected, will retry: %s", error)
-                self._trouble = error
-                await asyncio.sleep(max(error.retry_after_s, pause_s(self._failures)))
+                self._last_error = error
+                await asyncio.sleep(max(error.retry_after_s, retry_delay_s(self._failures)))
                 self._failures += 1
 
-    async def _visit(self, address: str) -> None:
+    async def _connect_once(self, address: str) -> None:
         """Connect once until the connection ends; raise `Unreachable` if it was lost."""
-        proof = [] if self._continue is None else [PROOF_PREFIX + self._continue]
+        proof = [] if self._login_proof is None else [PROOF_PREFIX + self._login_proof]
         connection = await Connection.open(address, PROTOCOL_V1, *proof, tls=self._tls)
-        session = Session(connection, lambda event: self._on_event(session, event))
-        parts = (session.read(), session.watch(), session.leave(), self._backfill.run(session))
+        session = NodeSession(connection, lambda event: self._on_event(session, event))
+        parts = (
+            session.read(),
+            session.keep_alive(),
+            session.close_on_drain(),
+            self._backfill.run(session),
+        )
         tasks = [asyncio.ensure_future(part) for part in parts]
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
@@ -110,24 +115,24 @@ class Reconnector:
                 task.cancel()
             results = await asyncio.gather(*tasks, return_exceptions=True)
             await connection.close()
-        self._look_why(session, results)
+        self._raise_close_reason(session, results)
 
-    def _look_why(self, session: Session, results: Iterable[object]) -> None:
+    def _raise_close_reason(self, session: NodeSession, results: Iterable[object]) -> None:
         """Raise the reason why a connection ended, unless the node sent the next address."""
         code, reason = session.connection.close_code, session.connection.close_reason
-        if session.lasted_s >= STEADY_S:
+        if session.duration_s >= STABLE_AFTER_S:
             self._failures = 0
         if code == CloseCode.UNKNOWN:
             self.rest.user = ""  # log in again, for example with a new token of the site
             raise Unreachable(reason)
         if code is not None and not may_reconnect(code):
             # A ticket is valid for seconds only, and not after a restart of its node.
-            was_let_in = session.lasted_s or code != CloseCode.SIGN_IN_AGAIN
+            was_accepted = session.duration_s or code != CloseCode.SIGN_IN_AGAIN
             self._new_tickets += 1
-            if was_let_in or self._new_tickets > MAX_NEW_TICKETS:
+            if was_accepted or self._new_tickets > MAX_NEW_TICKETS:
                 raise Closed(code, reason)
         if session.next_url is not None:
-            self.rest.nodes.learn([session.next_url])
+            self.rest.nodes.update([session.next_url])
             return
         for result in results:
             if isinstance(result, Exception) and not (code and isinstance(result, Unreachable)):
@@ -136,29 +141,29 @@ class Reconnector:
 
     # Events.
 
-    def _on_event(self, session: Session, event: Event) -> None:
+    def _on_event(self, session: NodeSession, event: Event) -> None:
         if isinstance(event, Message):
-            self._backfill.take(event)
+            self._backfill.add_live(event)
             return
         if isinstance(event, Welcome):
-            self.welcome, self._continue = event, event.continue_
+            self.welcome, self._login_proof = event, event.continue_
             self._new_tickets = 0
-            self.rest.nodes.learn(event.nodes)
+            self.rest.nodes.update(event.nodes)
             self.rest.renew(event.renewal)
             self._backfill.connected(event)
             self._session.set_result(session)
         elif isinstance(event, Erased):
             self._backfill.forget(event.conversation)
-        self._take(event)
+        self._emit(event)
 
     def _deliver(self, messages: Iterable[Message]) -> None:
         for message in messages:
-            self._take(message)
+            self._emit(message)
 
-    def _ended(self, running: asyncio.Task[None]) -> None:
+    def _on_stopped(self, running: asyncio.Task[None]) -> None:
         """Raise an error in all callers that wait for a connection."""
         error = None if running.cancelled() else running.exception()
         if self._session.done():
             self._session = asyncio.get_running_loop().create_future()
         self._session.set_exception(error or Closed(CloseCode.NORMAL, "closed by the program"))
-        self._session.exception()  # nobody may be waiting
+        self._session.exception()  # mark it as retrieved: it may never be awaited

@@ -15,33 +15,33 @@ from msgspec.json import Decoder
 from yarl import URL
 
 from zmqchat.client.connection import error_text, retry_after_s
-from zmqchat.client.events import refusal
+from zmqchat.client.events import to_exception
 from zmqchat.client.logins import Account, Login, LoginResult, Token, Visitor
 from zmqchat.errors import ErrorCode, Limited, Refused, Unreachable
 from zmqchat.protocol.client_events import Message
 
-ANSWER_S = 5.0
+REQUEST_TIMEOUT_S = 5.0
 PAGE_SIZE = 500
 
 T = TypeVar("T")
 
 
-class Answer(msgspec.Struct, Generic[T], frozen=True, rename="camel"):
+class RestResponse(msgspec.Struct, Generic[T], frozen=True, rename="camel"):
     """A successful response; ``has_more`` is set in lists only."""
 
     data: T
     has_more: bool = False
 
 
-class _Refusal(msgspec.Struct):
+class _ErrorBody(msgspec.Struct):
     msg: str = ""
     error: str = ""
 
 
-_ADDRESS = Decoder(Answer[str])
-_LOGIN_RESULT = Decoder(Answer[LoginResult])
-_MESSAGES = Decoder(Answer[list[Message]])
-_decode_refusal = Decoder(_Refusal).decode
+_ADDRESS = Decoder(RestResponse[str])
+_LOGIN_RESULT = Decoder(RestResponse[LoginResult])
+_MESSAGES = Decoder(RestResponse[list[Message]])
+_decode_error = Decoder(_ErrorBody).decode
 
 
 class Nodes:
@@ -57,22 +57,22 @@ class Nodes:
         self._given = given
         self._order: list[str] = []
 
-    def learn(self, urls: Iterable[str]) -> None:
+    def update(self, urls: Iterable[str]) -> None:
         """Put live nodes before the given ones, and remove all others."""
         self._order = list(dict.fromkeys(url.rstrip("/") for url in (*urls, *self._given)))
 
-    def failed(self, url: str) -> None:
+    def mark_failed(self, url: str) -> None:
         self._order = [*(other for other in self._order if other != url), url]
 
     def in_order(self) -> list[str]:
-        self.learn(self._order)
+        self.update(self._order)
         return self._order
 
 
-def node_of(address: str) -> str:
+def node_url(address: str) -> str:
     """Return the URL of the node in a WebSocket address.
 
-    >>> node_of("wss://n1.example/websocket/mq/chat/u1?ticket=abc")
+    >>> node_url("wss://n1.example/websocket/mq/chat/u1?ticket=abc")
     'https://n1.example'
     """
     return address.partition("/websocket/")[0].replace("ws", "http", 1)
@@ -88,15 +88,15 @@ class Rest:
         self._login = login
         self._session = ClientSession(
             connector=TCPConnector(ssl=tls or True),
-            cookie_jar=CookieJar(unsafe=True),  # a node may have an address and no name
-            timeout=ClientTimeout(total=ANSWER_S),
+            cookie_jar=CookieJar(unsafe=True),  # accept cookies from IP addresses
+            timeout=ClientTimeout(total=REQUEST_TIMEOUT_S),
         )
 
     async def close(self) -> None:
         await self._session.close()
 
     async def log_in(self) -> None:
-        await self._any_node(self._log_in)
+        await self._with_failover(self._log_in)
 
     def renew(self, renewal: str | None) -> None:
         """Store the renewal token of an agent with a password, valid on all nodes for hours."""
@@ -106,54 +106,54 @@ class Rest:
     async def socket_address(self) -> str:
         """Return a WebSocket address with a ticket."""
         path = f"/chatMsg/getWebSocketAddress/{quote(self.user, safe='')}"
-        return (await self.ask(path, _ADDRESS)).data
+        return (await self.request(path, _ADDRESS)).data
 
-    async def history(self, conversation: str, **beyond: int) -> Answer[list[Message]]:
+    async def history(self, conversation: str, **bounds: int) -> RestResponse[list[Message]]:
         """Return the newest messages, or those before or after a seq, oldest first."""
         path = f"/chatMsg/getHistoryChat/{quote(conversation, safe='')}"
-        return await self.ask(path, _MESSAGES, limit=PAGE_SIZE, **beyond)
+        return await self.request(path, _MESSAGES, limit=PAGE_SIZE, **bounds)
 
-    async def ask(
+    async def request(
         self, path: str, decoder: Decoder[T], body: object = None, **query: str | int
     ) -> T:
         """Send a GET request, or a POST with a body; raise `Refused`, or `Unreachable`."""
         target = f"{path}?{urlencode(query)}" if query else path
 
-        async def ask_node(url: str) -> T:
+        async def try_node(url: str) -> T:
             try:
-                return await self._ask(url, target, decoder, body, self.token)
+                return await self._request(url, target, decoder, body, self.token)
             except Refused as refused:
                 if refused.code is not ErrorCode.UNAUTHENTICATED:
                     raise
             # Log in again: a renewal token expires after hours, and a cookie is for one node.
             await self._log_in(url)
-            return await self._ask(url, target, decoder, body, self.token)
+            return await self._request(url, target, decoder, body, self.token)
 
-        return await self._any_node(ask_node)
+        return await self._with_failover(try_node)
 
-    async def _any_node(self, ask: Callable[[str], Awaitable[T]]) -> T:
+    async def _with_failover(self, request: Callable[[str], Awaitable[T]]) -> T:
         failure = Unreachable("no node address is known")
         for url in self.nodes.in_order():
             try:
-                return await ask(url)
+                return await request(url)
             except Unreachable as error:
-                self.nodes.failed(url)
+                self.nodes.mark_failed(url)
                 failure = error
             except asyncio.CancelledError:  # the caller's timeout
-                self.nodes.failed(url)
+                self.nodes.mark_failed(url)
                 raise
         raise failure
 
     async def _log_in(self, url: str) -> None:
-        async def ask(path: str, body: object, token: str | None) -> LoginResult:
-            return (await self._ask(url, path, _LOGIN_RESULT, body, token)).data
+        async def request(path: str, body: object, token: str | None) -> LoginResult:
+            return (await self._request(url, path, _LOGIN_RESULT, body, token)).data
 
-        identity = await self._login.log_in(ask)
+        identity = await self._login.log_in(request)
         self.user, self.token = identity.user, identity.token
         if isinstance(self._login, Visitor) and identity.token is not None:
             self._login = Token(identity.token)  # the next login must not create another visitor
 
-    async def _ask(
+    async def _request(
         self, url: str, target: str, decoder: Decoder[T], body: object, token: str | None
     ) -> T:
         if self._session.closed:
@@ -169,12 +169,12 @@ class Rest:
                 text = await response.read()
             if response.status == HTTPStatus.OK:
                 return decoder.decode(text)
-            refused = _decode_refusal(text)
+            refused = _decode_error(text)
         except (ClientError, OSError, msgspec.DecodeError) as error:
             raise Unreachable(f"{url}: {error_text(error)}") from None
         if response.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
             raise Unreachable(f"{url}: {refused.msg}")
-        told = refusal(refused.error, refused.msg, retryable=False)
+        rejection = to_exception(refused.error, refused.msg, retryable=False)
         if response.status == HTTPStatus.TOO_MANY_REQUESTS:
-            raise Limited(told.code, told.detail, retry_after_s(response.headers))
-        raise told
+            raise Limited(rejection.code, rejection.detail, retry_after_s(response.headers))
+        raise rejection

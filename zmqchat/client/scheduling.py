@@ -18,7 +18,7 @@ class When(TypedDict, total=False):
     level: int  # 1 to 18: 1 s, 5 s, 10 s, 30 s, 1 to 10 min, 20 min, 30 min, 1 h, 2 h
 
 
-def due_of(when: When) -> Due | None:
+def due_fields(when: When) -> Due | None:
     """Return the REST fields of a delivery time; raise `ValueError` if it is invalid."""
     if not when:
         return None

@@ -8,35 +8,35 @@ import contextlib
 from collections.abc import Callable
 from typing import Any
 
-from zmqchat.client.connection import Connection, pause_s
+from zmqchat.client.connection import Connection, retry_delay_s
 from zmqchat.client.events import Drain, Event, Failure, Pong, Resumed, decode, encode
 from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.client_events import ClientEvent, Ping, Resume, ResumeHeads, Send
 from zmqchat.protocol.client_frames import Ack, Welcome
 
-WELCOME_S = 5.0
-ANSWER_S = 3.0  # to a PING
+WELCOME_TIMEOUT_S = 5.0
+PING_TIMEOUT_S = 3.0
 ENDED = "the connection has ended"
 
 
-class Session:
-    """One connection of a client; passes events that are not answers to ``take``."""
+class NodeSession:
+    """One connection of a client; passes events that are not answers to ``emit``."""
 
-    def __init__(self, connection: Connection, take: Callable[[Event], None]) -> None:
+    def __init__(self, connection: Connection, emit: Callable[[Event], None]) -> None:
         self.connection = connection
         self.next_url: str | None = None  # where to reconnect, if the node has sent it
-        self.over = False
-        self._take = take
+        self.closed = False
+        self._emit = emit
         self._welcome: asyncio.Future[Welcome] = asyncio.get_running_loop().create_future()
         self._drain: asyncio.Future[Drain] = asyncio.get_running_loop().create_future()
         self._acks: dict[str, asyncio.Future[Ack]] = {}
         self._resumed: asyncio.Future[Resumed] | None = None
         self._resuming = ""  # the requested conversation; "" for the heads of all
-        self._doubted = asyncio.Event()
+        self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
         self._pings: collections.deque[float] = collections.deque()  # when each was sent
-        self.answered_ms = 0  # by the database's clock; all events up to here have arrived
+        self.confirmed_ms = 0  # by the database's clock; all events up to here have arrived
 
     async def read(self) -> None:
         """Handle events until the connection ends."""
@@ -45,33 +45,33 @@ class Session:
                 if (event := decode(text)) is not None:
                     self._on_event(event)
         finally:
-            self.over = True
-            for waiting in (self._welcome, self._drain, self._resumed, *self._acks.values()):
-                _fail(waiting, Unreachable(ENDED))
+            self.closed = True
+            for future in (self._welcome, self._drain, self._resumed, *self._acks.values()):
+                _fail(future, Unreachable(ENDED))
 
     async def welcome(self) -> Welcome:
         """Wait for WELCOME; raise `Unreachable` after a timeout."""
         try:
-            return await asyncio.wait_for(asyncio.shield(self._welcome), WELCOME_S)
+            return await asyncio.wait_for(asyncio.shield(self._welcome), WELCOME_TIMEOUT_S)
         except TimeoutError:
             raise Unreachable("timeout: no WELCOME from the node") from None
 
-    async def watch(self) -> None:
+    async def keep_alive(self) -> None:
         """Send pings until one is not answered; then raise `Unreachable`."""
-        every_s = (await self.welcome()).ping_interval_ms / 1000
+        interval_s = (await self.welcome()).ping_interval_ms / 1000
         while True:
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._doubted.wait(), every_s)
-            self._doubted.clear()
-            asked_at = self._now()
-            self._pings.append(asked_at)
+                await asyncio.wait_for(self._ping_requested.wait(), interval_s)
+            self._ping_requested.clear()
+            sent_at = self._now()
+            self._pings.append(sent_at)
             await self.post(Ping())
-            await asyncio.sleep(ANSWER_S)
-            if self.connection.heard_at < asked_at:
+            await asyncio.sleep(PING_TIMEOUT_S)
+            if self.connection.received_at < sent_at:
                 await self.connection.drop()  # it would not answer the closing handshake, either
                 raise Unreachable("timeout: the node does not answer pings")
 
-    async def leave(self) -> None:
+    async def close_on_drain(self) -> None:
         """Close the connection when the node asks for it."""
         drain = await self._drain
         self.next_url = drain.url
@@ -79,13 +79,13 @@ class Session:
         await self.connection.close()
 
     @property
-    def lasted_s(self) -> float:
+    def duration_s(self) -> float:
         """Seconds since WELCOME; 0 without one."""
         return self._now() - self._welcome_at if self._welcome_at else 0.0
 
-    def doubt(self) -> None:
+    def ping_now(self) -> None:
         """Send a ping at once."""
-        self._doubted.set()
+        self._ping_requested.set()
 
     async def post(self, event: ClientEvent) -> None:
         """Send an event; `read` notices if the connection has ended."""
@@ -94,7 +94,7 @@ class Session:
 
     async def send(self, send: Send, client_id: str) -> Ack:
         """Send a message and wait for its ACK; raise `Refused`, or `Unreachable`."""
-        ack: asyncio.Future[Ack] = self._expect()
+        ack: asyncio.Future[Ack] = self._new_future()
         self._acks[client_id] = ack
         try:
             await self.post(send)
@@ -102,59 +102,59 @@ class Session:
         finally:
             del self._acks[client_id]
 
-    async def resume(self, wish: Resume | ResumeHeads) -> Resumed:
+    async def resume(self, request: Resume | ResumeHeads) -> Resumed:
         """Request missed messages, with retries if the node is busy; one request at a time."""
-        self._resuming = wish.conversation if isinstance(wish, Resume) else ""
+        self._resuming = request.conversation if isinstance(request, Resume) else ""
         while True:
-            self._resumed = self._expect()
-            await self.post(wish)
+            self._resumed = self._new_future()
+            await self.post(request)
             try:
                 return await self._resumed
             except Refused as refused:
                 if not refused.code.retryable:
                     raise
-            await asyncio.sleep(pause_s(1))
+            await asyncio.sleep(retry_delay_s(1))
 
-    def _expect(self) -> asyncio.Future[Any]:
-        if self.over:
+    def _new_future(self) -> asyncio.Future[Any]:
+        if self.closed:
             raise Unreachable(ENDED)
         return asyncio.get_running_loop().create_future()
 
     def _on_event(self, event: Event) -> None:
         if isinstance(event, Ack):
-            _answer(self._acks.get(event.client_id), event)
+            _resolve(self._acks.get(event.client_id), event)
         elif isinstance(event, Resumed):
             if event.conversation == self._resuming:  # otherwise it answers an earlier request
-                _answer(self._resumed, event)
+                _resolve(self._resumed, event)
         elif isinstance(event, Drain):
-            _answer(self._drain, event)
+            _resolve(self._drain, event)
         elif isinstance(event, Failure):
-            asked: asyncio.Future[Any] | None = None
+            pending: asyncio.Future[Any] | None = None
             if event.client_id:
-                asked = self._acks.get(event.client_id)
+                pending = self._acks.get(event.client_id)
             elif event.retryable:  # a node rejects a resume only while it is busy
-                asked = self._resumed
-            if asked is None or asked.done():
-                self._take(event)
+                pending = self._resumed
+            if pending is None or pending.done():
+                self._emit(event)
             else:
-                _fail(asked, event.error())
+                _fail(pending, event.error())
         elif isinstance(event, Pong):
             if self._pings:
                 after_s = self._pings.popleft() - self._welcome_at
-                self.answered_ms = self._welcome.result().time + round(after_s * 1000)
+                self.confirmed_ms = self._welcome.result().time + round(after_s * 1000)
         else:
             if isinstance(event, Welcome):
-                self._welcome_at, self.answered_ms = self._now(), event.time
-                _answer(self._welcome, event)
-            self._take(event)
+                self._welcome_at, self.confirmed_ms = self._now(), event.time
+                _resolve(self._welcome, event)
+            self._emit(event)
 
 
-def _answer(waiting: asyncio.Future[Any] | None, answer: object) -> None:
-    if waiting is not None and not waiting.done():
-        waiting.set_result(answer)
+def _resolve(future: asyncio.Future[Any] | None, result: object) -> None:
+    if future is not None and not future.done():
+        future.set_result(result)
 
 
-def _fail(waiting: asyncio.Future[Any] | None, error: Exception) -> None:
-    if waiting is not None and not waiting.done():
-        waiting.set_exception(error)
-        waiting.exception()  # nobody may be waiting
+def _fail(future: asyncio.Future[Any] | None, error: Exception) -> None:
+    if future is not None and not future.done():
+        future.set_exception(error)
+        future.exception()  # mark it as retrieved: it may never be awaited

@@ -15,9 +15,9 @@ from zmqchat.config.printing import as_json, as_yaml, default_yaml, shared_hashe
 from zmqchat.config.rules import (
     check_endpoint,
     check_open_mode,
-    doubtful_values,
     find_forwarder,
     find_node,
+    find_warnings,
 )
 from zmqchat.config.schema import (
     Auth,

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
 SCHEMES = ("mysql", "mariadb")  # the same protocol
-FORM = "mysql://user@host[:port]/name[?option=value]"
+FORMAT = "mysql://user@host[:port]/name[?option=value]"
 DEFAULT_PORT = 3306
 
 # All take an absolute file path, except the last.
@@ -46,17 +46,17 @@ def parse(text: str) -> ServerUrl:
     The error never contains the URL, since a part of it may be a password.
     """
     if not text.isprintable():
-        raise ValueError(f"expected {FORM}, without control characters")
+        raise ValueError(f"expected {FORMAT}, without control characters")
     try:
         parts = urlsplit(text)
         port = parts.port or DEFAULT_PORT
     except ValueError:
-        raise ValueError(f"expected {FORM}; invalid host or port") from None
+        raise ValueError(f"expected {FORMAT}; invalid host or port") from None
     if parts.password is not None:
         raise ValueError("the URL must not contain the password; set ZMQCHAT_DB_PASSWORD instead")
     name = unquote(parts.path.removeprefix("/"))
     if not (parts.username and parts.hostname and name) or "/" in name or parts.fragment:
-        raise ValueError(f"expected {FORM}; user, host or name is missing or invalid")
+        raise ValueError(f"expected {FORMAT}; user, host or name is missing or invalid")
     return ServerUrl(
         parts.scheme,
         unquote(parts.username or ""),

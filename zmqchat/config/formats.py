@@ -14,7 +14,13 @@ from typing import NamedTuple
 import webcolors
 
 from zmqchat.config import database_url
-from zmqchat.config.opening_hours import is_date, is_zone, normal_date, normal_zone, parse_shifts
+from zmqchat.config.opening_hours import (
+    is_date,
+    is_zone,
+    normalize_date,
+    normalize_zone,
+    parse_shifts,
+)
 from zmqchat.protocol.customer_profile import ascii_domain, is_email
 from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem
@@ -23,8 +29,8 @@ from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 _HOST = r"\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?"
 _ADDRESS = re.compile(rf"({_HOST}):([0-9]{{1,5}})")
 _ORIGIN = re.compile(rf"(https?)://({_HOST})(?::([0-9]{{1,5}}))?")
-_PICTURE = re.compile(r"(https?://[^/\s]+)/[^\s\"'()\\]*")
-_WEB_ADDRESS = re.compile(r"(https?://[^/?#\s]+)(?:[/?][!-\"$-~]*)?")
+_IMAGE_URL = re.compile(r"(https?://[^/\s]+)/[^\s\"'()\\]*")
+_HTTP_URL = re.compile(r"(https?://[^/?#\s]+)(?:[/?][!-\"$-~]*)?")
 _LABEL = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 _SQLITE = re.compile(r"sqlite:///([^?#]+)")
 _MESH_KEY = re.compile(r"[0-9A-Fa-f]{64}")
@@ -33,17 +39,17 @@ _MAX_PORT = 65_535
 _DEFAULT_PORTS = {"http": "80", "https": "443"}
 
 
-class Form(NamedTuple):
-    """The format of a text: ``expected`` describes it, ``fits`` checks it.
+class ValueFormat(NamedTuple):
+    """The format of a string value: ``expected`` describes it, ``is_valid`` checks it.
 
-    ``normal`` returns the canonical spelling, or the text itself if it is invalid. A ``secret`` is
-    never shown, even if it is invalid.
+    ``normalize`` returns the canonical spelling, or the text itself if it is invalid.
+    A ``secret`` is never shown, even if it is invalid.
     """
 
     expected: str
-    fits: Callable[[str], bool]
+    is_valid: Callable[[str], bool]
     secret: bool = False
-    normal: Callable[[str], str] = str.strip
+    normalize: Callable[[str], str] = str.strip
 
 
 class Address(NamedTuple):
@@ -107,7 +113,7 @@ def _is_origin(text: str) -> bool:
     return _is_host(host)
 
 
-def _normal_origin(text: str) -> str:
+def _normalize_origin(text: str) -> str:
     """Spell an origin as browsers send it: in lower case, ASCII, without default port and slash."""
     scheme, separator, rest = text.strip().lower().removesuffix("/").partition("://")
     host, colon, port = rest.partition(":")
@@ -120,7 +126,7 @@ def _normal_origin(text: str) -> str:
     return f"{scheme}{separator}{host}{'' if is_default else colon + port}"
 
 
-def _normal_colour(text: str) -> str:
+def _normalize_colour(text: str) -> str:
     """Spell ``#FFF``, ``2f6b3a`` and ``green`` as #rrggbb."""
     name = text.strip().lower()
     digits = re.fullmatch(r"#?([0-9a-f]{3}|[0-9a-f]{6})", name)
@@ -132,13 +138,13 @@ def _normal_colour(text: str) -> str:
         return text
 
 
-def _is_picture(text: str) -> bool:
-    match = _PICTURE.fullmatch(text)
+def _is_image_url(text: str) -> bool:
+    match = _IMAGE_URL.fullmatch(text)
     return match is not None and _is_origin(match[1].lower())
 
 
-def _is_web_address(text: str) -> bool:
-    match = _WEB_ADDRESS.fullmatch(text)
+def _is_http_url(text: str) -> bool:
+    match = _HTTP_URL.fullmatch(text)
     origin = None if match is None else _ORIGIN.fullmatch(match[1])
     return origin is not None and int(origin[3] or 1) <= _MAX_PORT and _is_host(origin[2])
 
@@ -156,51 +162,55 @@ def _ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
         return None
 
 
-LABEL = Form(
+LABEL = ValueFormat(
     f"1 to {MAX_NAME_CHARS} letters, digits, dots, dashes or underscores, the first a letter"
     " or digit",
     lambda text: len(text) <= MAX_NAME_CHARS and _LABEL.fullmatch(text) is not None,
 )
-ACCOUNT = Form(
+ACCOUNT = ValueFormat(
     f"a name of 1 to {MAX_NAME_CHARS} characters, without control characters",
     lambda text: name_problem(text) is None,
-    normal=lambda text: unicodedata.normalize("NFC", text).strip(),
+    normalize=lambda text: unicodedata.normalize("NFC", text).strip(),
 )
-HOST_PORT = Form("host:port", lambda text: parse_address(text) is not None)
-LISTENER = Form("host:port", lambda text: parse_listener(text) is not None)
-ENDPOINT = Form("tcp://host:port", lambda text: parse_endpoint(text) is not None)
-ORIGIN = Form(
-    "http://host[:port] or https://host[:port], without a path", _is_origin, normal=_normal_origin
+HOST_PORT = ValueFormat("host:port", lambda text: parse_address(text) is not None)
+LISTENER = ValueFormat("host:port", lambda text: parse_listener(text) is not None)
+ENDPOINT = ValueFormat("tcp://host:port", lambda text: parse_endpoint(text) is not None)
+ORIGIN = ValueFormat(
+    "http://host[:port] or https://host[:port], without a path",
+    _is_origin,
+    normalize=_normalize_origin,
 )
-NETWORK = Form(
+NETWORK = ValueFormat(
     "an IP address or a network, such as 192.0.2.7, 10.0.0.0/8 or 2001:db8::/32",
     lambda text: parse_network(text) is not None,
 )
-TITLE = Form("1 to 60 characters", lambda text: 1 <= len(text.strip()) <= 60)
-TEXT = Form("at most 1000 characters", lambda text: len(text) <= 1000)
-ZONE = Form("a time zone, such as Europe/Berlin or Asia/Shanghai", is_zone, normal=normal_zone)
-SHIFTS = Form(
+TITLE = ValueFormat("1 to 60 characters", lambda text: 1 <= len(text.strip()) <= 60)
+TEXT = ValueFormat("at most 1000 characters", lambda text: len(text) <= 1000)
+ZONE = ValueFormat(
+    "a time zone, such as Europe/Berlin or Asia/Shanghai", is_zone, normalize=normalize_zone
+)
+SHIFTS = ValueFormat(
     'hours as "9:00-17:00" or "9:00-12:30, 13:30-17:00", or "closed"; one may end after midnight',
     lambda text: parse_shifts(text) is not None,
 )
-DATE = Form("a date as 2026-12-25", is_date, normal=normal_date)
-COLOUR = Form(
+DATE = ValueFormat("a date as 2026-12-25", is_date, normalize=normalize_date)
+COLOUR = ValueFormat(
     "a colour as #rrggbb, or its name in CSS",
     lambda text: re.fullmatch("#[0-9A-Fa-f]{6}", text) is not None,
-    normal=_normal_colour,
+    normalize=_normalize_colour,
 )
-PICTURE = Form("the address of a picture, as https://host/path", _is_picture)
-WEB_ADDRESS = Form("an address as https://host[:port]/path", _is_web_address, secret=True)
-EVENT = Form(f"one of {', '.join(WEBHOOK_KINDS)}", lambda text: text in WEBHOOK_KINDS)
-EMAIL = Form("an e-mail address", lambda text: text.isascii() and is_email(text))
-FILE = Form("the path of a file", lambda text: text.strip() != "" and "\0" not in text)
-FILE_TYPE = Form(f"one of {', '.join(FILE_TYPES)}", lambda text: text in FILE_TYPES)
-MESH_KEY = Form(
+IMAGE_URL = ValueFormat("the address of a picture, as https://host/path", _is_image_url)
+HTTP_URL = ValueFormat("an address as https://host[:port]/path", _is_http_url, secret=True)
+EVENT = ValueFormat(f"one of {', '.join(WEBHOOK_KINDS)}", lambda text: text in WEBHOOK_KINDS)
+EMAIL = ValueFormat("an e-mail address", lambda text: text.isascii() and is_email(text))
+FILE = ValueFormat("the path of a file", lambda text: text.strip() != "" and "\0" not in text)
+FILE_TYPE = ValueFormat(f"one of {', '.join(FILE_TYPES)}", lambda text: text in FILE_TYPES)
+MESH_KEY = ValueFormat(
     "64 hexadecimal digits, as zmqchat keygen makes them",
     lambda text: _MESH_KEY.fullmatch(text) is not None,
     secret=True,
 )
-DATABASE = Form(
-    f"sqlite:///path or {database_url.FORM}",
+DATABASE = ValueFormat(
+    f"sqlite:///path or {database_url.FORMAT}",
     lambda text: sqlite_path(text) is not None or database_url.is_server_url(text),
 )

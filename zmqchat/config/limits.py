@@ -10,11 +10,11 @@ from msgspec import Meta
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 
 MAX_FILE_BYTES = 100 * 1024 * 1024  # the largest value that databases must store
-_MANY = 1_000_000
+_MILLION = 1_000_000
 _PETABYTE = 10**15
 
-_Number = Annotated[int, Meta(ge=1, le=_MANY)]
-_Rate = Annotated[float, Meta(ge=0.1, le=_MANY)]
+_Number = Annotated[int, Meta(ge=1, le=_MILLION)]
+_Rate = Annotated[float, Meta(ge=0.1, le=_MILLION)]
 _Seconds = Annotated[float, Meta(ge=0.1, le=3600)]
 
 _MessagesPerS = Annotated[
@@ -26,13 +26,13 @@ _MessagesPerS = Annotated[
 _MessageBurst = Annotated[_Number, "Events that a session may send at once after a pause."]
 _ConnectionsPerUser = Annotated[
     int,
-    Meta(ge=2, le=_MANY),
+    Meta(ge=2, le=_MILLION),
     "Open WebSockets per user on a node; a page has one. At least 2, since a page may reconnect"
     " before its previous connection has ended.",
 ]
 _ScheduledMessages = Annotated[
     int,
-    Meta(ge=0, le=_MANY),
+    Meta(ge=0, le=_MILLION),
     "Pending messages per user, scheduled for a time or held until their release.",
 ]
 
@@ -59,7 +59,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Limits for clients, which each node counts for itself.
 
     All clients behind one address, such as an office behind a router, share the limits of the
-    address. Of an IPv6 address the first 64 bits count, which a provider gives to one customer.
+    address. IPv6 addresses are grouped by /64 prefix, which a provider gives to one customer.
     """
 
     customer: CustomerLimits = CustomerLimits()
@@ -116,7 +116,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = 200
     handshakes_per_s: Annotated[
         float,
-        Meta(ge=1, le=_MANY),
+        Meta(ge=1, le=_MILLION),
         "New WebSockets per second on a node, and as many at once. Further ones get status 503, and"
         " clients retry a little later.",
     ] = 500

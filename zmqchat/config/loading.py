@@ -20,7 +20,7 @@ from zmqchat.config.formats import DATABASE, sqlite_path
 from zmqchat.config.log import Log
 from zmqchat.config.outbound import Webhook
 from zmqchat.config.rules import rule_violations
-from zmqchat.config.schema import Config, Key, Node, Site, Tls, keys
+from zmqchat.config.schema import Config, KeySpec, Node, Site, Tls, keys
 from zmqchat.config.secrets import mesh_keys
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError
@@ -46,67 +46,70 @@ def load(path: str | Path, environ: Mapping[str, str] = os.environ) -> Config:
     if raw is None:
         raise ConfigError(f"{path}: is empty; expected at least the key nodes")
     if not isinstance(raw, dict):
-        raise ConfigError(f"{path}: expected keys such as nodes, got {_shown(raw)}")
-    return _checked(raw, Path(path), environ)
+        raise ConfigError(f"{path}: expected keys such as nodes, got {_format_value(raw)}")
+    return _build_config(raw, Path(path), environ)
 
 
 def without_file(http: str, environ: Mapping[str, str] = os.environ) -> Config:
     """Return the configuration of a file in the current folder that lists only one node."""
-    return _checked({"nodes": [{"name": "n1", "http": http}]}, Path("nodes.yaml"), environ)
+    return _build_config({"nodes": [{"name": "n1", "http": http}]}, Path("nodes.yaml"), environ)
 
 
-def _checked(raw: object, path: Path, environ: Mapping[str, str]) -> Config:
-    raw = normalised(raw, Key(Config))
-    _refuse(mistakes(raw, Key(Config), ""))
+def _build_config(raw: object, path: Path, environ: Mapping[str, str]) -> Config:
+    raw = normalize(raw, KeySpec(Config))
+    _raise_if_any(find_errors(raw, KeySpec(Config), ""))
     config = msgspec.convert(raw, Config)
-    held = mesh_keys(config.mesh, path.parent, environ)
-    mesh = msgspec.structs.replace(config.mesh, keys=held)
-    tls = Tls(*(_beside(path, file) for file in (config.tls.cert, config.tls.key, config.tls.ca)))
-    sites = _with_secrets(path, config.auth.sites)
+    effective_keys = mesh_keys(config.mesh, path.parent, environ)
+    mesh = msgspec.structs.replace(config.mesh, keys=effective_keys)
+    tls = Tls(
+        *(_resolve_path(path, file) for file in (config.tls.cert, config.tls.key, config.tls.ca))
+    )
+    sites = _resolve_secret_files(path, config.auth.sites)
     auth = msgspec.structs.replace(config.auth, sites=sites)
-    webhooks = _with_secrets(path, config.webhooks)
-    password_file = _beside(path, config.mail.password_file)
+    webhooks = _resolve_secret_files(path, config.webhooks)
+    password_file = _resolve_path(path, config.mail.password_file)
     mail = msgspec.structs.replace(config.mail, password_file=password_file)
     log = effective_log(config.log, environ)
     config = msgspec.structs.replace(
         config, mesh=mesh, tls=tls, auth=auth, webhooks=webhooks, mail=mail, log=log
     )
-    _refuse(rule_violations(config))
+    _raise_if_any(rule_violations(config))
     key, url = "database", config.database
     if override := environ.get(DATABASE_VARIABLE):
         key, url = DATABASE_VARIABLE, override.strip()
-    return msgspec.structs.replace(config, database=_absolute(key, url, path))
+    return msgspec.structs.replace(config, database=_resolve_database(key, url, path))
 
 
 def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
     """Return the log settings, overridden by the environment; raise `ConfigError`."""
     given = {
-        key: normalised(environ[name], keys(Log)[key])
+        key: normalize(environ[name], keys(Log)[key])
         for key, name in LOG_VARIABLES.items()
         if environ.get(name)
     }
     for key, value in given.items():
-        _refuse(mistakes(value, keys(Log)[key], LOG_VARIABLES[key]))
+        _raise_if_any(find_errors(value, keys(Log)[key], LOG_VARIABLES[key]))
     return msgspec.structs.replace(log, **given)
 
 
-def _with_secrets(file: Path, parts: Sequence[_WithSecret]) -> list[_WithSecret]:
+def _resolve_secret_files(file: Path, parts: Sequence[_WithSecret]) -> list[_WithSecret]:
     return [
-        msgspec.structs.replace(part, secret_file=_beside(file, part.secret_file)) for part in parts
+        msgspec.structs.replace(part, secret_file=_resolve_path(file, part.secret_file))
+        for part in parts
     ]
 
 
-def _beside(file: Path, path: str | None) -> str | None:
+def _resolve_path(file: Path, path: str | None) -> str | None:
     """Resolve a path relative to the folder of a file."""
     return None if path is None else str(file.resolve().parent / path)
 
 
-def _refuse(found: Iterator[str]) -> None:
-    if lines := list(found):
+def _raise_if_any(errors: Iterator[str]) -> None:
+    if lines := list(errors):
         raise ConfigError("\n".join(lines))
 
 
-def _absolute(key: str, url: str, file: Path) -> str:
+def _resolve_database(key: str, url: str, file: Path) -> str:
     if database_url.is_server_url(url):
         try:
             database_url.parse(url)
@@ -114,7 +117,7 @@ def _absolute(key: str, url: str, file: Path) -> str:
             raise ConfigError(f"{key}: {error}") from None
         return url
     if (database := sqlite_path(url)) is None:
-        raise ConfigError(f"{key}: expected {DATABASE.expected}, got {_shown(url)}")
+        raise ConfigError(f"{key}: expected {DATABASE.expected}, got {_format_value(url)}")
     # The path begins after the third slash, so an absolute one makes it four.
     absolute = f"sqlite:///{file.resolve().parent / database}"
     if sqlite_path(absolute) is None:
@@ -133,85 +136,93 @@ def join(
     if name is not None and any(node.name == name for node in config.nodes):
         raise ConfigError(f"--http: the file already lists {name} and its address")
     given = {"name": name, "http": http, "url": url, "mesh": mesh}
-    raw = normalised({key: value for key, value in given.items() if value is not None}, Key(Node))
+    raw = normalize(
+        {key: value for key, value in given.items() if value is not None}, KeySpec(Node)
+    )
     path = f"nodes[{len(config.nodes)}]"
-    _refuse(_as_options(path, mistakes(raw, Key(Node), path)))
+    _raise_if_any(_as_options(path, find_errors(raw, KeySpec(Node), path)))
     node = msgspec.convert(raw, Node)
-    whole = msgspec.structs.replace(config, nodes=[*config.nodes, node])
-    _refuse(_as_options(path, rule_violations(whole)))
-    return whole, node
+    extended = msgspec.structs.replace(config, nodes=[*config.nodes, node])
+    _raise_if_any(_as_options(path, rule_violations(extended)))
+    return extended, node
 
 
-def _as_options(path: str, found: Iterator[str]) -> Iterator[str]:
-    return (line.replace(f"{path}.", "--") for line in found)
+def _as_options(path: str, errors: Iterator[str]) -> Iterator[str]:
+    return (line.replace(f"{path}.", "--") for line in errors)
 
 
 # -- values -------------------------------------------------------------------------------------
 
 
-def normalised(value: Any, key: Key) -> Any:
-    """Return a value, and all below it, in the normal form of its key.
+def normalize(value: Any, key: KeySpec) -> Any:
+    """Return a value in the normal form of its key, recursively.
 
-    Invalid values are not changed; `mistakes` reports them.
+    Invalid values are not changed; `find_errors` reports them.
     """
     if key.is_section and isinstance(value, dict):
         known = keys(key.kind)
         return {
-            name: normalised(item, known[name]) if name in known else item
+            name: normalize(item, known[name]) if name in known else item
             for name, item in value.items()
         }
     if key.item is not None and isinstance(value, list):
-        return [normalised(item, key.item) for item in value]
+        return [normalize(item, key.item) for item in value]
     if get_origin(key.kind) is Literal:
         # YAML reads off as false.
         word = "off" if value is False else value.strip().lower() if isinstance(value, str) else ""
         return next((option for option in get_args(key.kind) if option.lower() == word), value)
-    if key.form is None:
+    if key.value_format is None:
         return value
-    if isinstance(value, datetime.date):  # which YAML makes of a date without quotes
+    if isinstance(value, datetime.date):  # YAML parses unquoted dates
         value = value.isoformat()
-    return key.form.normal(value) if isinstance(value, str) else value
+    return key.value_format.normalize(value) if isinstance(value, str) else value
 
 
-def mistakes(value: object, key: Key, path: str) -> Iterator[str]:
-    """Yield the errors in the value of a key, and in all below it."""
+def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
+    """Yield the errors in the value of a key, recursively."""
     if key.is_section and isinstance(value, dict):
-        yield from _section_mistakes(value, keys(key.kind), f"{path}." if path else "")
+        yield from _section_errors(value, keys(key.kind), f"{path}." if path else "")
     elif key.item is not None and isinstance(value, list):
         for index, item in enumerate(value):
-            yield from mistakes(item, key.item, f"{path}[{index}]")
-    elif not _fits(value, key):
+            yield from find_errors(item, key.item, f"{path}[{index}]")
+    elif not _is_valid(value, key):
         advice = _advice(value, key)
-        form = (key.item or key).form  # a single value instead of a list may be secret, too
-        hidden = form is not None and form.secret and isinstance(value, str | int)
-        got = f"{len(str(value))} characters" if hidden else _shown(value)
+        value_format = (
+            key.item or key
+        ).value_format  # a single value instead of a list may be secret, too
+        is_secret = (
+            value_format is not None and value_format.secret and isinstance(value, str | int)
+        )
+        got = f"{len(str(value))} characters" if is_secret else _format_value(value)
         yield f"{path}: expected {key.expected}, got {got}{advice}"
 
 
-def _advice(value: object, key: Key) -> str:
-    if not isinstance(value, str) and _fits(str(value), key):
+def _advice(value: object, key: KeySpec) -> str:
+    if not isinstance(value, str) and _is_valid(str(value), key):
         return "; put it in quotes"
     if isinstance(value, str) and key.range is not None and value.isdecimal():
         return "; put it without quotes"
     return ""
 
 
-def _section_mistakes(values: dict[Any, Any], known: dict[str, Key], below: str) -> Iterator[str]:
-    meant = set()
+def _section_errors(
+    values: dict[Any, Any], known: dict[str, KeySpec], prefix: str
+) -> Iterator[str]:
+    suggested = set()
     for name, value in values.items():
         if name in known:
-            yield from mistakes(value, known[name], f"{below}{name}")
+            yield from find_errors(value, known[name], f"{prefix}{name}")
             continue
         close = difflib.get_close_matches(str(name), known, n=1, cutoff=0.7)
-        meant.update(close)
+        suggested.update(close)
         advice = f"did you mean {close[0]}?" if close else f"expected one of {', '.join(known)}"
-        yield f"{below}{_shown(name)}: unknown key; {advice}"
+        yield f"{prefix}{_format_value(name)}: unknown key; {advice}"
     for name, key in known.items():
-        if key.required and name not in values and name not in meant:
-            yield f"{below}{name}: missing; expected {key.expected}"
+        if key.required and name not in values and name not in suggested:
+            yield f"{prefix}{name}: missing; expected {key.expected}"
 
 
-def _fits(value: object, key: Key) -> bool:
+def _is_valid(value: object, key: KeySpec) -> bool:
     if key.is_section or key.item is not None:
         return False
     try:
@@ -219,11 +230,13 @@ def _fits(value: object, key: Key) -> bool:
     except msgspec.ValidationError:
         return False
     if key.range is not None and isinstance(value, int | float):
-        return key.range[0] <= value <= key.range[1]  # which nan is not
-    return key.form is None or not isinstance(value, str) or key.form.fits(value)
+        return key.range[0] <= value <= key.range[1]  # false for NaN
+    return (
+        key.value_format is None or not isinstance(value, str) or key.value_format.is_valid(value)
+    )
 
 
-def _shown(value: object) -> str:
+def _format_value(value: object) -> str:
     """Format a value for an error: one short line, without secrets."""
     if isinstance(value, dict | list):
         return "a list" if isinstance(value, list) else "a mapping"

@@ -13,7 +13,7 @@ import zoneinfo
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-AHEAD_DAYS = 15  # covers a holiday of two weeks
+LOOKAHEAD_DAYS = 15  # covers a holiday of two weeks
 
 # 9:00-17:00, 9.30 – 17.30, 9am-5pm, 9 to 17
 _TIME = r"(\d{1,2})(?:[:.h]([0-5]\d)|h)?\s*([ap])?\.?(?:m\.?)?"
@@ -49,30 +49,30 @@ def parse_shifts(text: str) -> list[Shift] | None:
 def _shift(
     start_h: str,
     start_min: str | None,
-    start_half: str | None,
+    start_am_pm: str | None,
     end_h: str,
     end_min: str | None,
-    end_half: str | None,
+    end_am_pm: str | None,
 ) -> Shift | None:
     """Return a shift from two times, None if they are invalid or ambiguous."""
-    end = _minutes(end_h, end_min, end_half)
-    start = _minutes(start_h, start_min, start_half)
-    if end_half and not start_half:  # 1-5pm is all in the afternoon, 9-5pm is not
-        later = _minutes(start_h, start_min, end_half)
+    end = _minutes(end_h, end_min, end_am_pm)
+    start = _minutes(start_h, start_min, start_am_pm)
+    if end_am_pm and not start_am_pm:  # 1-5pm is all in the afternoon, 9-5pm is not
+        later = _minutes(start_h, start_min, end_am_pm)
         start = later if later is not None and end is not None and later < end else start
     if start is None or end is None or start == end or start == 24 * 60:
         return None
-    if end < start and not ((start_min and end_min) or end_half):
+    if end < start and not ((start_min and end_min) or end_am_pm):
         return None  # 9-5: at night, or in the afternoon?
     return Shift(start, end if end > start else end + 24 * 60)
 
 
-def _minutes(hour: str, minute: str | None, half: str | None) -> int | None:
+def _minutes(hour: str, minute: str | None, am_pm: str | None) -> int | None:
     hours, minutes = int(hour), int(minute or 0)
-    if half is not None:
+    if am_pm is not None:
         if not 1 <= hours <= 12:
             return None
-        hours = hours % 12 + (12 if half == "p" else 0)
+        hours = hours % 12 + (12 if am_pm == "p" else 0)
     return 60 * hours + minutes if 60 * hours + minutes <= 24 * 60 else None
 
 
@@ -84,13 +84,13 @@ def is_zone(text: str) -> bool:
     return True
 
 
-def normal_zone(text: str) -> str:
+def normalize_zone(text: str) -> str:
     """Return the official name for ``europe/berlin`` or ``America/New York``."""
     name = text.strip().replace(" ", "_").lower()
     return next((zone for zone in zoneinfo.available_timezones() if zone.lower() == name), text)
 
 
-def normal_date(text: str) -> str:
+def normalize_date(text: str) -> str:
     """Convert ``25.12.2026`` and ``2026/12/25`` to 2026-12-25; 1/2/2026 is ambiguous."""
     match = _DATE.fullmatch(unicodedata.normalize("NFKC", text).strip())
     if match is None:
@@ -117,29 +117,29 @@ def openings(
         return []
     zone = zoneinfo.ZoneInfo(time_zone)
     today = now.astimezone(zone).date()
-    found: list[tuple[int, int]] = []
+    periods: list[tuple[int, int]] = []
     for start, end in _shifts(week, zone, closed, today - datetime.timedelta(days=1)):
         if end <= now.timestamp() * 1000:
             continue
-        if found and start <= found[-1][1]:  # no break in between
-            found[-1] = (found[-1][0], max(end, found[-1][1]))
+        if periods and start <= periods[-1][1]:  # no break in between
+            periods[-1] = (periods[-1][0], max(end, periods[-1][1]))
         else:
-            found.append((start, end))
-    return found
+            periods.append((start, end))
+    return periods
 
 
 def _shifts(
     week: Sequence[str], zone: zoneinfo.ZoneInfo, closed: Collection[str], first: datetime.date
 ) -> Iterator[tuple[int, int]]:
-    for number in range(AHEAD_DAYS + 1):
+    for number in range(LOOKAHEAD_DAYS + 1):
         day = first + datetime.timedelta(days=number)
         if day.isoformat() in closed:
             continue
         for shift in sorted(parse_shifts(week[day.weekday()]) or ()):
-            yield _ms(day, shift.start, zone), _ms(day, shift.end, zone)
+            yield _to_unix_ms(day, shift.start, zone), _to_unix_ms(day, shift.end, zone)
 
 
-def _ms(day: datetime.date, minutes: int, zone: zoneinfo.ZoneInfo) -> int:
+def _to_unix_ms(day: datetime.date, minutes: int, zone: zoneinfo.ZoneInfo) -> int:
     """Convert local wall-clock time, in minutes after midnight, to ms since 1970."""
     wall = datetime.datetime.combine(day, datetime.time()) + datetime.timedelta(minutes=minutes)
     return int(wall.replace(tzinfo=zone).timestamp() * 1000)

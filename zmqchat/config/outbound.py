@@ -13,10 +13,10 @@ from zmqchat.config.formats import (
     EVENT,
     FILE,
     HOST_PORT,
+    HTTP_URL,
     ORIGIN,
     TEXT,
     TITLE,
-    WEB_ADDRESS,
 )
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 
@@ -26,7 +26,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     url: Annotated[
         str,
-        WEB_ADDRESS,
+        HTTP_URL,
         "URL that each event is posted to.",
         Meta(examples=["https://shop.example.com/chat-events"]),
     ]

@@ -12,17 +12,17 @@ import msgspec
 import yaml
 
 from zmqchat.config.formats import FILE
-from zmqchat.config.schema import Config, Key, keys
+from zmqchat.config.schema import Config, KeySpec, keys
 from zmqchat.config.secrets import fingerprint
 
 _WIDTH = 96  # columns of a comment
-_HEAD = """\
+_DEFAULTS_HEADER = """\
 # Every key of nodes.yaml with its default and description. Only nodes is required; leave out
 # keys that you do not change. Keys behind a # are an example."""
-_FIRST_HEAD = """\
+_STARTER_HEADER = """\
 # A chat with one node. `zmqchat up` runs it, `zmqchat config check` validates this file.
 # `zmqchat config default` prints all keys. Keys behind a # are an example."""
-_FIRST = ("nodes", "database", "support", "auth")
+_STARTER_KEYS = ("nodes", "database", "support", "auth")
 
 
 def as_yaml(config: Config) -> str:
@@ -44,21 +44,21 @@ def as_json(config: Config) -> str:
 
 
 def default_yaml() -> str:
-    return _file(_HEAD, keys(Config))
+    return _file(_DEFAULTS_HEADER, keys(Config))
 
 
 def starter_yaml() -> str:
     """Return the initial nodes.yaml, with the keys that are changed most often."""
-    return _file(_FIRST_HEAD, _FIRST)
+    return _file(_STARTER_HEADER, _STARTER_KEYS)
 
 
-def _file(head: str, names: Iterable[str]) -> str:
+def _file(header: str, names: Iterable[str]) -> str:
     entries = ("\n".join(_entry(name, keys(Config)[name], "")) for name in names)
-    return "\n\n".join([head, *entries]) + "\n"
+    return "\n\n".join([header, *entries]) + "\n"
 
 
 # Sections that may differ between nodes, such as file paths and proxies.
-_OWN = frozenset({"nodes", "database", "tls", "trusted_proxies", "operators", "log"})
+_PER_NODE_SECTIONS = frozenset({"nodes", "database", "tls", "trusted_proxies", "operators", "log"})
 
 
 def shared_hashes(config: Config) -> dict[str, str]:
@@ -67,7 +67,7 @@ def shared_hashes(config: Config) -> dict[str, str]:
     return {
         name: hashlib.sha256(msgspec.json.encode(section, order="sorted")).hexdigest()[:8]
         for name, section in shared.items()
-        if name not in _OWN
+        if name not in _PER_NODE_SECTIONS
     }
 
 
@@ -76,14 +76,14 @@ def _without_files(value: Any) -> Any:
         return {
             name: _without_files(getattr(value, name))
             for name, key in keys(type(value)).items()
-            if key.form is not FILE
+            if key.value_format is not FILE
         }
     return [_without_files(one) for one in value] if isinstance(value, list) else value
 
 
 def _without_secrets(config: Config) -> Config:
-    named = [f"a secret with the fingerprint {fingerprint(key)}" for key in config.mesh.keys]
-    mesh = msgspec.structs.replace(config.mesh, keys=named)
+    fingerprints = [f"a secret with the fingerprint {fingerprint(key)}" for key in config.mesh.keys]
+    mesh = msgspec.structs.replace(config.mesh, keys=fingerprints)
     return msgspec.structs.replace(config, mesh=mesh)
 
 
@@ -92,15 +92,15 @@ def _section(kind: type[msgspec.Struct], indent: str = "") -> Iterator[str]:
         yield from _entry(name, key, indent)
 
 
-def _entry(name: str, key: Key, indent: str) -> Iterator[str]:
+def _entry(name: str, key: KeySpec, indent: str) -> Iterator[str]:
     yield from _comment(key, indent)
     if key.is_section:
         yield f"{indent}{name}:"
         yield from _section(key.kind, indent + "  ")
     elif key.item is not None and key.item.is_section:
         yield f"{indent}{name}:{'' if key.required else ' []'}"
-        mark = "" if key.required else "# "
-        yield from (f"{mark}{line}" for line in _item(key.item.kind, indent + "  "))
+        prefix = "" if key.required else "# "
+        yield from (f"{prefix}{line}" for line in _item(key.item.kind, indent + "  "))
     else:
         yield f"{indent}{name}: {json.dumps(_default(key), ensure_ascii=False)}"
 
@@ -116,8 +116,8 @@ def _item(kind: type[msgspec.Struct], indent: str) -> Iterator[str]:
             dash = None
 
 
-def _comment(key: Key, indent: str) -> list[str]:
-    text = key.meaning
+def _comment(key: KeySpec, indent: str) -> list[str]:
+    text = key.description
     if not (key.is_section or key.item is not None):
         text += f" Expected: {key.expected}."
     return textwrap.wrap(
@@ -125,5 +125,5 @@ def _comment(key: Key, indent: str) -> list[str]:
     )
 
 
-def _default(key: Key) -> Any:
+def _default(key: KeySpec) -> Any:
     return key.default if not key.required else next(iter(key.meta.examples or ()), None)

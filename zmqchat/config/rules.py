@@ -25,9 +25,9 @@ def rule_violations(config: Config) -> Iterator[str]:
         yield from rule(config)
 
 
-def doubtful_values(config: Config) -> Iterator[str]:
+def find_warnings(config: Config) -> Iterator[str]:
     """Yield warnings about values that nodes accept, but that cannot work as intended."""
-    yield from _repeated(
+    yield from _duplicates(
         (f"nodes[{index}].url", node.url)
         for index, node in enumerate(config.nodes)
         if node.url is not None  # a browser picks a node by its url
@@ -66,42 +66,44 @@ def find_forwarder(config: Config, name: str | None = None) -> Forwarder:
     return _pick("forwarder", config.forwarders, name)
 
 
-def _pick(what: str, known: Sequence[_Named], name: str | None) -> _Named:
+def _pick(kind: str, known: Sequence[_Named], name: str | None) -> _Named:
     if name is None and len(known) == 1:
         return known[0]
     for one in known:
         if one.name == name:
             return one
-    asked = f"no {what} is called {name}" if name is not None else f"which {what}? give its --name"
+    problem = (
+        f"no {kind} is called {name}" if name is not None else f"which {kind}? give its --name"
+    )
     names = ", ".join(one.name for one in known)
     raise ConfigError(
-        f"{asked}; expected {f'one of {names}' if names else 'one, and none is listed'}"
+        f"{problem}; expected {f'one of {names}' if names else 'one, and none is listed'}"
     )
 
 
 # -- rules --------------------------------------------------------------------------------------
 
 
-def _counts(config: Config) -> Iterator[str]:
+def _check_counts(config: Config) -> Iterator[str]:
     if not 1 <= len(config.nodes) <= MAX_NODE:
         yield f"nodes: expected 1 to {MAX_NODE:,} nodes, got {len(config.nodes) or 'none'}"
     if config.mesh.topology == "forwarder" and not config.forwarders:
         yield "forwarders: expected at least one with mesh.topology forwarder, got none"
 
 
-def _names_differ(config: Config) -> Iterator[str]:
-    yield from _repeated((f"{path}.name", part.name) for path, part in _parts(config))
+def _check_unique_names(config: Config) -> Iterator[str]:
+    yield from _duplicates((f"{path}.name", process.name) for path, process in _processes(config))
 
 
-def _addresses_differ(config: Config) -> Iterator[str]:
-    yield from _repeated(
+def _check_unique_addresses(config: Config) -> Iterator[str]:
+    yield from _duplicates(
         (path, str(address._replace(host=address.host.replace("localhost", "127.0.0.1"))))
         for path, address in _addresses(config)
         if address.port and not address.is_wildcard  # wildcards may be on different machines
     )
 
 
-def _endpoints_usable(config: Config) -> Iterator[str]:
+def _check_mesh_endpoints(config: Config) -> Iterator[str]:
     for path, address in _mesh_endpoints(config):
         if address.port >= MESH_PORTS_END:
             yield f"{path}: {_port_problem(address)}"
@@ -111,44 +113,44 @@ def _endpoints_usable(config: Config) -> Iterator[str]:
             yield f"{path}: {_exposed(address)}, mesh.keys, or mesh.insecure: true"
 
 
-def _forwarders_found(config: Config) -> Iterator[str]:
+def _check_forwarder_ports(config: Config) -> Iterator[str]:
     for path, address in _mesh_endpoints(config):
         if path.startswith("forwarders") and address.port == 0:
             yield f"{path}: expected a port that nodes can connect to, got 0"
 
 
-def _sites_known(config: Config) -> Iterator[str]:
+def _check_sites(config: Config) -> Iterator[str]:
     auth = config.auth
-    yield from _repeated(
+    yield from _duplicates(
         (f"auth.sites[{index}].name", site.name) for index, site in enumerate(auth.sites)
     )
-    vouching = any(site.secret_file is not None for site in auth.sites)
-    if auth.identity == "required" and auth.mode == "accounts" and not vouching:
+    has_secret = any(site.secret_file is not None for site in auth.sites)
+    if auth.identity == "required" and auth.mode == "accounts" and not has_secret:
         yield (
             "auth.sites: expected at least one with a secret_file with auth.identity required,"
             " got none"
         )
 
 
-def _urls_known(config: Config) -> Iterator[str]:
+def _check_wildcard_urls(config: Config) -> Iterator[str]:
     for index, node in enumerate(config.nodes):
         if node.http_address.is_wildcard and node.url is None:
             yield f"nodes[{index}].url: missing; browsers cannot connect to {node.http}"
 
 
-def _tls_whole(config: Config) -> Iterator[str]:
+def _check_tls(config: Config) -> Iterator[str]:
     for key, other in (("cert", "key"), ("key", "cert")):
         if getattr(config.tls, key) is None and getattr(config.tls, other) is not None:
             yield f"tls.{key}: missing; expected both, or neither, with tls.{other}"
 
 
-def _urls_secure(config: Config) -> Iterator[str]:
+def _check_https_urls(config: Config) -> Iterator[str]:
     for index, node in enumerate(config.nodes):
         if config.tls.in_use and node.url is not None and node.url.startswith("http:"):
             yield f"nodes[{index}].url: expected https:// with tls, got {node.url}"
 
 
-def _files_fit(config: Config) -> Iterator[str]:
+def _check_file_limits(config: Config) -> Iterator[str]:
     one, all_files = config.limits.file_bytes, config.limits.file_bytes_per_conversation
     if all_files < one:
         yield (
@@ -157,13 +159,13 @@ def _files_fit(config: Config) -> Iterator[str]:
         )
 
 
-def _proxies_few(config: Config) -> Iterator[str]:
+def _check_proxies(config: Config) -> Iterator[str]:
     for index, text in enumerate(config.trusted_proxies):
         if (network := parse_network(text)) is not None and network.prefixlen == 0:
             yield f"trusted_proxies[{index}]: expected some addresses, got all: {text}"
 
 
-def _webhooks_safe(config: Config) -> Iterator[str]:
+def _check_webhooks(config: Config) -> Iterator[str]:
     urls = [hook.url for hook in config.webhooks]  # not shown, since a URL may be a secret
     for index, hook in enumerate(config.webhooks):
         if (first := urls.index(hook.url)) != index:
@@ -172,7 +174,7 @@ def _webhooks_safe(config: Config) -> Iterator[str]:
             yield f"webhooks[{index}].url: expected https://, or internal: true, got http://"
 
 
-def _mail_whole(config: Config) -> Iterator[str]:
+def _check_mail(config: Config) -> Iterator[str]:
     mail = config.mail
     if mail.server is None:
         return
@@ -188,19 +190,19 @@ def _mail_whole(config: Config) -> Iterator[str]:
 
 
 _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
-    _counts,
-    _names_differ,
-    _addresses_differ,
-    _endpoints_usable,
-    _forwarders_found,
-    _sites_known,
-    _urls_known,
-    _tls_whole,
-    _urls_secure,
-    _files_fit,
-    _proxies_few,
-    _webhooks_safe,
-    _mail_whole,
+    _check_counts,
+    _check_unique_names,
+    _check_unique_addresses,
+    _check_mesh_endpoints,
+    _check_forwarder_ports,
+    _check_sites,
+    _check_wildcard_urls,
+    _check_tls,
+    _check_https_urls,
+    _check_file_limits,
+    _check_proxies,
+    _check_webhooks,
+    _check_mail,
 )
 
 
@@ -212,7 +214,7 @@ def _exposed(address: Address) -> str:
     return f"{address} is beyond loopback and frames are not encrypted; expected a loopback address"
 
 
-def _repeated(values: Iterator[tuple[str, str]]) -> Iterator[str]:
+def _duplicates(values: Iterator[tuple[str, str]]) -> Iterator[str]:
     """Yield an error for each duplicate; ``values`` are pairs of path and value."""
     first: dict[str, str] = {}
     for path, value in values:
@@ -220,7 +222,7 @@ def _repeated(values: Iterator[tuple[str, str]]) -> Iterator[str]:
             yield f"{path}: {value} is {first[value]} already"
 
 
-def _parts(config: Config) -> Iterator[tuple[str, Node | Forwarder]]:
+def _processes(config: Config) -> Iterator[tuple[str, Node | Forwarder]]:
     for index, forwarder in enumerate(config.forwarders):
         yield f"forwarders[{index}]", forwarder
     for index, node in enumerate(config.nodes):
@@ -228,19 +230,19 @@ def _parts(config: Config) -> Iterator[tuple[str, Node | Forwarder]]:
 
 
 def _mesh_endpoints(config: Config) -> Iterator[tuple[str, Address]]:
-    for path, part in _parts(config):
-        yield from _endpoints_of(path, part)
+    for path, process in _processes(config):
+        yield from _endpoints_of(path, process)
 
 
-def _endpoints_of(path: str, part: Node | Forwarder) -> Iterator[tuple[str, Address]]:
-    for key in ("mesh",) if isinstance(part, Node) else ("xsub", "xpub"):
-        if (address := parse_endpoint(getattr(part, key))) is not None:
+def _endpoints_of(path: str, process: Node | Forwarder) -> Iterator[tuple[str, Address]]:
+    for key in ("mesh",) if isinstance(process, Node) else ("xsub", "xpub"):
+        if (address := parse_endpoint(getattr(process, key))) is not None:
             yield f"{path}.{key}", address
 
 
 def _addresses(config: Config) -> Iterator[tuple[str, Address]]:
     """Yield every address with its path, those of a node one after the other."""
-    for path, part in _parts(config):
-        yield from _endpoints_of(path, part)
-        if isinstance(part, Node) and (address := parse_listener(part.http)) is not None:
+    for path, process in _processes(config):
+        yield from _endpoints_of(path, process)
+        if isinstance(process, Node) and (address := parse_listener(process.http)) is not None:
             yield f"{path}.http", address

@@ -1,4 +1,4 @@
-"""The keys of nodes.yaml: their types, forms, defaults and meanings.
+"""The keys of nodes.yaml: their types, formats, defaults and descriptions.
 
 The annotations of a field and the docstring of its section are the only source: validation,
 `zmqchat config default` and docs/configuration.md read them.
@@ -20,18 +20,18 @@ from zmqchat.config.formats import (
     ENDPOINT,
     FILE,
     FILE_TYPE,
+    IMAGE_URL,
     LABEL,
     LISTENER,
     MESH_KEY,
     NETWORK,
     ORIGIN,
-    PICTURE,
     SHIFTS,
     TEXT,
     TITLE,
     ZONE,
     Address,
-    Form,
+    ValueFormat,
     parse_listener,
 )
 from zmqchat.config.limits import Limits
@@ -98,7 +98,7 @@ class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " stays readable.",
     ] = None
     name: Annotated[str | None, TITLE, "Name of the chat, such as the name of the shop."] = None
-    logo: Annotated[str | None, PICTURE, "Picture for the header, square or round."] = None
+    logo: Annotated[str | None, IMAGE_URL, "Picture for the header, square or round."] = None
     greeting: Greeting = Greeting()
     position: Annotated[Literal["right", "left"], "Corner of the page for the launcher."] = "right"
     theme: Annotated[
@@ -191,8 +191,8 @@ class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     def __repr__(self) -> str:
         """Leave the keys out, since logs and errors show this."""
-        held = f"{len(self.keys)} keys" if self.keys else "no keys"
-        return f"Mesh({self.topology}, insecure={self.insecure}, {held})"
+        summary = f"{len(self.keys)} keys" if self.keys else "no keys"
+        return f"Mesh({self.topology}, insecure={self.insecure}, {summary})"
 
 
 class Tls(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -334,12 +334,12 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     log: Log = Log()
 
 
-class Key(NamedTuple):
+class KeySpec(NamedTuple):
     """The definition of a key, or of the items of a list."""
 
     kind: Any  # its type, without annotations
-    form: Form | None = None
-    meaning: str = ""
+    value_format: ValueFormat | None = None
+    description: str = ""
     default: Any = msgspec.NODEFAULT
     meta: Meta = Meta()
 
@@ -357,13 +357,13 @@ class Key(NamedTuple):
         return isinstance(self.kind, type) and issubclass(self.kind, msgspec.Struct)
 
     @property
-    def item(self) -> Key | None:
-        return key_of(get_args(self.kind)[0]) if get_origin(self.kind) is list else None
+    def item(self) -> KeySpec | None:
+        return key_spec(get_args(self.kind)[0]) if get_origin(self.kind) is list else None
 
     @property
     def expected(self) -> str:
-        if self.form is not None:
-            return self.form.expected
+        if self.value_format is not None:
+            return self.value_format.expected
         if self.range is not None:
             low, high = self.range
             return f"a {'whole ' if self.kind is int else ''}number {low:,} to {high:,}"
@@ -375,21 +375,21 @@ class Key(NamedTuple):
         return "true or false" if self.kind is bool else "a list"
 
 
-def key_of(hint: Any, default: Any = msgspec.NODEFAULT) -> Key:
-    kind, *notes = get_args(hint) if get_origin(hint) is Annotated else (hint,)
-    form = next((note for note in notes if isinstance(note, Form)), None)
-    meaning = next((note for note in notes if isinstance(note, str)), "")
-    meta = next((note for note in notes if isinstance(note, Meta)), Meta())
-    key = Key(kind, form, meaning, default, meta)
-    if key.is_section and not meaning:
-        return key._replace(meaning=" ".join(kind.__doc__.split()))
+def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
+    kind, *extras = get_args(hint) if get_origin(hint) is Annotated else (hint,)
+    value_format = next((extra for extra in extras if isinstance(extra, ValueFormat)), None)
+    description = next((extra for extra in extras if isinstance(extra, str)), "")
+    meta = next((extra for extra in extras if isinstance(extra, Meta)), Meta())
+    key = KeySpec(kind, value_format, description, default, meta)
+    if key.is_section and not description:
+        return key._replace(description=" ".join(kind.__doc__.split()))
     return key
 
 
 @functools.cache
-def keys(section: type[msgspec.Struct]) -> dict[str, Key]:
+def keys(section: type[msgspec.Struct]) -> dict[str, KeySpec]:
     return {
-        field.name: key_of(
+        field.name: key_spec(
             field.type,
             field.default_factory() if callable(field.default_factory) else field.default,
         )

@@ -42,13 +42,13 @@ def mesh_keys(
     ``folder``; ``file_option`` is the name of the option in errors.
     """
     if text := environ.get(KEYS_VARIABLE, ""):
-        return _checked(KEYS_VARIABLE, text.replace(",", " ").split())
+        return _validate_keys(KEYS_VARIABLE, text.replace(",", " ").split())
     if mesh.keys_file is None:
-        return _checked("mesh.keys", mesh.keys) if mesh.keys else []
+        return _validate_keys("mesh.keys", mesh.keys) if mesh.keys else []
     if mesh.keys:
         raise ConfigError(f"{file_option}: expected either this or mesh.keys, got both")
     path = folder / mesh.keys_file
-    return _checked(f"{file_option}: {path}", _lines(file_option, path))
+    return _validate_keys(f"{file_option}: {path}", _read_key_file(file_option, path))
 
 
 def new_key() -> str:
@@ -66,8 +66,8 @@ def append_key(path: Path, key: str) -> None:
 
     Raise `ConfigError` if the file cannot be written, or would have more than two keys.
     """
-    held = _lines("--file", path) if path.exists() else []
-    _checked(f"--file: {path}", [*held, key])
+    existing = _read_key_file("--file", path) if path.exists() else []
+    _validate_keys(f"--file: {path}", [*existing, key])
     try:
         path.touch(mode=0o600)
         text = path.read_text()
@@ -77,7 +77,7 @@ def append_key(path: Path, key: str) -> None:
         raise ConfigError(f"--file: {path}: cannot be written: {reason(error)}") from error
 
 
-def _lines(option: str, path: Path) -> list[str]:
+def _read_key_file(option: str, path: Path) -> list[str]:
     try:
         lines = text_file.decode(path.read_bytes()).splitlines()
     except OSError as error:
@@ -87,17 +87,17 @@ def _lines(option: str, path: Path) -> list[str]:
     return [line.strip() for line in lines if line.strip() and not line.lstrip().startswith("#")]
 
 
-def _checked(where: str, keys: list[str]) -> list[str]:
-    if mistakes := list(_mistakes(where, keys)):
-        raise ConfigError("\n".join(mistakes))
+def _validate_keys(where: str, keys: list[str]) -> list[str]:
+    if errors := list(_key_errors(where, keys)):
+        raise ConfigError("\n".join(errors))
     return [key.lower() for key in keys]
 
 
-def _mistakes(where: str, keys: list[str]) -> Iterator[str]:
+def _key_errors(where: str, keys: list[str]) -> Iterator[str]:
     if not 1 <= len(keys) <= MAX_KEYS:
         yield f"{where}: expected 1 or {MAX_KEYS} keys, got {len(keys) or 'none'}"
     for number, key in enumerate(keys, 1):
-        if not MESH_KEY.fits(key):
+        if not MESH_KEY.is_valid(key):
             got = f"{len(key)} characters"
             yield f"{where}: key {number}: expected {MESH_KEY.expected}, got {got}"
     if len({key.lower() for key in keys}) < len(keys):
@@ -112,7 +112,7 @@ def site_secrets(config: Config) -> dict[str, bytes]:
     if config.auth.identity == "off":
         return {}
     return {
-        site.name: _secret(f"auth.sites[{index}].secret_file", Path(site.secret_file))
+        site.name: _read_secret(f"auth.sites[{index}].secret_file", Path(site.secret_file))
         for index, site in enumerate(config.auth.sites)
         if site.secret_file is not None
     }
@@ -121,7 +121,7 @@ def site_secrets(config: Config) -> dict[str, bytes]:
 def webhook_secrets(config: Config) -> list[bytes]:
     """Read the secret of each webhook, as `site_secrets` does."""
     return [
-        _secret(f"webhooks[{index}].secret_file", Path(webhook.secret_file))
+        _read_secret(f"webhooks[{index}].secret_file", Path(webhook.secret_file))
         for index, webhook in enumerate(config.webhooks)
     ]
 
@@ -135,8 +135,8 @@ def mail_password(config: Config) -> str | None:
 
 
 def check_secrets(config: Config) -> None:
-    """Read all secrets as a node does when it starts; raise `ConfigError` for all mistakes."""
-    _check(
+    """Read all secrets as a node does when it starts; raise `ConfigError` with all errors."""
+    _read_all(
         read_cluster_secret,
         lambda: site_secrets(config),
         lambda: webhook_secrets(config),
@@ -150,22 +150,22 @@ def check_files(config: Config) -> None:
     certificates = [
         functools.partial(_read, key, Path(path)) for key, path in files.items() if path is not None
     ]
-    _check(lambda: check_secrets(config), *certificates)
+    _read_all(lambda: check_secrets(config), *certificates)
 
 
-def _check(*readers: Callable[[], object]) -> None:
-    mistakes = []
+def _read_all(*readers: Callable[[], object]) -> None:
+    errors = []
     for read in readers:
         try:
             read()
         except ConfigError as error:
-            mistakes.append(str(error))
-    if mistakes:
-        raise ConfigError("\n".join(mistakes))
+            errors.append(str(error))
+    if errors:
+        raise ConfigError("\n".join(errors))
 
 
-def _secret(key: str, path: Path) -> bytes:
-    return _long_enough(f"{key}: {path}", _read(key, path))
+def _read_secret(key: str, path: Path) -> bytes:
+    return _check_length(f"{key}: {path}", _read(key, path))
 
 
 def _read(key: str, path: Path) -> bytes:
@@ -182,10 +182,10 @@ def read_cluster_secret(environ: Mapping[str, str] = os.environ) -> bytes | None
     it, for compatibility with existing signatures: visitors keep their identity for a year.
     """
     secret = os.fsencode(environ.get(SECRET_VARIABLE, ""))
-    return _long_enough(SECRET_VARIABLE, secret) if secret else None
+    return _check_length(SECRET_VARIABLE, secret) if secret else None
 
 
-def _long_enough(where: str, secret: bytes) -> bytes:
+def _check_length(where: str, secret: bytes) -> bytes:
     if len(secret) < MIN_SECRET_BYTES:
         raise ConfigError(f"{where}: expected at least {MIN_SECRET_BYTES} bytes, got {len(secret)}")
     return secret

@@ -12,8 +12,8 @@ from zmqchat.config.text_file import decode
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import reason
 
-_MAX_DEPTH = 20  # of lists and mappings in each other; the schema needs 5
-_UNREADABLE = "\ufffd"  # stands where a byte could not be decoded
+_MAX_DEPTH = 20  # of nested lists and mappings; the schema needs 5
+_UNREADABLE = "\ufffd"  # replaces a byte that could not be decoded
 
 # Typos that YAML accepts as something else, or reports in a later line.
 _KEY = r"^[\s-]*[A-Za-z_]+"
@@ -76,10 +76,10 @@ def read_yaml(path: Path) -> object:
         raw: object = yaml.load(text, _Loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
-        where = f"{_lines(text, error)}: " if mark else ""
-        what = " ".join(", ".join(filter(None, [error.context, error.problem])).split())
-        problem = f"{where}{what}"
-        if typo := _typo(text):
+        where = f"{_position(text, error)}: " if mark else ""
+        cause = " ".join(", ".join(filter(None, [error.context, error.problem])).split())
+        problem = f"{where}{cause}"
+        if typo := _find_typo(text):
             # In another line it may be a part of a text, and not the cause.
             is_cause = mark is not None and typo.startswith(f"line {mark.line + 1},")
             problem = typo if is_cause else f"{typo}; or {problem}"
@@ -92,35 +92,37 @@ def read_yaml(path: Path) -> object:
         ) from error
     except (yaml.YAMLError, ValueError) as error:  # ValueError: of a date such as 2024-13-32
         raise ConfigError(f"{path}: not YAML: {' '.join(str(error).split())}") from error
-    if not isinstance(raw, dict) and (typo := _typo(text)):
+    if not isinstance(raw, dict) and (typo := _find_typo(text)):
         raise ConfigError(f"{path}: {typo}")
     return raw
 
 
-def _lines(text: str, error: yaml.MarkedYAMLError) -> str:
+def _position(text: str, error: yaml.MarkedYAMLError) -> str:
     """Return the position of an error; YAML reports some in a later line than their cause."""
-    mark, began = error.problem_mark or error.context_mark, error.context_mark
+    mark, start = error.problem_mark or error.context_mark, error.context_mark
     assert mark is not None  # nosec B101 # noqa: S101 - the caller has checked it
-    here = mark.line + 1
+    current = mark.line + 1
     lines = text.splitlines()
-    written = [number for number, line in enumerate(lines[: here - 1], 1) if _is_written(line)]
-    before = written[-1] if written else here
-    if "simple key" in (error.context or "") and began is not None and began.line + 1 < here:
-        return f"line {began.line + 1}"  # a key without a colon
-    is_first = here > len(lines) or not lines[here - 1][: mark.column].strip(" -")
+    content_lines = [
+        number for number, line in enumerate(lines[: current - 1], 1) if _has_content(line)
+    ]
+    previous = content_lines[-1] if content_lines else current
+    if "simple key" in (error.context or "") and start is not None and start.line + 1 < current:
+        return f"line {start.line + 1}"  # a key without a colon
+    is_first = current > len(lines) or not lines[current - 1][: mark.column].strip(" -")
     is_open = is_first and "flow" in (error.context or "")  # a bracket that was not closed
     # A key without a colon, and the next line, are read as one long key.
     is_joined = "mapping values are not allowed" in (error.problem or "")
-    if (is_open or (is_joined and ":" not in lines[before - 1])) and before < here:
-        return f"line {before} or {here}"
-    return f"line {here}, column {mark.column + 1}"
+    if (is_open or (is_joined and ":" not in lines[previous - 1])) and previous < current:
+        return f"line {previous} or {current}"
+    return f"line {current}, column {mark.column + 1}"
 
 
-def _is_written(line: str) -> bool:
+def _has_content(line: str) -> bool:
     return line.strip() != "" and not line.lstrip().startswith("#")
 
 
-def _typo(text: str) -> str | None:
+def _find_typo(text: str) -> str | None:
     """Return the first typo that may be the cause of an error."""
     for number, line in enumerate(text.splitlines(), 1):
         for pattern, problem in _TYPOS:

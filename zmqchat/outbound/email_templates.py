@@ -18,15 +18,15 @@ from typing import NamedTuple
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import clean_name
 
-COLOUR = "#5b3cc4"  # the default of the web pages
+DEFAULT_COLOUR = "#5b3cc4"  # the default of the web pages
 MAX_CHARS = 2000  # per answer; the link opens the rest
-_READABLE = 4.5  # contrast, as WCAG 2 counts it
+_MIN_CONTRAST = 4.5  # contrast ratio, as defined by WCAG 2
 
 # RFC 2045 allows 76 characters in a line of an encoded text, RFC 2047 75 in an encoded word.
 _LINE_CHARS = 76
 _POLICY = SMTP.clone(max_line_length=_LINE_CHARS, cte_type="7bit", refold_source="none")
 
-WORDS = {
+TRANSLATIONS = {
     "en": {
         "desk": "Customer service",
         "subject": "{name}: an answer for you",
@@ -65,12 +65,12 @@ _ANSWER = """\
 <strong>{agent}</strong><br>{text}</blockquote>"""
 
 
-class Links(NamedTuple):
+class MailLinks(NamedTuple):
     """The links of a mail."""
 
     open: str
     stop: str  # a page that asks for confirmation
-    stop_at_once: str  # for mail programs, which send a POST
+    one_click_stop: str  # for mail programs, which send a POST
 
 
 def build_email(
@@ -81,39 +81,39 @@ def build_email(
     language: str,
     name: str | None,
     colour: str | None,
-    links: Links,
+    links: MailLinks,
     message_id: str,
 ) -> EmailMessage:
     """Build an e-mail; both addresses must be in the form that `smtp_address` returns.
 
     ``name`` and ``colour`` are those of the site.
     """
-    words = WORDS[language]
-    shown = clean_name(name or "") or words["desk"]
+    strings = TRANSLATIONS[language]
+    display_name = clean_name(name or "") or strings["desk"]
     mail = EmailMessage(_POLICY)
     # Set raw, because Python would encode long addresses and links when folding, and drop quotes.
-    mail.set_raw("From", f"{_phrase(shown)}\r\n <{sender}>")
+    mail.set_raw("From", f"{_encode_display_name(display_name)}\r\n <{sender}>")
     mail.set_raw("To", to)
     mail.set_raw("Message-ID", f"<{message_id}@{sender.rpartition('@')[2]}>")
-    if links.stop_at_once.startswith("https:"):  # required by RFC 8058
-        mail.set_raw("List-Unsubscribe", f"<{links.stop_at_once}>")
+    if links.one_click_stop.startswith("https:"):  # required by RFC 8058
+        mail.set_raw("List-Unsubscribe", f"<{links.one_click_stop}>")
         mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
-    mail["Subject"] = words["subject"].format(name=shown)
+    mail["Subject"] = strings["subject"].format(name=display_name)
     mail["Date"] = datetime.datetime.now(datetime.UTC)
     mail["Auto-Submitted"] = "auto-generated"
-    texts = [(one.agent or shown, _cut(one.msg)) for one in answers]
-    said = "\n\n".join(f"{agent}:\n{text}" for agent, text in texts)
+    texts = [(one.agent or display_name, _truncate(one.msg)) for one in answers]
+    body = "\n\n".join(f"{agent}:\n{text}" for agent, text in texts)
     mail.set_content(
-        f"{words['intro']}\n\n{said}\n\n{words['open']}: {links.open}\n{words['note']}\n\n"
-        f"{words['stop']}: {links.stop}\n"
+        f"{strings['intro']}\n\n{body}\n\n{strings['open']}: {links.open}\n{strings['note']}\n\n"
+        f"{strings['stop']}: {links.stop}\n"
     )
-    chosen = colour or COLOUR
-    filled = {**words, "name": shown, "language": language, "colour": chosen}
-    filled |= {"on_colour": _on(chosen), "open_url": links.open, "stop_url": links.stop}
-    escaped = {key: html.escape(value) for key, value in filled.items()}
+    accent = colour or DEFAULT_COLOUR
+    values = {**strings, "name": display_name, "language": language, "colour": accent}
+    values |= {"on_colour": _text_colour(accent), "open_url": links.open, "stop_url": links.stop}
+    escaped = {key: html.escape(value) for key, value in values.items()}
     quotes = (
         _ANSWER.format(
-            colour=chosen, agent=html.escape(agent), text=html.escape(text).replace("\n", "<br>")
+            colour=accent, agent=html.escape(agent), text=html.escape(text).replace("\n", "<br>")
         )
         for agent, text in texts
     )
@@ -121,21 +121,21 @@ def build_email(
     return mail
 
 
-def _phrase(name: str) -> str:
+def _encode_display_name(name: str) -> str:
     """Encode a display name for a header, quoted or as encoded words."""
     if name.isascii():
         return '"' + re.sub(r'(["\\])', r"\\\1", name) + '"'
     return Header(name, "utf-8", maxlinelen=_LINE_CHARS, header_name="From").encode(linesep="\r\n")
 
 
-def _cut(text: str) -> str:
+def _truncate(text: str) -> str:
     return text if len(text) <= MAX_CHARS else f"{text[:MAX_CHARS]}…"
 
 
-def _on(colour: str) -> str:
+def _text_colour(colour: str) -> str:
     """Return white or black as the text colour for a background.
 
-    >>> _on("#3b5bdb"), _on("#ffd43b")
+    >>> _text_colour("#3b5bdb"), _text_colour("#ffd43b")
     ('#ffffff', '#000000')
     """
     parts = (int(colour[start : start + 2], 16) / 255 for start in (1, 3, 5))
@@ -143,4 +143,4 @@ def _on(colour: str) -> str:
         part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts
     )
     luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
-    return "#ffffff" if 1.05 / (luminance + 0.05) >= _READABLE else "#000000"
+    return "#ffffff" if 1.05 / (luminance + 0.05) >= _MIN_CONTRAST else "#000000"

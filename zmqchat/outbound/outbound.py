@@ -11,7 +11,7 @@ from zmqchat.config import Config, mail_password, webhook_secrets
 from zmqchat.outbound import mail, webhooks
 from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.sender import Sender
-from zmqchat.outbound.webhooks import Poster
+from zmqchat.outbound.webhooks import WebhookClient
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.store.database import Store
 from zmqchat.store.events import Receiver
@@ -49,8 +49,8 @@ class Outbound:
         now_ms: Callable[[], int],
     ) -> None:
         own = cluster.peers.own
-        self._channels: list[Poster | Mailer] = [
-            Poster(webhook, secret)
+        self._channels: list[WebhookClient | Mailer] = [
+            WebhookClient(webhook, secret)
             for webhook, secret in zip(config.webhooks, passwords.webhooks, strict=True)
         ]
         if config.mail.server:

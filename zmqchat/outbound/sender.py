@@ -19,13 +19,13 @@ from zmqchat.tasks import Repeating, Tasks
 
 log = logging.getLogger(__name__)
 
-AT_ONCE = 32  # conversations of a receiver
-POLL_EVERY_S = 0.5
+MAX_CONCURRENT = 32  # conversations per receiver
+POLL_INTERVAL_S = 0.5
 MIN_PAUSE_S = 0.02  # between polls, so that more results are stored together
 RENEW_AFTER_S = LEASE_MS / 1000 / 3
-GIVE_UP_EVERY_S = 60.0
-COUNT_EVERY_S = 10.0
-STOP_WITHIN_S = 1.0  # for events that are being sent
+DISCARD_INTERVAL_S = 60.0
+COUNT_INTERVAL_S = 10.0
+STOP_TIMEOUT_S = 1.0  # for events that are being sent
 
 # Returns how many of a conversation's oldest events are finished, 0 after a failure. `NOT_YET` is
 # not a failure, and is retried after a minute at most.
@@ -48,7 +48,7 @@ class Sender:
         now_ms: Callable[[], int],
     ) -> None:
         self.polling = Repeating(
-            f"read events for {shown}", self._poll, lambda: POLL_EVERY_S, min_s=MIN_PAUSE_S
+            f"read events for {shown}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
         )
         self._store = store
         self._receiver = receiver
@@ -57,14 +57,14 @@ class Sender:
         self._owner = owner
         self._now_ms = now_ms
         self._tasks = Tasks()
-        self._busy: set[int] = set()  # conversations, until they are settled
+        self._busy: set[int] = set()  # conversations, until their result is stored
         self._finished: list[int] = []  # conversations whose result is not stored yet
         self._delivered: list[int] = []  # rows of delivered events
         self._failures: list[Failure] = []
         # By time.monotonic:
-        self._held_until = 0.0
-        self._ask_again_at = 0.0
-        self._give_up_at = 0.0
+        self._lease_until = 0.0
+        self._renew_at = 0.0
+        self._discard_at = 0.0
         self._count_at = 0.0
         # For the metrics.
         self.sent = 0
@@ -78,19 +78,19 @@ class Sender:
         return 0.0 if self._failing_since is None else time.monotonic() - self._failing_since
 
     async def _poll(self) -> None:
-        await self._settle()
-        await self._renew()
-        if not self._is_held():
+        await self._store_results()
+        await self._renew_lease()
+        if not self._has_lease():
             self.waiting, self._failing_since = 0, None
             return
         if time.monotonic() >= self._count_at:
-            self._count_at = time.monotonic() + COUNT_EVERY_S
+            self._count_at = time.monotonic() + COUNT_INTERVAL_S
             self.waiting = await self._store.read(event_queue.count, self._receiver)
             if not self.waiting:
                 self._failing_since = None
-        if time.monotonic() >= self._give_up_at:
-            await self._give_up()
-        free = AT_ONCE - len(self._busy)
+        if time.monotonic() >= self._discard_at:
+            await self._discard_expired()
+        free = MAX_CONCURRENT - len(self._busy)
         if free:
             found = await self._store.read(
                 event_queue.due, self._receiver, self._now_ms(), self._busy, free
@@ -102,7 +102,7 @@ class Sender:
     async def _deliver(self, conversation: int) -> None:
         try:
             events = await self._store.read(event_queue.first_of, self._receiver, conversation)
-            while events and self._is_held():
+            while events and self._has_lease():
                 if (done := await self._try_to_send(events)) <= 0:
                     row, tries = events[0].row, events[0].tries + 1
                     if done == NOT_YET:
@@ -131,7 +131,7 @@ class Sender:
             log.exception("cannot send an event to %s, will retry", self.shown)
             return 0
 
-    async def _settle(self) -> None:
+    async def _store_results(self) -> None:
         """Store the results; then the next events of these conversations may be sent."""
         delivered, failures, finished = self._delivered, self._failures, self._finished
         self._delivered, self._failures, self._finished = [], [], []
@@ -147,35 +147,35 @@ class Sender:
 
     # The lease.
 
-    def _is_held(self) -> bool:
-        return time.monotonic() < self._held_until
+    def _has_lease(self) -> bool:
+        return time.monotonic() < self._lease_until
 
-    async def _renew(self) -> None:
+    async def _renew_lease(self) -> None:
         now = time.monotonic()
-        if now < self._ask_again_at:
+        if now < self._renew_at:
             return
-        self._ask_again_at = now + RENEW_AFTER_S
-        was_held = self._is_held()
+        self._renew_at = now + RENEW_AFTER_S
+        had_lease = self._has_lease()
         if await self._store.write(event_queue.hold, self._receiver, self._owner):
-            self._held_until = now + LEASE_MS / 1000
-            if not was_held:
+            self._lease_until = now + LEASE_MS / 1000
+            if not had_lease:
                 log.info("this node sends the events for %s", self.shown)
         else:
-            self._held_until = 0.0
+            self._lease_until = 0.0
 
-    async def _give_up(self) -> None:
-        self._give_up_at = time.monotonic() + GIVE_UP_EVERY_S
+    async def _discard_expired(self) -> None:
+        self._discard_at = time.monotonic() + DISCARD_INTERVAL_S
         rows = await self._store.write(event_queue.give_up, self._receiver, self.shown)
         if rows:
             log.warning("discarded %d events that %s rejected for a day", rows, self.shown)
 
     async def stop(self) -> None:
         """Finish sending and release the lease; `polling` must have ended."""
-        was_held, self._held_until = self._is_held(), 0.0
-        await self._tasks.finish(STOP_WITHIN_S)
+        had_lease, self._lease_until = self._has_lease(), 0.0
+        await self._tasks.finish(STOP_TIMEOUT_S)
         try:
-            await self._settle()
-            if was_held:
+            await self._store_results()
+            if had_lease:
                 await self._store.write(event_queue.release, self._receiver, self._owner)
         except StoreUnavailable as error:
             log.warning(

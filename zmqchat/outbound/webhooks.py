@@ -24,16 +24,16 @@ from tornado.simple_httpclient import SimpleAsyncHTTPClient
 
 from zmqchat import __version__
 from zmqchat.config import Webhook
-from zmqchat.outbound.sender import AT_ONCE
+from zmqchat.outbound.sender import MAX_CONCURRENT
 from zmqchat.protocol.webhooks import EventKind, encode_event, signature_headers
 from zmqchat.store.event_queue import QueuedEvent
 from zmqchat.store.events import Receiver
 
 log = logging.getLogger(__name__)
 
-RESOLVE_WITHIN_S = 4.0
-CONNECT_WITHIN_S = 5.0
-ANSWER_WITHIN_S = 10.0  # including the connection
+RESOLVE_TIMEOUT_S = 4.0
+CONNECT_TIMEOUT_S = 5.0
+REQUEST_TIMEOUT_S = 10.0  # including the connection
 
 
 def receiver_of(webhook: Webhook) -> Receiver:
@@ -41,7 +41,7 @@ def receiver_of(webhook: Webhook) -> Receiver:
     return Receiver(f"webhook-{digest}", frozenset(map(EventKind, webhook.events)))
 
 
-class Poster:
+class WebhookClient:
     """Posts to one webhook, signed with its secret."""
 
     def __init__(self, webhook: Webhook, secret: bytes) -> None:
@@ -50,7 +50,7 @@ class Poster:
         self._secret = secret
         self._resolver = CheckedResolver(internal=webhook.internal)
         self._client = SimpleAsyncHTTPClient(
-            force_instance=True, max_clients=AT_ONCE, resolver=self._resolver
+            force_instance=True, max_clients=MAX_CONCURRENT, resolver=self._resolver
         )
         self.problem = ""  # why the last attempt has failed
 
@@ -68,20 +68,20 @@ class Poster:
             body=body,
             user_agent=f"zmqchat/{__version__}",
             follow_redirects=False,
-            connect_timeout=CONNECT_WITHIN_S,
-            request_timeout=ANSWER_WITHIN_S,
+            connect_timeout=CONNECT_TIMEOUT_S,
+            request_timeout=REQUEST_TIMEOUT_S,
             streaming_callback=lambda _: None,  # ignores the body
         )
         try:
-            answer = await self._client.fetch(request, raise_error=False)
+            response = await self._client.fetch(request, raise_error=False)
         except Exception as error:  # noqa: BLE001 - a server may answer anything
-            self._note(str(error) or type(error).__name__)
+            self._set_problem(str(error) or type(error).__name__)
             return 0
-        taken = 200 <= answer.code < 300
-        self._note("" if taken else f"status {answer.code}")
-        return int(taken)
+        accepted = 200 <= response.code < 300
+        self._set_problem("" if accepted else f"status {response.code}")
+        return int(accepted)
 
-    def _note(self, problem: str) -> None:
+    def _set_problem(self, problem: str) -> None:
         if problem and not self.problem:
             log.warning("%s rejected an event, will retry: %s", self.shown, problem)
         elif self.problem and not problem:
@@ -104,19 +104,21 @@ class CheckedResolver(Resolver):
         """``internal`` allows addresses that are not public."""
         self._internal = internal
         self._pool = concurrent.futures.ThreadPoolExecutor(1, "webhook-names")
-        self._looking: asyncio.Future[list[Any]] | None = None
+        self._lookup: asyncio.Future[list[Any]] | None = None
 
     async def resolve(
         self, host: str, port: int, family: socket.AddressFamily = socket.AF_UNSPEC
     ) -> list[tuple[int, Any]]:
         """Resolve a host; raise `OSError` if no address is allowed."""
-        if self._looking is None or self._looking.done():
-            look = functools.partial(socket.getaddrinfo, host, port, family, socket.SOCK_STREAM)
-            self._looking = asyncio.get_running_loop().run_in_executor(self._pool, look)
-            self._looking.add_done_callback(_retrieve)
+        if self._lookup is None or self._lookup.done():
+            getaddrinfo = functools.partial(
+                socket.getaddrinfo, host, port, family, socket.SOCK_STREAM
+            )
+            self._lookup = asyncio.get_running_loop().run_in_executor(self._pool, getaddrinfo)
+            self._lookup.add_done_callback(_retrieve)
         try:
-            async with asyncio.timeout(RESOLVE_WITHIN_S):
-                found = await asyncio.shield(self._looking)
+            async with asyncio.timeout(RESOLVE_TIMEOUT_S):
+                found = await asyncio.shield(self._lookup)
         except TimeoutError:
             raise OSError(f"timeout while resolving {host}") from None
         addresses = [(one[0], one[4]) for one in found]
@@ -131,10 +133,10 @@ class CheckedResolver(Resolver):
         self._pool.shutdown(wait=False, cancel_futures=True)
 
 
-def _retrieve(looked: asyncio.Future[list[Any]]) -> None:
+def _retrieve(lookup: asyncio.Future[list[Any]]) -> None:
     """Retrieve the error of a lookup whose requests have all timed out."""
-    if not looked.cancelled():
-        looked.exception()
+    if not lookup.cancelled():
+        lookup.exception()
 
 
 _NAT64 = ipaddress.ip_network("64:ff9b::/96")  # IPv4 addresses in a network that has IPv6 only

@@ -1,1 +1,1 @@
-"""Pure encoders and decoders: what browsers and what nodes say to each other."""
+"""Pure encoders and decoders for the client protocol and the mesh protocol."""

@@ -20,7 +20,7 @@ from zmqchat.protocol.names import check_name, is_blank
 
 PROTOCOL_V1 = "zmqchat.v1"  # the WebSocket subprotocol for all events that the original lacks
 PROOF_PREFIX = "c."  # of the subprotocol that proves that a login continues
-MAX_MESSAGE_BYTES = 64 * 1024  # UTF-8 bytes of a message's text, unless a node takes less
+MAX_MESSAGE_BYTES = 64 * 1024  # UTF-8 bytes of a message's text, unless configured lower
 MAX_RATING_BYTES = 1000  # of the text of a rating
 MAX_NUMBER = 2**63 - 1  # of a seq or a time, as the database stores them
 
@@ -200,30 +200,30 @@ def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> C
         if event.key is msgspec.UNSET:
             return checked_send(_bare_send(event), message_bytes)
         if event.key == Key.MESSAGE:
-            return checked_send(_decode_send(_data_of(event)), message_bytes)
+            return checked_send(_decode_send(_require_data(event)), message_bytes)
         if event.key == Key.READ:
-            read = _decode_read(_data_of(event))
+            read = _decode_read(_require_data(event))
             check_name(read.conversation, "conversation")
             return read
         if event.key == Key.TYPING:
-            typing = _decode_typing(_data_of(event))
+            typing = _decode_typing(_require_data(event))
             if typing.conversation is not None:
                 check_name(typing.conversation, "conversation")
             return typing
         if event.key == Key.RESUME:
-            return _checked_resume(_decode_resume(_data_of(event)))
+            return _checked_resume(_decode_resume(_require_data(event)))
         if event.key == Key.RATE:
-            return _checked_rate(_decode_rate(_data_of(event)))
+            return _checked_rate(_decode_rate(_require_data(event)))
         if event.key == Key.PING:
             return Ping()
     except msgspec.ValidationError as error:
-        raise Refused(ErrorCode.BAD_EVENT, _in_words(error), client_id_of(text)) from None
+        raise Refused(ErrorCode.BAD_EVENT, _error_text(error), client_id_of(text)) from None
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise Refused(ErrorCode.BAD_JSON, str(error)) from None
     except RecursionError:
         raise Refused(ErrorCode.BAD_JSON, "nested too deeply") from None
-    some = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING)
-    accepted = f"{', '.join(f'{key:d}' for key in some)} or {Key.RATE:d}"
+    keys = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING)
+    accepted = f"{', '.join(f'{key:d}' for key in keys)} or {Key.RATE:d}"
     raise Refused(
         ErrorCode.UNKNOWN_KEY,
         f"{event.key}; expected {accepted}, or none for a message",
@@ -243,7 +243,7 @@ def _bare_send(event: _Incoming) -> Send:
     return Send(event.msg, event.sender, event.receiver, event.client_id)
 
 
-def _data_of(event: _Incoming) -> msgspec.Raw:
+def _require_data(event: _Incoming) -> msgspec.Raw:
     if not event.data:
         raise msgspec.ValidationError("Object missing required field `data`")
     return event.data
@@ -298,7 +298,7 @@ def _checked_resume(resume: _ResumeFields) -> Resume | ResumeHeads:
     return Resume(check_name(conversation, "conversation"), after)
 
 
-def _in_words(error: msgspec.ValidationError) -> str:
+def _error_text(error: msgspec.ValidationError) -> str:
     return str(error).replace("`$.", "`").replace("$.", "")
 
 

@@ -19,22 +19,22 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import name_problem
 
 MAX_FIELDS = 20
-FIELD_NAME_CHARS = 40
-FIELD_CHARS = 200
-EMAIL_CHARS = 254
+MAX_FIELD_NAME_CHARS = 40
+MAX_FIELD_CHARS = 200
+MAX_EMAIL_CHARS = 254
 
-_EXPECTED_EMAIL = f"an e-mail address of at most {EMAIL_CHARS} characters"
+_EXPECTED_EMAIL = f"an e-mail address of at most {MAX_EMAIL_CHARS} characters"
 _LOCAL = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]{1,64}", re.ASCII)
 _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
 _DOMAIN = re.compile(rf"(?:{_LABEL}\.)+(?!\d+$){_LABEL}", re.IGNORECASE | re.ASCII)
-_DOMAIN_CHARS = 253
-# Characters without a width, which copied text often contains.
+_MAX_DOMAIN_CHARS = 253
+# Zero-width characters, which copied text often contains.
 _INVISIBLE = dict.fromkeys(
     (0xAD, 0x200B, 0x200E, 0x200F, *range(0x202A, 0x202F), 0x2060, *range(0x2066, 0x206A), 0xFEFF)
 )
 _PAGE = re.compile(r"https?://[^\s/?#@]+(/[^\s?#]*)?")
 
-Short = Annotated[str, Meta(max_length=64)]
+ShortText = Annotated[str, Meta(max_length=64)]
 
 
 class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
@@ -42,11 +42,11 @@ class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
 
     title: Annotated[str, Meta(max_length=200)] = ""  # of the page
     address: Annotated[str, Meta(max_length=1000)] = ""  # of the page, without its query
-    site: Short = ""
-    language: Short = ""  # as de-CH
-    browser: Short = ""
-    system: Short = ""
-    time_zone: Short = ""  # as Europe/Zurich
+    site: ShortText = ""
+    language: ShortText = ""  # such as de-CH
+    browser: ShortText = ""
+    system: ShortText = ""
+    time_zone: ShortText = ""  # such as Europe/Zurich
 
 
 class ToldFacts(msgspec.Struct, frozen=True):
@@ -82,7 +82,7 @@ def check_email(text: str) -> str:
     try:
         return clean_email(text) if text.strip() else ""
     except ValueError as error:
-        raise _bad("email", str(error), text) from None
+        raise _bad_argument("email", str(error), text) from None
 
 
 def is_email(text: str) -> bool:
@@ -112,60 +112,62 @@ def clean_email(text: str) -> str:
 
 
 def smtp_address(email: str) -> str:
-    """Return a clean address as SMTP and mail headers have it; raise `ValueError`.
+    """Return a clean address in the form for SMTP and mail headers; raise `ValueError`.
 
-    Some Japanese providers gave out names with dots side by side, which have to be quoted.
+    Some Japanese providers issued addresses with consecutive dots, which must be quoted.
 
     >>> smtp_address("info@straße.de"), smtp_address("a..b@example.com")
     ('info@xn--strae-oqa.de', '"a..b"@example.com')
     """
     local, _, domain = email.rpartition("@")
-    if len(email) > EMAIL_CHARS or not _LOCAL.fullmatch(local):
+    if len(email) > MAX_EMAIL_CHARS or not _LOCAL.fullmatch(local):
         raise ValueError(_EXPECTED_EMAIL)
-    written = local if all(local.split(".")) else f'"{local}"'
-    return f"{written}@{ascii_domain(domain)}"
+    quoted = local if all(local.split(".")) else f'"{local}"'
+    return f"{quoted}@{ascii_domain(domain)}"
 
 
 def ascii_domain(domain: str) -> str:
-    """Return a domain as DNS has it, by IDNA 2008; raise `ValueError` for another text.
+    """Encode a domain with IDNA 2008; raise `ValueError` if it is invalid.
 
-    By the older rules, those of Python's own codec, straße.de is strasse.de.
+    Python's own codec uses IDNA 2003, which turns straße.de into strasse.de.
     """
     try:
         encoded = domain if domain.isascii() else idna.encode(domain, uts46=True).decode()
     except idna.IDNAError:
         encoded = ""
-    if len(encoded) > _DOMAIN_CHARS or not _DOMAIN.fullmatch(encoded):
+    if len(encoded) > _MAX_DOMAIN_CHARS or not _DOMAIN.fullmatch(encoded):
         raise ValueError(_EXPECTED_EMAIL)
     return encoded
 
 
 def check_visit(visit: Visit) -> Visit:
     if visit.address and not _PAGE.fullmatch(visit.address):
-        raise _bad("address", "the address of a page, without its query", visit.address)
+        raise _bad_argument("address", "the address of a page, without its query", visit.address)
     return visit
 
 
-def check_facts(told: ToldFacts) -> tuple[Facts, list[str]]:
+def check_facts(raw: ToldFacts) -> tuple[Facts, list[str]]:
     """Return the valid facts, with all values as text, and why each other one is left out.
 
     Null means that there is no value, and so does the empty list that PHP writes for no fields.
     """
-    email, given = "", told.fields or {}
+    email, given = "", raw.fields or {}
     fields: dict[str, Any] = {}
     problems: list[str] = []
     try:
-        email = check_email(_text_of("email", told.email or ""))
+        email = check_email(_to_text("email", raw.email or ""))
     except Refused as refused:
         problems.append(refused.detail)
     if not isinstance(given, dict):
-        problems.append(_bad("fields", "an object", type(given).__name__).detail)
+        problems.append(_bad_argument("fields", "an object", type(given).__name__).detail)
         given = {}
     for name, value in given.items():
         if value is None:
             continue
         if len(fields) == MAX_FIELDS:
-            problems.append(_bad("fields", f"at most {MAX_FIELDS}", str(len(given))).detail)
+            problems.append(
+                _bad_argument("fields", f"at most {MAX_FIELDS}", str(len(given))).detail
+            )
             break
         try:
             fields |= _checked_field(name, value)
@@ -175,23 +177,25 @@ def check_facts(told: ToldFacts) -> tuple[Facts, list[str]]:
 
 
 def _checked_field(name: str, value: object) -> dict[str, Any]:
-    shown = unicodedata.normalize("NFC", name).strip()
-    if len(shown) > FIELD_NAME_CHARS or name_problem(shown):
-        raise _bad("fields", f"names of 1 to {FIELD_NAME_CHARS} characters", name)
-    text = _text_of(f"fields: {shown}", value)
-    if len(text) > FIELD_CHARS:
-        raise _bad(f"fields: {shown}", f"at most {FIELD_CHARS} characters", f"{len(text)}")
-    return {shown: text}
+    label = unicodedata.normalize("NFC", name).strip()
+    if len(label) > MAX_FIELD_NAME_CHARS or name_problem(label):
+        raise _bad_argument("fields", f"names of 1 to {MAX_FIELD_NAME_CHARS} characters", name)
+    text = _to_text(f"fields: {label}", value)
+    if len(text) > MAX_FIELD_CHARS:
+        raise _bad_argument(
+            f"fields: {label}", f"at most {MAX_FIELD_CHARS} characters", f"{len(text)}"
+        )
+    return {label: text}
 
 
-def _text_of(what: str, value: object) -> str:
+def _to_text(what: str, value: object) -> str:
     if isinstance(value, bool):
         return str(value).lower()
     if not isinstance(value, str | int | float):
-        raise _bad(what, "text, a number or a boolean", type(value).__name__)
+        raise _bad_argument(what, "text, a number or a boolean", type(value).__name__)
     # A surrogate, left where JavaScript has cut an emoji in half, cannot be stored.
     return str(value).encode(errors="replace").decode().strip()
 
 
-def _bad(what: str, expected: str, got: str) -> Refused:
+def _bad_argument(what: str, expected: str, got: str) -> Refused:
     return Refused(ErrorCode.BAD_ARGUMENT, f"{what}: expected {expected}, got {got[:80]!r}")

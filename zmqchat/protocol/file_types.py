@@ -16,10 +16,10 @@ from zmqchat.errors import ErrorCode, Refused
 
 HEAD_BYTES = 512  # enough to distinguish a text from a program
 MAX_FILE_NAME_CHARS = 120
-UNTOLD = ("", "application/octet-stream")  # sent by browsers for unknown types
+UNSPECIFIED_TYPES = ("", "application/octet-stream")  # sent by browsers for unknown types
 
 _OFFICE = "application/vnd.openxmlformats-officedocument"
-_OPEN = "application/vnd.oasis.opendocument"
+_OPEN_DOCUMENT = "application/vnd.oasis.opendocument"
 
 
 class FileFormat(enum.Enum):
@@ -68,15 +68,15 @@ FILE_TYPES: dict[str, FileType] = {
         FileType(f"{_OFFICE}.wordprocessingml.document", FileFormat.ZIP, (".docx",)),
         FileType(f"{_OFFICE}.spreadsheetml.sheet", FileFormat.ZIP, (".xlsx",)),
         FileType(f"{_OFFICE}.presentationml.presentation", FileFormat.ZIP, (".pptx",)),
-        FileType(f"{_OPEN}.text", FileFormat.ZIP, (".odt",)),
-        FileType(f"{_OPEN}.spreadsheet", FileFormat.ZIP, (".ods",)),
-        FileType(f"{_OPEN}.presentation", FileFormat.ZIP, (".odp",)),
+        FileType(f"{_OPEN_DOCUMENT}.text", FileFormat.ZIP, (".odt",)),
+        FileType(f"{_OPEN_DOCUMENT}.spreadsheet", FileFormat.ZIP, (".ods",)),
+        FileType(f"{_OPEN_DOCUMENT}.presentation", FileFormat.ZIP, (".odp",)),
         FileType("audio/ogg", FileFormat.OGG, (".ogg", ".opus", ".oga")),
         FileType("audio/mp4", FileFormat.MP4, (".m4a",)),
         FileType("audio/mpeg", FileFormat.MP3, (".mp3",)),
     )
 }
-_ALSO_CALLED = {
+_MIME_ALIASES = {
     "image/jpg": "image/jpeg",
     "image/pjpeg": "image/jpeg",
     "image/x-png": "image/png",
@@ -88,7 +88,7 @@ _ALSO_CALLED = {
     "audio/mp3": "audio/mpeg",
 }
 _AMBIGUOUS = frozenset({FileFormat.ZIP, FileFormat.TEXT})  # also match unlisted types
-_BEGINNINGS = (
+_SIGNATURES = (
     (b"\x89PNG\r\n\x1a\n", FileFormat.PNG),
     (b"\xff\xd8\xff", FileFormat.JPEG),
     (b"GIF87a", FileFormat.GIF),
@@ -102,9 +102,9 @@ _BEGINNINGS = (
 )
 _HEIC_BRANDS = frozenset({b"heic", b"heix", b"heim", b"heis", b"mif1"})
 # How browsers distinguish text from binary files: https://mimesniff.spec.whatwg.org, section 7.2.
-_UTF_16_MARKS = (b"\xff\xfe", b"\xfe\xff")
-_IN_NO_TEXT = bytes({*range(0x20)} - {*b"\t\n\f\r\x1b"})
-_BEFORE_PDF = b"\xef\xbb\xbf \t\r\n"  # as some servers put before it
+_UTF_16_BOMS = (b"\xff\xfe", b"\xfe\xff")
+_BINARY_BYTES = bytes({*range(0x20)} - {*b"\t\n\f\r\x1b"})
+_PDF_PADDING = b"\xef\xbb\xbf \t\r\n"  # some servers put these before the signature
 
 
 def detect_format(head: bytes) -> FileFormat:
@@ -113,19 +113,19 @@ def detect_format(head: bytes) -> FileFormat:
     >>> detect_format(b"%PDF-1.7")
     <FileFormat.PDF: 'a PDF'>
     """
-    for beginning, file_format in _BEGINNINGS:
-        if head.startswith(beginning):
+    for signature, file_format in _SIGNATURES:
+        if head.startswith(signature):
             return file_format
     if head.startswith(b"RIFF") and head[8:12] == b"WEBP":
         return FileFormat.WEBP
     if head[4:8] == b"ftyp":
-        return _detect_boxes(head)
-    if head.lstrip(_BEFORE_PDF).startswith(b"%PDF-"):
+        return _detect_by_brand(head)
+    if head.lstrip(_PDF_PADDING).startswith(b"%PDF-"):
         return FileFormat.PDF
     return FileFormat.TEXT if _is_text(head) else FileFormat.OTHER
 
 
-def _detect_boxes(head: bytes) -> FileFormat:
+def _detect_by_brand(head: bytes) -> FileFormat:
     """Distinguish pictures from recordings by the brands in a file, four bytes each."""
     listed = head[8 : int.from_bytes(head[:4], "big")]
     brands = {listed[at : at + 4] for at in range(0, len(listed), 4)}
@@ -136,18 +136,18 @@ def _detect_boxes(head: bytes) -> FileFormat:
 
 def _is_text(head: bytes) -> bool:
     """Whether a file is a text, in any encoding."""
-    return head.startswith(_UTF_16_MARKS) or (head != b"" and not set(_IN_NO_TEXT) & set(head))
+    return head.startswith(_UTF_16_BOMS) or (head != b"" and not set(_BINARY_BYTES) & set(head))
 
 
-def check_file_type(told: str, name: str, head: bytes, allowed: Collection[str]) -> FileType:
-    """Return the type of a file sent with the MIME type ``told``; raise `Refused`."""
-    mime = told.partition(";")[0].strip().lower()
-    mime = _ALSO_CALLED.get(mime, mime)
+def check_file_type(declared: str, name: str, head: bytes, allowed: Collection[str]) -> FileType:
+    """Return the type of a file sent with the MIME type ``declared``; raise `Refused`."""
+    mime = declared.partition(";")[0].strip().lower()
+    mime = _MIME_ALIASES.get(mime, mime)
     file_format = detect_format(head)
     known = _find_type(mime, name, file_format, allowed)
     if known is None:
         problem = f"it looks like {file_format.value}"
-        if mime not in UNTOLD:
+        if mime not in UNSPECIFIED_TYPES:
             problem = f"it is sent as {mime[:80]}, but looks like {file_format.value}"
         raise Refused(ErrorCode.FILE_TYPE, problem)
     if known.mime not in allowed:
@@ -159,22 +159,24 @@ def _find_type(
     mime: str, name: str, file_format: FileFormat, allowed: Collection[str]
 ) -> FileType | None:
     """Find the type by the MIME type, or else by the name, among those that match the format."""
-    fitting = [one for one in FILE_TYPES.values() if one.file_format is file_format]
-    if not fitting:
+    candidates = [one for one in FILE_TYPES.values() if one.file_format is file_format]
+    if not candidates:
         return None
-    general = fitting[0]
-    told = next((one for one in fitting if one.mime == mime), None)
-    if told is not None and told is not general:
-        return told
-    endings = ((one, one.endings) for one in fitting if one.mime in allowed)
-    named = next((one for one, known in endings if name.lower().endswith(known)), None)
-    if named is not None or told is not None:
-        return named or told
-    is_clear = file_format not in _AMBIGUOUS or mime in UNTOLD
-    return general if is_clear and file_format is not FileFormat.MP4 else None  # usually a video
+    general = candidates[0]
+    declared = next((one for one in candidates if one.mime == mime), None)
+    if declared is not None and declared is not general:
+        return declared
+    endings = ((one, one.endings) for one in candidates if one.mime in allowed)
+    by_name = next((one for one, known in endings if name.lower().endswith(known)), None)
+    if by_name is not None or declared is not None:
+        return by_name or declared
+    is_unambiguous = file_format not in _AMBIGUOUS or mime in UNSPECIFIED_TYPES
+    return (
+        general if is_unambiguous and file_format is not FileFormat.MP4 else None
+    )  # usually a video
 
 
-def safe_file_name(told: str, file_type: FileType) -> str:
+def safe_file_name(declared: str, file_type: FileType) -> str:
     r"""Return a safe file name with an extension of the type.
 
     >>> safe_file_name("C:\\a\\evil.html", FILE_TYPES["text/plain"])
@@ -182,24 +184,24 @@ def safe_file_name(told: str, file_type: FileType) -> str:
     >>> safe_file_name("IMG-0001.jpg", FILE_TYPES["image/webp"])
     'IMG-0001.webp'
     """
-    base = unicodedata.normalize("NFC", told).replace("\\", "/").rpartition("/")[2]
+    base = unicodedata.normalize("NFC", declared).replace("\\", "/").rpartition("/")[2]
     # Remove control characters, and those that change the text direction.
-    kept = "".join(char for char in base if unicodedata.category(char)[0] != "C")
-    kept = " ".join(kept.split()).strip(". ") or "file"
+    clean = "".join(char for char in base if unicodedata.category(char)[0] != "C")
+    clean = " ".join(clean.split()).strip(". ") or "file"
     if file_type.is_picture:
-        kept = _without_ending_of_picture(kept, file_type)
-    ending = next((one for one in file_type.endings if kept.lower().endswith(one)), None)
-    if ending is None or len(kept) == len(ending):
-        ending = file_type.endings[0]
-        stem = kept
+        clean = _strip_image_extension(clean, file_type)
+    extension = next((one for one in file_type.endings if clean.lower().endswith(one)), None)
+    if extension is None or len(clean) == len(extension):
+        extension = file_type.endings[0]
+        stem = clean
     else:
-        stem, ending = kept[: -len(ending)], kept[-len(ending) :]
-    return stem[: MAX_FILE_NAME_CHARS - len(ending)] + ending
+        stem, extension = clean[: -len(extension)], clean[-len(extension) :]
+    return stem[: MAX_FILE_NAME_CHARS - len(extension)] + extension
 
 
-def _without_ending_of_picture(name: str, file_type: FileType) -> str:
+def _strip_image_extension(name: str, file_type: FileType) -> str:
     """Remove the extension of another picture format: many programs save all pictures as .jpg."""
     others = (one for one in FILE_TYPES.values() if one.is_picture and one is not file_type)
-    endings = (ending for other in others for ending in other.endings)
-    wrong = next((ending for ending in endings if name.lower().endswith(ending)), "")
+    endings = (extension for other in others for extension in other.endings)
+    wrong = next((extension for extension in endings if name.lower().endswith(extension)), "")
     return name[: len(name) - len(wrong)] or name

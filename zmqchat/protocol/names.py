@@ -15,7 +15,7 @@ from zmqchat.errors import ErrorCode, Refused
 MAX_NAME_CHARS = 64
 DESK = "super_admin"  # the account that customers write to, by default
 VISITOR_PREFIX = "v-"  # of visitors without an account
-_TURNS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
+_BIDI_CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
 
 _INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Zs", "Zl", "Zp", "Mn", "Mc", "Me"})
 _BLANKS = frozenset("\u115f\u1160\u2800\u3164\uffa0")  # letters and a symbol that look like spaces
@@ -32,7 +32,7 @@ def name_problem(text: str, what: str = "name") -> str | None:
     # Cc: control, Cs: surrogate, Zl and Zp: line and paragraph separators.
     if any(unicodedata.category(character) in {"Cc", "Cs", "Zl", "Zp"} for character in text):
         return f"{what} {text!r} contains a control character"
-    if any(unicodedata.bidirectional(character) in _TURNS for character in text):
+    if any(unicodedata.bidirectional(character) in _BIDI_CONTROLS for character in text):
         return f"{what} {text!r} contains a character that changes the text direction"
     if not unicodedata.is_normalized("NFC", text):
         return f"{what} {text!r} is not in Unicode normal form C"
@@ -76,10 +76,10 @@ def clean_name(text: str) -> str:
         character
         for character in " ".join(text.split())
         if unicodedata.category(character) not in {"Cc", "Cs"}
-        and unicodedata.bidirectional(character) not in _TURNS
+        and unicodedata.bidirectional(character) not in _BIDI_CONTROLS
     )
-    cut = unicodedata.normalize("NFC", kept).strip()[:MAX_NAME_CHARS].rstrip()
-    return cut if name_problem(cut) is None else ""
+    truncated = unicodedata.normalize("NFC", kept).strip()[:MAX_NAME_CHARS].rstrip()
+    return truncated if name_problem(truncated) is None else ""
 
 
 def normalize_name(text: str) -> str:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 import unicodedata
 
-# Marks that users omit when searching, and characters without a width. The marks of other scripts,
+# Marks that users omit when searching, and zero-width characters. The marks of other scripts,
 # such as Hindi vowels and Japanese voicing marks, change the word.
 _IGNORED = re.compile(
     "["
@@ -17,7 +17,7 @@ _IGNORED = re.compile(
     "\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe20-\ufe2f"  # Latin, Greek, Cyrillic
     "\u0591-\u05bd\u05bf\u05c1\u05c2\u05c4\u05c5\u05c7"  # Hebrew
     "\u0610-\u061a\u0640\u064b-\u065f\u0670\u06d6-\u06dc\u06df-\u06e4\u06e7\u06e8\u06ea-\u06ed"
-    "\ufe00-\ufe0f\U000e0100-\U000e01ef"  # choose how a symbol looks
+    "\ufe00-\ufe0f\U000e0100-\U000e01ef"  # variation selectors
     "]+"
 )
 _ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"  # each begins the ten digits of a script
@@ -28,7 +28,7 @@ _LETTERS = str.maketrans(
 )
 _NUMBER = re.compile("[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]")
 _SEPARATOR = re.compile("[^0-9]+")
-PHONE_DIGITS = 7  # shorter numbers that stand side by side are not joined
+PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not joined
 
 # Unicode normalization takes quadratic time in the number of unordered marks, and blocks all other
 # threads. So texts are folded in pieces, which end before a character that does not combine, if
@@ -42,21 +42,21 @@ def fold(text: str) -> str:
     >>> fold("ＡＢＣ Straße, İstanbul: +41 44 123-45-67")
     'abc strasse, istanbul: +41441234567'
     """
-    return _NUMBER.sub(_joined, fold_letters(text))
+    return _NUMBER.sub(_join_phone_digits, fold_letters(text))
 
 
 def fold_letters(text: str) -> str:
     """Fold each character; used for the words of a query."""
     if text.isascii():
         return text.lower()
-    return "".join(map(_folded, PIECE.findall(text)))
+    return "".join(map(_fold_piece, PIECE.findall(text)))
 
 
-def _folded(piece: str) -> str:
+def _fold_piece(piece: str) -> str:
     plain = _IGNORED.sub("", unicodedata.normalize("NFKD", piece)).lower()
     return unicodedata.normalize("NFC", plain.translate(_LETTERS))
 
 
-def _joined(number: re.Match[str]) -> str:
+def _join_phone_digits(number: re.Match[str]) -> str:
     digits = _SEPARATOR.sub("", number[0])
     return digits if len(digits) >= PHONE_DIGITS else number[0]

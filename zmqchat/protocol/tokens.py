@@ -48,8 +48,8 @@ class Proofs:
             session = proof[_DIGEST_BYTES:].decode()
         except (binascii.Error, ValueError):  # ValueError: not ASCII, or a name that is not UTF-8
             return None
-        good = hmac.compare_digest(proof[:_DIGEST_BYTES], self._sign(user, session))
-        return session if good else None
+        is_valid = hmac.compare_digest(proof[:_DIGEST_BYTES], self._sign(user, session))
+        return session if is_valid else None
 
     def _sign(self, user: str, session: str) -> bytes:
         # Names have no control characters, so the two parts are unambiguous.
@@ -117,8 +117,8 @@ class Ticket(msgspec.Struct, frozen=True):
     sign_in: str = ""
 
 
-class Vouched(ToldFacts, frozen=True, kw_only=True):
-    """The claims of a site's token, with what libraries write for numbers and empty values."""
+class SiteClaims(ToldFacts, frozen=True, kw_only=True):
+    """The claims of a site's token; accepts the numbers and nulls that JWT libraries write."""
 
     iss: str  # the site
     sub: Annotated[str, msgspec.Meta(min_length=1)] | int
@@ -153,7 +153,7 @@ class Tokens:
         return (signed + b"." + _signature(signed, self._keys[purpose])).decode()
 
     def read(self, purpose: Purpose, kind: type[Token], text: str, now_ms: int) -> Token:
-        token = _read_own(text, self._keys[purpose], kind)
+        token = _read_cluster_token(text, self._keys[purpose], kind)
         if token.exp * 1000 <= now_ms:
             raise BadToken(f"expired {purpose} token")
         if name_problem(token.sub) is not None:
@@ -185,7 +185,7 @@ class SiteTokens:
     def __init__(self, secrets: Mapping[str, bytes]) -> None:
         self._secrets = secrets
 
-    def read(self, text: str, now_ms: int) -> Vouched:
+    def read(self, text: str, now_ms: int) -> SiteClaims:
         text = text.strip()  # templates add line ends
         site = _unverified_issuer(text)
         secret = self._secrets.get(site)
@@ -194,26 +194,26 @@ class SiteTokens:
                 f"`iss`: no site {site[:MAX_NAME_CHARS]!r} with a secret_file in nodes.yaml"
             )
         try:
-            vouched = _read_vouched(text, secret)
-            _check_times(vouched, now_ms)
+            claims = _read_site_token(text, secret)
+            _check_times(claims, now_ms)
         except msgspec.ValidationError as error:
             raise BadToken(f"invalid token of the site {site!r}: {error}") from None
-        return vouched
+        return claims
 
 
-def _check_times(vouched: Vouched, now_ms: int) -> None:
+def _check_times(claims: SiteClaims, now_ms: int) -> None:
     """Raise `ValidationError` unless a token is valid now, and not for long."""
-    if not vouched.exp * 1000 > now_ms - LEEWAY_MS:  # nor is NaN
+    if not claims.exp * 1000 > now_ms - LEEWAY_MS:  # also rejects NaN
         raise msgspec.ValidationError("`exp` has passed")
-    if (vouched.nbf or 0) * 1000 > now_ms + LEEWAY_MS:
+    if (claims.nbf or 0) * 1000 > now_ms + LEEWAY_MS:
         raise msgspec.ValidationError("`nbf` is in the future")
-    if vouched.exp * 1000 > now_ms + MAX_AHEAD_MS + LEEWAY_MS:
+    if claims.exp * 1000 > now_ms + MAX_AHEAD_MS + LEEWAY_MS:
         raise msgspec.ValidationError("`exp` is more than 5 minutes ahead; expected seconds")
 
 
-def _read_own(text: str, key: bytes, kind: type[Token]) -> Token:
+def _read_cluster_token(text: str, key: bytes, kind: type[Token]) -> Token:
     try:
-        signed, _, signature = _checked(text, MAX_TOKEN_CHARS).encode("ascii").rpartition(b".")
+        signed, _, signature = _check_length(text, MAX_TOKEN_CHARS).encode("ascii").rpartition(b".")
         if not hmac.compare_digest(signature, _signature(signed, key)):
             raise jwt.InvalidSignatureError
         if not signed.startswith(_HEADER):
@@ -221,7 +221,7 @@ def _read_own(text: str, key: bytes, kind: type[Token]) -> Token:
         claims = base64.urlsafe_b64decode(signed[len(_HEADER) :] + b"==")
         return msgspec.json.decode(claims, type=kind)
     except (jwt.InvalidTokenError, msgspec.DecodeError, ValueError) as error:
-        raise _no_token(error) from None
+        raise _invalid_token(error) from None
 
 
 def _signature(signed: bytes, key: bytes) -> bytes:
@@ -232,10 +232,10 @@ def _base64(data: bytes) -> bytes:
     return base64.urlsafe_b64encode(data).rstrip(b"=")
 
 
-def _read_vouched(text: str, key: bytes) -> Vouched:
+def _read_site_token(text: str, key: bytes) -> SiteClaims:
     try:
         claims = jwt.decode(
-            _checked(text, MAX_SITE_TOKEN_CHARS),
+            _check_length(text, MAX_SITE_TOKEN_CHARS),
             key,
             algorithms=[ALGORITHM],
             # The signature is checked. Times are compared with the database's clock.
@@ -248,31 +248,31 @@ def _read_vouched(text: str, key: bytes) -> Vouched:
                 "verify_jti": False,
             },
         )
-        return msgspec.convert(claims, Vouched, strict=False)  # accepts numbers as text
+        return msgspec.convert(claims, SiteClaims, strict=False)  # accepts numbers as text
     except msgspec.ValidationError as error:  # names the claim, and quotes no value
         raise msgspec.ValidationError(str(error).replace("`$.", "`")) from None
     except (jwt.InvalidTokenError, ValueError, RecursionError) as error:
-        raise _no_token(error) from None
+        raise _invalid_token(error) from None
 
 
 def _unverified_issuer(text: str) -> str:
     """Read the issuer of a token before its signature is checked, to find the secret for that."""
     try:
         claims = jwt.decode(
-            _checked(text, MAX_SITE_TOKEN_CHARS), options={"verify_signature": False}
+            _check_length(text, MAX_SITE_TOKEN_CHARS), options={"verify_signature": False}
         )
     except (jwt.InvalidTokenError, ValueError, RecursionError) as error:
-        raise _no_token(error) from None
+        raise _invalid_token(error) from None
     issuer = claims.get("iss")
     return issuer if isinstance(issuer, str) else ""
 
 
-def _no_token(error: Exception) -> BadToken:
+def _invalid_token(error: Exception) -> BadToken:
     # Only the kind of error: the text could quote the token, which anybody can write.
     return BadToken(f"invalid token: {type(error).__name__}")
 
 
-def _checked(text: str, most: int) -> str:
-    if len(text) > most:
-        raise BadToken(f"token has {len(text)} characters; expected at most {most}")
+def _check_length(text: str, max_chars: int) -> str:
+    if len(text) > max_chars:
+        raise BadToken(f"token has {len(text)} characters; expected at most {max_chars}")
     return text
