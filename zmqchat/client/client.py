@@ -23,16 +23,16 @@ from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
 from zmqchat.client.scheduling import Due, When, due_fields, to_ms
+from zmqchat.client.transmitter import RECEIPT, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
-from zmqchat.protocol.client_frames import Ack, Receipt, ToCome, Welcome
+from zmqchat.protocol.client_frames import Receipt, ToCome, Welcome
 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_UNREAD = 1000  # events that are queued while the program reads none
 SCHEDULED_PATH = "/api/messages/scheduled"
 
-_RECEIPT = Decoder(RestResponse[Receipt])
 _SCHEDULED_LIST = Decoder(RestResponse[list[ToCome]])
 
 
@@ -77,10 +77,10 @@ class Client:
         self._arrived = asyncio.Event()
         self._readers = 0
         self._retries = retries
-        self._timeout_s = timeout_s
-        self._outbox = SendQueue(self._attempt, retries, timeout_s)
         self._reconnector = Reconnector(nodes, login, since_ms, tls, self._on_event)
         self._reconnector.running.add_done_callback(lambda _: self._arrived.set())
+        transmitter = Transmitter(self._reconnector, timeout_s)
+        self._outbox = SendQueue(transmitter.attempt, retries, timeout_s)
 
     @classmethod
     @contextlib.asynccontextmanager
@@ -301,9 +301,9 @@ class Client:
         body = {"act": act, "sender": self._sender}
         for failures in range(self._retries):
             with contextlib.suppress(Unreachable):
-                return (await self._reconnector.rest.request(path, _RECEIPT, body)).data
+                return (await self._reconnector.rest.request(path, RECEIPT, body)).data
             await asyncio.sleep(retry_delay_s(failures))
-        return (await self._reconnector.rest.request(path, _RECEIPT, body)).data
+        return (await self._reconnector.rest.request(path, RECEIPT, body)).data
 
     # Sending.
 
@@ -318,50 +318,6 @@ class Client:
         if to is None:
             raise ValueError("to: expected the name of a customer")
         return self._outbox.put(to, Send(text, sender, to, client_id), due)
-
-    async def _attempt(self, send: Send, due: Due | None) -> Message | Receipt | None:
-        """Send a message once; without a connection, or if it is lost, wait for the next one."""
-        if due is not None:
-            await self._reconnector.session()  # raises if the client is closed
-            body = msgspec.to_builtins(send) | due
-            return (await self._reconnector.rest.request("/api/messages", _RECEIPT, body)).data
-        connection_lost = False
-        while True:
-            session = await self._reconnector.session()
-            if send.client_id is None:
-                await session.post(send)
-                return None
-            ping_timer = asyncio.get_running_loop().call_later(
-                self._timeout_s / 2, session.ping_now
-            )
-            try:
-                return self._stored(send, await session.send(send, send.client_id))
-            except Unreachable:
-                connection_lost = True
-            except Refused as refused:
-                if (
-                    connection_lost and refused.code.retryable
-                ):  # the previous node may have stored it
-                    raise Unreachable(refused.text) from None
-                raise
-            finally:
-                ping_timer.cancel()
-
-    def _stored(self, send: Send, ack: Ack) -> Message:
-        """Return the stored message."""
-        is_agent = send.sender == self.welcome.desk
-        return Message(
-            id=ack.id,
-            seq=ack.seq,
-            conversation=send.receiver if is_agent else send.sender,
-            sender=send.sender,
-            receiver=send.receiver,
-            agent=self.welcome.display_name if is_agent else None,
-            msg=send.msg,
-            create_time=ack.create_time,
-            client_id=ack.client_id,
-            kind="text",
-        )
 
 
 def _conversation_path(conversation: str) -> str:

@@ -1,0 +1,70 @@
+"""A single attempt to send a message; `outbox` queues messages and retries them."""
+
+from __future__ import annotations
+
+import asyncio
+
+import msgspec
+from msgspec.json import Decoder
+
+from zmqchat.client.reconnecting import Reconnector
+from zmqchat.client.rest import RestResponse
+from zmqchat.client.scheduling import Due
+from zmqchat.errors import Refused, Unreachable
+from zmqchat.protocol.client_events import Message, Send
+from zmqchat.protocol.client_frames import Ack, Receipt
+
+RECEIPT = Decoder(RestResponse[Receipt])
+
+
+class Transmitter:
+    """Sends scheduled messages over REST, and all others over the current WebSocket."""
+
+    def __init__(self, reconnector: Reconnector, timeout_s: float) -> None:
+        self._reconnector = reconnector
+        self._timeout_s = timeout_s
+
+    async def attempt(self, send: Send, due: Due | None) -> Message | Receipt | None:
+        """Send a message once; without a connection, or if it is lost, wait for the next one."""
+        if due is not None:
+            await self._reconnector.session()  # raises if the client is closed
+            body = msgspec.to_builtins(send) | due
+            return (await self._reconnector.rest.request("/api/messages", RECEIPT, body)).data
+        connection_lost = False
+        while True:
+            session = await self._reconnector.session()
+            if send.client_id is None:
+                await session.post(send)
+                return None
+            ping_timer = asyncio.get_running_loop().call_later(
+                self._timeout_s / 2, session.ping_now
+            )
+            try:
+                return self._stored(send, await session.send(send, send.client_id))
+            except Unreachable:
+                connection_lost = True
+            except Refused as refused:
+                if (
+                    connection_lost and refused.code.retryable
+                ):  # the previous node may have stored it
+                    raise Unreachable(refused.text) from None
+                raise
+            finally:
+                ping_timer.cancel()
+
+    def _stored(self, send: Send, ack: Ack) -> Message:
+        """Return the stored message."""
+        welcome = self._reconnector.welcome
+        is_agent = send.sender == welcome.desk
+        return Message(
+            id=ack.id,
+            seq=ack.seq,
+            conversation=send.receiver if is_agent else send.sender,
+            sender=send.sender,
+            receiver=send.receiver,
+            agent=welcome.display_name if is_agent else None,
+            msg=send.msg,
+            create_time=ack.create_time,
+            client_id=ack.client_id,
+            kind="text",
+        )
