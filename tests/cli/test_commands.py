@@ -1,4 +1,4 @@
-"""The command line: what it prints, its exit codes, and its processes as an operator runs them."""
+"""The command line: output, exit codes, and the processes that it starts."""
 
 from __future__ import annotations
 
@@ -33,15 +33,15 @@ TWO_NODES = f"{NODES}  - {{name: n2, http: '127.0.0.1:0'}}\n"
 EXPOSED = "auth: {mode: open}\nnodes:\n  - {name: n1, http: '0.0.0.0:0', url: 'http://chat.example.com'}\n"
 
 
-class Answer(NamedTuple):
-    """What a command line did."""
+class CommandResult(NamedTuple):
+    """The outcome of a command."""
 
     code: object
     out: str
     err: list[str]  # lines
 
 
-Run = Callable[..., Answer]
+Run = Callable[..., CommandResult]
 
 
 @pytest.fixture
@@ -53,16 +53,16 @@ def run(
     for variable in ("ZMQCHAT_NODE", "ZMQCHAT_DATABASE", "ZMQCHAT_DB_PASSWORD"):
         monkeypatch.delenv(variable, raising=False)
 
-    def command(*args: str) -> Answer:
+    def command(*args: str) -> CommandResult:
         with pytest.raises(SystemExit) as ended:
             main.main(args)
         out, err = capsys.readouterr()
-        return Answer(ended.value.code, out, err.splitlines())
+        return CommandResult(ended.value.code, out, err.splitlines())
 
     root = logging.getLogger()
     handlers, level = list(root.handlers), root.level
     yield command
-    root.handlers[:] = handlers  # one may write to a stderr that is this test's alone
+    root.handlers[:] = handlers  # a handler may hold this test's captured stderr
     root.setLevel(level)
 
 
@@ -70,26 +70,21 @@ def run(
 
 
 def test_version(run: Run) -> None:
-    """`--version` prints the program and its version."""
-    assert run("--version") == Answer(SUCCESS, f"zmqchat {__version__}\n", [])
+    assert run("--version") == CommandResult(SUCCESS, f"zmqchat {__version__}\n", [])
 
 
 @pytest.mark.parametrize(
     "command", [(), ("node",), ("forwarder",), ("up",), ("config",), ("config", "check"), ("db",)]
 )
 def test_help(run: Run, command: tuple[str, ...]) -> None:
-    """Every command explains itself, and every option has its words."""
     answer = run(*command, "--help")
     assert (answer.code, answer.err) == (SUCCESS, [])
     assert answer.out.startswith(f"Usage: {' '.join(('zmqchat', *command))} [OPTIONS]")
     assert "--parent" not in answer.out
 
 
-def test_every_option_and_command_has_words() -> None:
-    """An option or a command without a sentence of help is a mistake of ours.
-
-    What an argument is stands in the sentence of its command.
-    """
+def test_every_option_and_command_has_help() -> None:
+    """Arguments are described in the help of their command."""
     pending = [main.commands]
     while pending:
         command = pending.pop()
@@ -104,8 +99,7 @@ def test_every_option_and_command_has_words() -> None:
 
 
 @pytest.mark.parametrize("command", [(), ("config",)])
-def test_no_command_is_a_mistake_with_help(run: Run, command: tuple[str, ...]) -> None:
-    """Without a command the help is shown, as an error."""
+def test_no_command_prints_help_as_error(run: Run, command: tuple[str, ...]) -> None:
     answer = run(*command)
     assert answer.code == USAGE
     assert answer.err[0].startswith("Usage: zmqchat")
@@ -149,16 +143,14 @@ def test_no_command_is_a_mistake_with_help(run: Run, command: tuple[str, ...]) -
         ),
     ],
 )
-def test_wrong_usage_is_one_line(run: Run, args: list[str], line: str) -> None:
-    """A command line that cannot work is answered by one line and exit code 2."""
-    assert run(*args) == Answer(USAGE, "", [f"zmqchat: {line}"])
+def test_usage_error_is_one_line(run: Run, args: list[str], line: str) -> None:
+    assert run(*args) == CommandResult(USAGE, "", [f"zmqchat: {line}"])
 
 
-def test_each_mistake_of_the_file_is_a_line(run: Run) -> None:
-    """A wrong configuration is answered by its mistakes, one a line, and exit code 2."""
+def test_config_errors_are_printed_one_per_line(run: Run) -> None:
     Path("nodes.yaml").write_text("mesh: {topology: star}\nnodes: [{name: n1, http: 8001}]\n")
     for command in (["config", "check"], ["config", "show"], ["node"], ["forwarder"], ["up"]):
-        assert run(*command) == Answer(
+        assert run(*command) == CommandResult(
             USAGE,
             "",
             [
@@ -168,14 +160,13 @@ def test_each_mistake_of_the_file_is_a_line(run: Run) -> None:
         )
 
 
-def test_an_unknown_node(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A name that is not listed is answered with those that are, wherever it came from."""
+def test_unknown_node_error_lists_known_nodes(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("nodes.yaml").write_text(TWO_NODES)
     unknown = ["zmqchat: no node is called n7; expected one of n1, n2"]
-    assert run("node", "--name", "n7") == Answer(USAGE, "", unknown)
+    assert run("node", "--name", "n7") == CommandResult(USAGE, "", unknown)
     assert run("node").err == ["zmqchat: which node? give its --name; expected one of n1, n2"]
     monkeypatch.setenv("ZMQCHAT_NODE", "n7")
-    assert run("node") == Answer(USAGE, "", unknown)
+    assert run("node") == CommandResult(USAGE, "", unknown)
 
 
 @pytest.mark.parametrize(
@@ -202,16 +193,14 @@ def test_an_unknown_node(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
         ),
     ],
 )
-def test_a_node_that_cannot_join(run: Run, args: list[str], line: str) -> None:
-    """A node that is not listed is held to the rules of the file, by the names of the options."""
+def test_options_of_unlisted_node_are_validated(run: Run, args: list[str], line: str) -> None:
     Path("nodes.yaml").write_text(f"auth: {{mode: open}}\n{TWO_NODES}")
-    assert run("node", *args) == Answer(USAGE, "", [f"zmqchat: {line}"])
+    assert run("node", *args) == CommandResult(USAGE, "", [f"zmqchat: {line}"])
 
 
-def test_an_unknown_forwarder(run: Run) -> None:
-    """A cluster without forwarders has none to run."""
+def test_unknown_forwarder_is_rejected(run: Run) -> None:
     Path("nodes.yaml").write_text(NODES)
-    assert run("forwarder") == Answer(
+    assert run("forwarder") == CommandResult(
         USAGE,
         "",
         ["zmqchat: which forwarder? give its --name; expected one, and none is listed"],
@@ -219,8 +208,7 @@ def test_an_unknown_forwarder(run: Run) -> None:
 
 
 @pytest.mark.parametrize("command", ["node", "up"])
-def test_open_mode_stays_on_this_machine(tmp_path: Path, command: str) -> None:
-    """Where any name is trusted, nothing listens beyond loopback without being told to."""
+def test_open_mode_requires_loopback(tmp_path: Path, command: str) -> None:
     (tmp_path / "nodes.yaml").write_text(EXPOSED)
     with Process(tmp_path / "log", (*ZMQCHAT, command), cwd=tmp_path) as process:
         assert process.wait() == USAGE
@@ -233,16 +221,15 @@ def test_open_mode_stays_on_this_machine(tmp_path: Path, command: str) -> None:
 # -- config -------------------------------------------------------------------------------------
 
 
-def test_config_check(run: Run) -> None:
-    """A file that is right is answered by one line with its counts."""
+def test_config_check_prints_summary(run: Run) -> None:
     Path("nodes.yaml").write_text(TWO_NODES)
     ok = "OK: nodes.yaml: cluster zmqchat, 2 nodes, 0 forwarders, topology direct\n"
-    assert run("config", "check") == Answer(SUCCESS, ok, [])
-    assert run("config", "check", "--config", "nodes.yaml") == Answer(SUCCESS, ok, [])
+    assert run("config", "check") == CommandResult(SUCCESS, ok, [])
+    assert run("config", "check", "--config", "nodes.yaml") == CommandResult(SUCCESS, ok, [])
 
 
-def test_config_check_accepts_what_nodes_start_with(run: Run) -> None:
-    """Services may run it before each start, so a doubtful value is a warning only."""
+def test_config_check_only_warns_about_values_that_nodes_accept(run: Run) -> None:
+    """Services may run it before each start."""
     url = "https://chat.example.com"
     Path("nodes.yaml").write_text(
         f"nodes: [{{name: n1, http: '127.0.0.1:8001', url: '{url}'}},"
@@ -253,8 +240,7 @@ def test_config_check_accepts_what_nodes_start_with(run: Run) -> None:
     assert answer.err == [f"warning: nodes[1].url: {url} is nodes[0].url already"]
 
 
-def test_config_check_reads_the_files_that_nodes_need(run: Run, tmp_path: Path) -> None:
-    """A node would refuse to start; each file that is missing has its line."""
+def test_config_check_reports_each_missing_file(run: Run, tmp_path: Path) -> None:
     hook = "{url: 'https://a.example/', secret_file: hook.secret}"
     tls = "{cert: chat.pem, key: chat.key}"
     Path("nodes.yaml").write_text(f"{NODES}webhooks: [{hook}]\ntls: {tls}\n")
@@ -266,10 +252,9 @@ def test_config_check_reads_the_files_that_nodes_need(run: Run, tmp_path: Path) 
     ]
 
 
-def test_a_full_disk_is_one_line_and_leaves_no_part_of_a_file(
+def test_full_disk_is_reported_and_leaves_no_partial_file(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Where a command expects the error, and where it does not."""
     Path("nodes.yaml").write_text(NODES)
 
     def fail(*_: object, **__: object) -> None:
@@ -282,11 +267,12 @@ def test_a_full_disk_is_one_line_and_leaves_no_part_of_a_file(
     assert not (tmp_path / "all.tar.gz").exists()
     monkeypatch.setattr(config, "default_yaml", fail)
     unexpected = ["zmqchat: some.file: No space left on device"]
-    assert run("config", "default") == Answer(ERROR, "", unexpected)
+    assert run("config", "default") == CommandResult(ERROR, "", unexpected)
 
 
-def test_config_show(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What is in force is shown as YAML or JSON, the environment included."""
+def test_config_show_prints_effective_configuration(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     Path("nodes.yaml").write_text(NODES)
     monkeypatch.setenv("ZMQCHAT_DATABASE", "sqlite:///other.db")
     shown = yaml.safe_load(run("config", "show").out)
@@ -295,23 +281,23 @@ def test_config_show(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
     assert shown["support"]["account"] == "super_admin"
 
 
-def test_config_default(run: Run) -> None:
-    """The printed defaults are a file that passes the check."""
+def test_config_default_prints_valid_file(run: Run) -> None:
     Path("nodes.yaml").write_text(run("config", "default").out)
     assert run("config", "check").code == SUCCESS
 
 
-def test_a_file_to_begin_with(run: Run) -> None:
-    """It is right as it is, means what `up` does without one, and is never written over."""
-    assert run("init") == Answer(SUCCESS, "wrote nodes.yaml; start the chat with: zmqchat up\n", [])
+def test_init_writes_defaults_and_never_overwrites(run: Run) -> None:
+    assert run("init") == CommandResult(
+        SUCCESS, "wrote nodes.yaml; start the chat with: zmqchat up\n", []
+    )
     assert run("config", "check").code == SUCCESS
     assert config.load("nodes.yaml") == config.without_file("127.0.0.1:8001")
-    again = Answer(ERROR, "", ["zmqchat: nodes.yaml already exists, not changed"])
+    again = CommandResult(ERROR, "", ["zmqchat: nodes.yaml already exists, not changed"])
     assert run("init") == again
 
 
-def test_config_commands_load_no_network_library(tmp_path: Path) -> None:
-    """A check of the file starts fast: it imports neither Tornado nor ZeroMQ nor peewee."""
+def test_config_commands_import_no_network_library(tmp_path: Path) -> None:
+    """Tornado, ZeroMQ and peewee would slow down their start."""
     (tmp_path / "nodes.yaml").write_text(NODES)
     program = (
         "import sys; from zmqchat.cli.main import main\n"
@@ -325,8 +311,7 @@ def test_config_commands_load_no_network_library(tmp_path: Path) -> None:
         assert process.wait() == SUCCESS
 
 
-def test_commands_log_as_nodes_do(run: Run, capsys: pytest.CaptureFixture[str]) -> None:
-    """A warning while a command runs has the log's form, without control characters."""
+def test_commands_use_node_log_format(run: Run, capsys: pytest.CaptureFixture[str]) -> None:
     run("config", "default")
     logging.getLogger("zmqchat").warning("\x1b[2J")
     assert capsys.readouterr().err.endswith("Z WARNING zmqchat: \\x1b[2J\n")
@@ -347,16 +332,14 @@ def forwarder(tmp_path: Path) -> Iterator[Process]:
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_forwarder_stops_when_asked(forwarder: Process, number: signal.Signals) -> None:
-    """SIGTERM and Ctrl-C end a forwarder with exit code 0 and without a word."""
+def test_forwarder_exits_cleanly_on_signal(forwarder: Process, number: signal.Signals) -> None:
     forwarder.send(number)
     assert forwarder.wait() == SUCCESS
     assert len(forwarder.output.splitlines()) == 1
 
 
 @pytest.mark.parametrize("from_file", [False, True])
-def test_a_port_in_use_is_one_line(forwarder: Process, tmp_path: Path, from_file: bool) -> None:
-    """A second forwarder on the same ports, given or from a file, says so: exit code 1."""
+def test_forwarder_reports_port_in_use(forwarder: Process, tmp_path: Path, from_file: bool) -> None:
     port, other = forwarder.expect(READY).groups()
     addresses = {"xsub": f"tcp://127.0.0.1:{port}", "xpub": f"tcp://127.0.0.1:{other}"}
     file = {"forwarders": [{"name": "f1", **addresses}], "nodes": [{"name": "n1", "http": "a:1"}]}
@@ -377,8 +360,9 @@ NODE_READY = r"n1 ready: http://127\.0\.0\.1:(\d+) mesh tcp://127\.0\.0\.1:\d+"
 
 @pytest.mark.cluster
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_node_runs_until_it_is_asked_to_stop(tmp_path: Path, number: signal.Signals) -> None:
-    """The only node of the file in this folder needs no words; it ends with exit code 0."""
+def test_only_node_runs_without_options_until_stopped(
+    tmp_path: Path, number: signal.Signals
+) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     with Process(tmp_path / "log", NODE, cwd=tmp_path) as node:
         node.expect(NODE_READY)
@@ -390,16 +374,14 @@ def test_a_node_runs_until_it_is_asked_to_stop(tmp_path: Path, number: signal.Si
 
 
 @pytest.mark.cluster
-def test_a_node_is_told_its_name_by_the_environment(tmp_path: Path) -> None:
-    """ZMQCHAT_NODE picks the node where `--name` does not."""
+def test_node_name_is_read_from_environment(tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(TWO_NODES)
     with Process(tmp_path / "log", NODE, cwd=tmp_path, env={"ZMQCHAT_NODE": "n2"}) as node:
         node.expect(r"n2 ready: .*")
 
 
 @pytest.mark.cluster
-def test_a_node_whose_port_is_in_use(tmp_path: Path) -> None:
-    """A second node on the same port says so in one line, and ends with exit code 1."""
+def test_node_reports_port_in_use(tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     with Process(tmp_path / "first.log", NODE, cwd=tmp_path) as first:
         port = first.expect(NODE_READY)[1]
@@ -412,8 +394,7 @@ def test_a_node_whose_port_is_in_use(tmp_path: Path) -> None:
 
 @pytest.mark.cluster
 @pytest.mark.parametrize("database", ["no/such/folder/chat.db", "folder", "nodes.yaml"])
-def test_a_database_that_cannot_be_used(tmp_path: Path, database: str) -> None:
-    """A missing folder, a folder, a file that is no database: one line that names it."""
+def test_unusable_database_is_reported(tmp_path: Path, database: str) -> None:
     (tmp_path / "folder").mkdir()
     (tmp_path / "nodes.yaml").write_text(NODES)
     environ = {"ZMQCHAT_DATABASE": f"sqlite:///{database}"}
@@ -427,18 +408,17 @@ def test_a_database_that_cannot_be_used(tmp_path: Path, database: str) -> None:
 # -- database -----------------------------------------------------------------------------------
 
 
-def test_a_database_is_made_and_looked_into(run: Run, tmp_path: Path) -> None:
-    """`db status` changes nothing and exits with 1 until `db migrate` has run."""
+def test_db_status_fails_until_migrated(run: Run, tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     file = tmp_path / "zmqchat.db"
-    assert run("db", "status") == Answer(ERROR, f"{file}: schema pending\n", [])
+    assert run("db", "status") == CommandResult(ERROR, f"{file}: schema pending\n", [])
     assert not file.exists()
     migrated = run("db", "migrate")
     assert migrated.code == SUCCESS
     assert migrated.out.startswith(f"{file}: ran 0001_chat, ")
-    assert run("db", "migrate") == Answer(SUCCESS, f"{file}: schema is current\n", [])
+    assert run("db", "migrate") == CommandResult(SUCCESS, f"{file}: schema is current\n", [])
     whole = f"{file}: schema current, 0 nodes, 0 conversations, 0 messages\n"
-    assert run("db", "status") == Answer(SUCCESS, whole, [])
+    assert run("db", "status") == CommandResult(SUCCESS, whole, [])
     assert json.loads(run("db", "status", "--json").out) == {
         "database": str(file),
         "schema": "current",
@@ -448,8 +428,9 @@ def test_a_database_is_made_and_looked_into(run: Run, tmp_path: Path) -> None:
     }
 
 
-def test_a_full_disk_is_reported(run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """By the status of a database that can be read, and beside the error of one that cannot."""
+def test_db_status_reports_full_disk(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     run("db", "migrate")
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=200_000))
@@ -461,10 +442,10 @@ def test_a_full_disk_is_reported(run: Run, tmp_path: Path, monkeypatch: pytest.M
     assert run("db", "status").err[0].endswith("; the disk is full: 0.2 MB are free")
 
 
-def test_a_file_shrinks_after_a_purge(
+def test_db_compact_shrinks_file_after_purge(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Not by itself: while nodes run, the room is left for new messages."""
+    """A purge alone leaves the space for new messages."""
     monkeypatch.setattr(privacy, "COMPACT_HINT_BYTES", 1)
     place = SqlitePlace(tmp_path)
     (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
@@ -487,10 +468,9 @@ def test_a_file_shrinks_after_a_purge(
     assert "0 MB are free" in run("db", "compact").err[0]
 
 
-def test_a_long_command_reports_how_far_it_is(
+def test_long_command_reports_progress(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """In a log a line now and then, on a terminal one that changes."""
     monkeypatch.setattr(progress, "LOG_INTERVAL_S", 0)
     monkeypatch.setattr(progress, "TERMINAL_INTERVAL_S", 0)
     for is_terminal, expected in (
@@ -504,29 +484,27 @@ def test_a_long_command_reports_how_far_it_is(
         assert capsys.readouterr().err == expected
 
 
-def test_a_database_of_a_newer_program_is_told(run: Run, tmp_path: Path) -> None:
-    """Its status is no error of the command, but nothing to go on with; migrating is refused."""
+def test_newer_schema_is_reported_and_not_migrated(run: Run, tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     run("db", "migrate")
     with contextlib.closing(sqlite3.connect(tmp_path / "zmqchat.db")) as connection:
         connection.execute("INSERT INTO schema_migration VALUES (99, '9999_later', '2099-01-01')")
         connection.commit()
-    assert run("db", "status") == Answer(ERROR, f"{tmp_path}/zmqchat.db: schema newer\n", [])
+    assert run("db", "status") == CommandResult(ERROR, f"{tmp_path}/zmqchat.db: schema newer\n", [])
     refused = run("db", "migrate")
     assert refused.code == ERROR
     assert "a newer zmqchat has changed its tables (9999_later)" in refused.err[0]
 
 
-def test_a_database_on_a_server_is_looked_into(
+def test_db_commands_on_database_server(
     run: Run, tmp_path: Path, server: Server, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The same commands, by the address; what cannot be read is one line and exit code 1."""
     url = server.fresh()
     (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
-    assert run("db", "status") == Answer(ERROR, f"{url}: schema pending\n", [])
+    assert run("db", "status") == CommandResult(ERROR, f"{url}: schema pending\n", [])
     assert run("db", "migrate").out.startswith(f"{url}: ran 0001_chat, ")
     whole = f"{url}: schema current, 0 nodes, 0 conversations, 0 messages\n"
-    assert run("db", "status") == Answer(SUCCESS, whole, [])
+    assert run("db", "status") == CommandResult(SUCCESS, whole, [])
     monkeypatch.setenv("ZMQCHAT_DB_PASSWORD", "geheim")
     for command in ("status", "migrate"):
         answer = run("db", command)
@@ -546,14 +524,13 @@ def test_a_database_on_a_server_is_looked_into(
         ("backup", "copy.db"),
     ],
 )
-def test_commands_end_while_a_database_server_hangs(
+def test_commands_time_out_when_database_server_hangs(
     run: Run,
     tmp_path: Path,
     server: Server,
     monkeypatch: pytest.MonkeyPatch,
     command: tuple[str, ...],
 ) -> None:
-    """With an error that names the database."""
     monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.1)
     url = server.fresh()
     (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
@@ -569,8 +546,7 @@ def test_commands_end_while_a_database_server_hangs(
 
 
 @pytest.mark.parametrize("content", ["no database", None])
-def test_a_file_that_cannot_be_looked_into(run: Run, tmp_path: Path, content: str | None) -> None:
-    """A text and a folder are told in one line."""
+def test_db_status_reports_invalid_file(run: Run, tmp_path: Path, content: str | None) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     file = tmp_path / "zmqchat.db"
     file.mkdir() if content is None else file.write_text(content * 100)
@@ -579,9 +555,8 @@ def test_a_file_that_cannot_be_looked_into(run: Run, tmp_path: Path, content: st
     assert str(file) in answer.err[0]
 
 
-def test_text_in_another_encoding(run: Run, tmp_path: Path) -> None:
-    """Text from an old terminal is refused in one line, not by a traceback."""
+def test_non_utf8_argument_is_rejected_without_traceback(run: Run, tmp_path: Path) -> None:
     (tmp_path / "nodes.yaml").write_text(NODES)
     run("db", "migrate")
     refused = run("announce", "--to", "all", "caf\udce9")
-    assert refused == Answer(USAGE, "", ["zmqchat: b'caf\\xe9' is not UTF-8 text"])
+    assert refused == CommandResult(USAGE, "", ["zmqchat: b'caf\\xe9' is not UTF-8 text"])

@@ -1,4 +1,4 @@
-"""Where commands find their configuration, and who owns the files that they make."""
+"""Configuration file lookup, and ownership of files that commands create."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from zmqchat.store.dialects import dialect_of
 from zmqchat.store.migrate import migrate
 
 FILE = "cluster: {}\nnodes: [{{name: n1, http: '127.0.0.1:0'}}]\n"
-NOBODY = 65534
+UNPRIVILEGED_ID = 65534
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
 
 Show = Callable[[], dict[str, object]]
@@ -28,7 +28,7 @@ Show = Callable[[], dict[str, object]]
 
 @pytest.fixture
 def services(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Play a machine whose services are configured in the folder returned; go to another one."""
+    """Create and return a service configuration folder, and change to another folder."""
     folder = tmp_path / "etc"
     folder.mkdir()
     monkeypatch.setattr(config_file, "SERVICE_FILE", folder / "nodes.yaml")
@@ -55,8 +55,7 @@ def show(capsys: pytest.CaptureFixture[str]) -> Show:
     return command
 
 
-def test_commands_find_the_configuration_of_the_services(services: Path, show: Show) -> None:
-    """The file in the current folder comes first, then that in /etc, each with its variables."""
+def test_current_folder_takes_precedence_over_service_config(services: Path, show: Show) -> None:
     (services / "nodes.yaml").write_text(FILE.format("services"))
     (services / "environment").write_text("ZMQCHAT_DATABASE=sqlite:////srv/chat.db\n")
     assert (show()["cluster"], show()["database"]) == ("services", "sqlite:////srv/chat.db")
@@ -66,10 +65,9 @@ def test_commands_find_the_configuration_of_the_services(services: Path, show: S
     assert (here["cluster"], here["database"]) == ("here", f"sqlite:///{Path.cwd()}/zmqchat.db")
 
 
-def test_a_variable_that_is_set_wins(
+def test_environment_overrides_environment_file(
     services: Path, show: Show, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The file has only what the environment does not."""
     (services / "nodes.yaml").write_text(FILE.format("services"))
     (services / "environment").write_text("ZMQCHAT_DATABASE=sqlite:////srv/chat.db\n")
     monkeypatch.setenv("ZMQCHAT_DATABASE", "sqlite:////srv/copy.db")
@@ -77,10 +75,9 @@ def test_a_variable_that_is_set_wins(
 
 
 @pytest.mark.usefixtures("services")
-def test_commands_use_what_up_has_made(
+def test_commands_use_database_created_by_up(
     show: Show, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """After `zmqchat up` in an empty folder its defaults are those of all commands."""
     with pytest.raises(SystemExit) as ended:
         main.main(["user", "list"])
     assert ended.value.code == USAGE
@@ -90,8 +87,7 @@ def test_commands_use_what_up_has_made(
     assert show()["database"] == f"sqlite:///{database}"
 
 
-def test_up_says_which_cluster_other_commands_use(services: Path) -> None:
-    """Beside services it runs a cluster of its own, which others do not find without a file."""
+def test_up_reports_that_other_commands_use_service_config(services: Path) -> None:
     settings = config.Config(nodes=[], auth=config.Auth(mode="open"))
     lines = up.welcome(settings, None)
     assert lines("http://127.0.0.1:1") == [
@@ -118,25 +114,28 @@ def test_up_says_which_cluster_other_commands_use(services: Path) -> None:
         ("ZMQCHAT_DB_PASSWORD=a\\  ", "a "),
     ],
 )
-def test_variables_as_people_write_them(tmp_path: Path, line: str, value: str | None) -> None:
-    """Values are read as systemd reads them: nothing is expanded."""
+def test_environment_file_is_parsed_like_systemd(
+    tmp_path: Path, line: str, value: str | None
+) -> None:
     (file := tmp_path / "environment").write_text(line)
     expected = [] if value is None else [("ZMQCHAT_DB_PASSWORD", value)]
     assert list(config_file.parse_variables(file, file.read_text())) == expected
 
 
-def test_a_service_has_its_variables(
+def test_service_skips_environment_file(
     services: Path, show: Show, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """From its supervisor, which ignores lines that commands refuse."""
+    """Its supervisor has read the file, and ignores lines that commands reject."""
     (services / "nodes.yaml").write_text(FILE.format("services"))
     (services / "environment").write_text("nothing\n")
     monkeypatch.setenv("NOTIFY_SOCKET", "@none")
     assert show()["cluster"] == "services"
 
 
-def test_a_line_that_sets_no_variable(services: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """It is named, and not shown: it may be a secret."""
+def test_invalid_line_is_reported_without_its_content(
+    services: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The line may be a secret."""
     (services / "nodes.yaml").write_text(FILE.format("services"))
     (services / "environment").write_text("A=1\nsecret\n")
     with pytest.raises(SystemExit) as ended:
@@ -150,27 +149,28 @@ def test_a_line_that_sets_no_variable(services: Path, capsys: pytest.CaptureFixt
 
 @pytest.fixture
 def public() -> Iterator[Path]:
-    """Make a folder that every account can enter, unlike those for tests."""
+    """Create a folder that every account can enter, unlike pytest's temporary folders."""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         Path(folder).chmod(0o755)
         yield Path(folder)
 
 
 @pytest.fixture
-def as_nobody() -> Iterator[Callable[[], None]]:
-    """Give up the rights of root until the end of the test."""
+def drop_root() -> Iterator[Callable[[], None]]:
+    """Drop root privileges until the end of the test."""
     is_root = os.geteuid() == 0
-    yield lambda: os.seteuid(NOBODY) if is_root else None
+    yield lambda: os.seteuid(UNPRIVILEGED_ID) if is_root else None
     if is_root:
         os.seteuid(0)
 
 
-def test_a_refused_access_names_the_accounts(public: Path, as_nobody: Callable[[], None]) -> None:
-    """The owner of what is closed, a file or a folder above it, and the account that wants it."""
+def test_permission_error_names_owner_and_current_account(
+    public: Path, drop_root: Callable[[], None]
+) -> None:
     (closed := public / "closed").mkdir(mode=0)
     (key := public / "mesh.keys").touch(mode=0)
     owner = pwd.getpwuid(os.geteuid()).pw_name
-    as_nobody()
+    drop_root()
     own = pwd.getpwuid(os.geteuid()).pw_name
     for path, refusing in ((key, key), (closed / "a" / "b", closed)):
         with pytest.raises(PermissionError) as refused:
@@ -182,37 +182,36 @@ def test_a_refused_access_names_the_accounts(public: Path, as_nobody: Callable[[
     assert reason(FileNotFoundError(2, "No such file", "x")) == "No such file"
 
 
-def test_a_folder_that_cannot_be_entered(
-    services: Path, public: Path, as_nobody: Callable[[], None], monkeypatch: pytest.MonkeyPatch
+def test_inaccessible_current_folder_is_skipped(
+    services: Path, public: Path, drop_root: Callable[[], None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As in the home of root after `runuser`: it has no file for this account."""
+    """This happens in root's home after `runuser`."""
     (service_file := public / "nodes.yaml").touch()
     monkeypatch.setattr(config_file, "SERVICE_FILE", service_file)
     (services / "nodes.yaml").touch()
     monkeypatch.chdir(services)
     services.chmod(0)
-    as_nobody()
+    drop_root()
     assert config_file.find_file() == service_file
 
 
-def test_a_configuration_for_other_accounts(
-    public: Path, as_nobody: Callable[[], None], monkeypatch: pytest.MonkeyPatch
+def test_inaccessible_service_config_is_not_reported_as_missing(
+    public: Path, drop_root: Callable[[], None], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Without access to the services' folder the error says so, not that there is no file."""
     (closed := public / "etc").mkdir(mode=0)
     monkeypatch.setattr(config_file, "SERVICE_FILE", closed / "nodes.yaml")
     monkeypatch.chdir(public)
-    as_nobody()
+    drop_root()
     with pytest.raises(ConfigError, match=f"cannot be read: Permission denied; {closed} belongs"):
         config_file.without_file()
 
 
 @needs_root
-def test_root_makes_files_for_the_owner_of_their_folder(
+def test_files_created_by_root_belong_to_folder_owner(
     services: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Services can use what an operator made as root: a key, a database; links are left alone."""
-    os.chown(services, NOBODY, NOBODY)
+    """Services must be able to use them. Links are not changed."""
+    os.chown(services, UNPRIVILEGED_ID, UNPRIVILEGED_ID)
     (services / "nodes.yaml").write_text(FILE.format("services"))
     (services / "link").symlink_to(services / "nodes.yaml")
     for args in (["keygen", "--file", str(services / "mesh.keys")], ["db", "migrate"]):
@@ -221,9 +220,9 @@ def test_root_makes_files_for_the_owner_of_their_folder(
         assert ended.value.code == SUCCESS, capsys.readouterr().err
     match_folder_owner(services / "link", services / "missing")
     assert {file.name: file.lstat().st_uid for file in services.iterdir()} == {
-        "mesh.keys": NOBODY,
-        "zmqchat.db": NOBODY,
-        "zmqchat.db.migrate": NOBODY,
+        "mesh.keys": UNPRIVILEGED_ID,
+        "zmqchat.db": UNPRIVILEGED_ID,
+        "zmqchat.db.migrate": UNPRIVILEGED_ID,
         "nodes.yaml": 0,
         "link": 0,
     }

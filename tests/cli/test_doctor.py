@@ -1,4 +1,4 @@
-"""What helps when something is wrong, on a cluster where something is."""
+"""`zmqchat doctor` and `bundle`, on a cluster with faults."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def run(cluster: ClusterProcesses, *args: str) -> subprocess.CompletedProcess[st
 
 
 def findings(cluster: ClusterProcesses) -> tuple[int, dict[str, list[str]]]:
-    """Return the doctor's exit code, and what it says, by verdict."""
+    """Return the exit code of `doctor`, and its findings by verdict."""
     done = run(cluster, "doctor", "--json")
     found: dict[str, list[str]] = {"fine": [], "doubtful": [], "wrong": []}
     for one in json.loads(done.stdout):
@@ -70,8 +70,8 @@ def findings(cluster: ClusterProcesses) -> tuple[int, dict[str, list[str]]]:
     return done.returncode, found
 
 
-def test_the_doctor_finds_what_is_wrong(cluster: ClusterProcesses, tmp_path: Path) -> None:
-    """Nothing at first; then an open secret, another key, a node that hangs, one that is gone."""
+def test_doctor_finds_problems(cluster: ClusterProcesses, tmp_path: Path) -> None:
+    """An exposed secret, a different key, a frozen node and a dead one."""
     code, found = findings(cluster)
     assert (code, found["wrong"]) == (0, [])
     assert "links: 2 of 2 links between nodes are up" in found["fine"]
@@ -92,16 +92,14 @@ def test_the_doctor_finds_what_is_wrong(cluster: ClusterProcesses, tmp_path: Pat
     assert "cluster: n2 is silent: not running" in findings(cluster)[1]["wrong"]
 
 
-def test_the_doctor_goes_on_without_a_database(cluster: ClusterProcesses) -> None:
-    """It asks the nodes that the file lists."""
+def test_doctor_queries_configured_nodes_without_database(cluster: ClusterProcesses) -> None:
     cluster.database.rename(cluster.folder / "gone")
     code, found = findings(cluster)
     assert code == 1
     assert any(line.startswith(f"database: {cluster.database}") for line in found["wrong"])
 
 
-def test_a_bundle_has_no_secrets_and_no_texts(cluster: ClusterProcesses, tmp_path: Path) -> None:
-    """Whatever is packed, even a log into which somebody has written a secret."""
+def test_bundle_omits_secrets_and_message_texts(cluster: ClusterProcesses, tmp_path: Path) -> None:
     asyncio.run(write(cluster))
     secrets = [TEXT, HOOK, *(file.read_text() for file in tmp_path.iterdir() if file.is_file())]
     log = tmp_path / "own.log"
@@ -126,10 +124,10 @@ def test_a_bundle_has_no_secrets_and_no_texts(cluster: ClusterProcesses, tmp_pat
         assert not [secret for secret in secrets if secret in text], name
 
 
-def test_a_bundle_has_no_secrets_if_the_configuration_is_wrong(
+def test_bundle_omits_secrets_with_invalid_config(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Neither of the environment, nor keys, nor addresses of webhooks, which errors quote."""
+    """Errors may quote keys and webhook URLs."""
     key, hook = new_key(), f"https://hooks.example{HOOK}{'x' * 80}"
     monkeypatch.setenv("ZMQCHAT_DB_PASSWORD", "correct horse")
     file, log, target = (tmp_path / name for name in ("nodes.yaml", "n1.log", "bundle.tar.gz"))
@@ -148,7 +146,7 @@ def test_a_bundle_has_no_secrets_if_the_configuration_is_wrong(
 
 
 async def write(cluster: ClusterProcesses) -> None:
-    """Have a message stored."""
+    """Store a message."""
     client = await V1Client("ann").start(cluster.url_of["n1"])
     await client.say(TEXT, client_id="1")
     await client.wait_for(Key.ACK)
@@ -161,8 +159,7 @@ def content(tar: tarfile.TarFile, one: tarfile.TarInfo) -> str:
     return str(file.read().decode())
 
 
-def test_the_end_of_a_certificate(tmp_path: Path) -> None:
-    """As openssl tells it."""
+def test_certificate_expiry_matches_openssl(tmp_path: Path) -> None:
     make_authority(tmp_path, "ca")
     asked = ["openssl", "x509", "-in", "ca.pem", "-noout", "-enddate", "-dateopt", "iso_8601"]
     told = subprocess.run(asked, cwd=tmp_path, capture_output=True, text=True, check=True).stdout

@@ -1,4 +1,4 @@
-"""What operators see of a real cluster in trouble, and what they do with it."""
+"""`zmqchat status`, `conns`, `kick` and `drain`, on a real cluster with faults."""
 
 from __future__ import annotations
 
@@ -34,25 +34,24 @@ BUSY_S = 1.5
 
 
 def with_other_limits(name: str, config: Config) -> Config:
-    """Let n3 take longer messages than the others."""
+    """Give n3 a higher message size limit than the others."""
     if name == "n3":
         config["limits"] = {**config["limits"], "message_bytes": 1000}
     return config
 
 
 def with_old_version(name: str, argv: Sequence[str]) -> Sequence[str]:
-    """Let n2 be of another version."""
+    """Make n2 report an older version."""
     return (ZMQCHAT[0], "-c", OLD_VERSION, *argv[len(ZMQCHAT) :]) if name == "n2" else argv
 
 
 def troubles(run: Run) -> set[tuple[str, str]]:
-    """What is wrong with whom, as a script reads it."""
+    """Return the problems in the JSON status."""
     found = json.loads(run("status", "--json").out)
     return {(one["kind"], one["subject"]) for one in found["troubles"]}
 
 
-def test_trouble_stands_in_the_first_lines(tmp_path: Path, run: Run) -> None:
-    """Whoever is silent, busy, of another version or configuration, and a forwarder that died."""
+def test_status_lists_problems_first(tmp_path: Path, run: Run) -> None:
     with ClusterProcesses(
         tmp_path,
         nodes=4,
@@ -62,12 +61,12 @@ def test_trouble_stands_in_the_first_lines(tmp_path: Path, run: Run) -> None:
         own_argv=with_old_version,
     ) as cluster:
         odd = {("version", "n2"), ("config", "n3")}
-        slow = {("busy", name) for name in cluster.nodes}  # as a machine with much to do is
+        slow = {("busy", name) for name in cluster.nodes}  # simulates an overloaded machine
         slow |= {(kind, name) for kind in ("commits", "deliveries") for name in cluster.nodes}
         assert troubles(run) - slow == odd
         cluster.kill("f2")
         cluster.send("n1", signal.SIGSTOP)
-        time.sleep(BUSY_S)  # what a loop does that is busy for so long: nothing else
+        time.sleep(BUSY_S)  # like an event loop that is blocked this long
         cluster.send("n1", signal.SIGCONT)
         cluster.send("n4", signal.SIGSTOP)
         wanted = odd | {("busy", "n1"), ("silent", "n4"), ("forwarder", "f2")}
@@ -92,8 +91,7 @@ def test_trouble_stands_in_the_first_lines(tmp_path: Path, run: Run) -> None:
         cluster.send("n4", signal.SIGCONT)
 
 
-async def test_who_is_connected_is_kicked_and_moved(tmp_path: Path, run: Run) -> None:
-    """Sessions by user, with their node; a kick ends them on all nodes, a drain sends them away."""
+async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
         ann = [await V1Client("ann").start(url) for url in cluster.urls]
         ben = await V1Client("ben").start(cluster.urls[0])
@@ -125,10 +123,9 @@ async def test_who_is_connected_is_kicked_and_moved(tmp_path: Path, run: Run) ->
         await again.close()
 
 
-async def test_nodes_are_asked_without_the_database(
+async def test_configured_nodes_are_queried_without_database(
     tmp_path: Path, run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Those of the file, by the secret of the environment; what is wrong is reported first."""
     secret = "5e" * 32
 
     def with_secret(_: str, argv: Sequence[str]) -> Sequence[str]:
@@ -159,8 +156,7 @@ async def test_nodes_are_asked_without_the_database(
         assert cluster.processes["n1"].wait() == 0
 
 
-def test_a_database_that_takes_no_writes(tmp_path: Path, run: Run) -> None:
-    """As while somebody else holds it; what was written meanwhile is stored afterwards."""
+def test_locked_database_is_reported_and_writes_resume(tmp_path: Path, run: Run) -> None:
     hello = json.dumps({"sender": "u1", "msg": "hello"}).encode()
     with ClusterProcesses(tmp_path, nodes=1) as cluster, ThreadPoolExecutor(1) as customer:
         holder = sqlite3.connect(cluster.database, isolation_level=None)

@@ -1,4 +1,4 @@
-"""The commands over people, as an operator runs them."""
+"""Commands for accounts, personal data and announcements."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.test_commands import Answer, Run, run
+from tests.cli.test_commands import CommandResult, Run, run
 from tests.store.stores import draft, store_it
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.errors import ErrorCode
@@ -36,7 +36,7 @@ Typed = Callable[[str | bytes], None]
 
 
 @pytest.fixture
-def typed(monkeypatch: pytest.MonkeyPatch) -> Typed:
+def set_stdin(monkeypatch: pytest.MonkeyPatch) -> Typed:
     """Give the next command a text on stdin."""
 
     def give(text: str | bytes) -> None:
@@ -53,15 +53,15 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def ann(run: Run, typed: Typed) -> Answer:
-    """Ann has an account, in a database that was made for it."""
-    typed(f"{PASSWORD}\n")
+def ann(run: Run, set_stdin: Typed) -> CommandResult:
+    """Create a database with an account for Ann."""
+    set_stdin(f"{PASSWORD}\n")
     return run("user", "add", "Ann", "--password-stdin")
 
 
 @pytest.fixture
 def at_a_terminal(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
-    """Let somebody sit at the terminal who answers; what they are asked is returned."""
+    """Simulate a terminal that answers prompts; return the prompts."""
 
     def answers(*given: str) -> list[str]:
         left, asked = list(given), list[str]()
@@ -80,7 +80,7 @@ def at_a_terminal(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
 
 
 def chat(*messages: tuple[str, str | None]) -> None:
-    """Store messages: of a customer, or of an agent to them."""
+    """Store messages from or to a customer."""
 
     async def main() -> None:
         store = Store.open("sqlite:///chat.db", asyncio.get_running_loop())
@@ -95,7 +95,7 @@ def chat(*messages: tuple[str, str | None]) -> None:
 
 
 def run_sql(sql: str) -> None:
-    """Change the database behind everybody's back."""
+    """Run SQL directly on the database."""
     with contextlib.closing(sqlite3.connect("chat.db", isolation_level=None)) as database:
         database.execute(sql)
 
@@ -103,10 +103,10 @@ def run_sql(sql: str) -> None:
 # -- user ---------------------------------------------------------------------------------------
 
 
-def test_an_account_is_made_and_listed(run: Run, ann: Answer, typed: Typed) -> None:
-    """The first command makes the database; the desk's own account is an admin's."""
-    assert ann == Answer(SUCCESS, "added Ann, role agent\n", [])
-    typed(PASSWORD)
+def test_user_add_and_list(run: Run, ann: CommandResult, set_stdin: Typed) -> None:
+    """The first command creates the database; the desk account is an admin."""
+    assert ann == CommandResult(SUCCESS, "added Ann, role agent\n", [])
+    set_stdin(PASSWORD)
     admin = run("user", "add", "super_admin", "--password-stdin", "--display-name", "Support")
     assert admin.out == "added super_admin, role admin\n"
     assert run("user", "add", "v-1", "--role", "customer").code == SUCCESS
@@ -138,10 +138,9 @@ def stored_hash(tmp_path: Path) -> str:
 
 
 @pytest.mark.usefixtures("ann")
-def test_a_password_is_asked_for_twice(
+def test_password_prompt_requires_confirmation(
     run: Run, tmp_path: Path, at_a_terminal: Callable[..., list[str]]
 ) -> None:
-    """At a terminal, hidden; two that differ are asked for again."""
     asked = at_a_terminal("battery staple", "battery stable", "battery staple", "battery staple")
     answer = run("user", "passwd", "Ann")
     assert answer.code == SUCCESS
@@ -151,26 +150,28 @@ def test_a_password_is_asked_for_twice(
 
 
 @pytest.mark.usefixtures("ann")
-def test_a_password_comes_as_it_was_sent(run: Run, tmp_path: Path, typed: Typed) -> None:
-    """Of stdin only the end of the last line is left out."""
-    typed("  battery staple \r\n")
+def test_stdin_password_loses_only_final_newline(
+    run: Run, tmp_path: Path, set_stdin: Typed
+) -> None:
+    set_stdin("  battery staple \r\n")
     assert run("user", "passwd", "Ann", "--password-stdin").code == SUCCESS
     assert verify_password(stored_hash(tmp_path), "  battery staple ")
 
 
 @pytest.mark.usefixtures("ann")
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_a_password_from_an_editor(run: Run, tmp_path: Path, typed: Typed, encoding: str) -> None:
-    """The mark at the beginning of a file is no part of it."""
-    typed("schöner tag\r\n".encode(encoding))
+def test_stdin_password_ignores_byte_order_mark(
+    run: Run, tmp_path: Path, set_stdin: Typed, encoding: str
+) -> None:
+    set_stdin("schöner tag\r\n".encode(encoding))
     assert run("user", "passwd", "Ann", "--password-stdin").code == SUCCESS
     assert verify_password(stored_hash(tmp_path), "schöner tag")
 
 
 @pytest.mark.usefixtures("ann")
-def test_a_password_in_an_unknown_code_page(run: Run, typed: Typed) -> None:
-    """A guess could make a password that nobody can type."""
-    typed("schöner tag".encode("cp1252"))
+def test_stdin_password_in_unknown_encoding_is_rejected(run: Run, set_stdin: Typed) -> None:
+    """A wrong guess would set a password that cannot be typed."""
+    set_stdin("schöner tag".encode("cp1252"))
     answer = run("user", "passwd", "Ann", "--password-stdin")
     assert (answer.code, len(answer.err)) == (USAGE, 1)
     assert "the password on standard input: line 1 is not UTF-8" in answer.err[0]
@@ -203,11 +204,10 @@ def test_a_password_in_an_unknown_code_page(run: Run, typed: Typed) -> None:
         (["audit", "--limit", "0"], USAGE, "0 is not in the range"),
     ],
 )
-def test_what_cannot_be_done_is_one_line(
-    run: Run, typed: Typed, args: list[str], code: int, line: str
+def test_errors_are_one_line_with_exit_code(
+    run: Run, set_stdin: Typed, args: list[str], code: int, line: str
 ) -> None:
-    """Wrong usage exits with 2, what is refused with 1."""
-    typed(PASSWORD)
+    set_stdin(PASSWORD)
     answer = run(*args)
     assert (answer.code, answer.out, len(answer.err)) == (code, "", 1)
     assert line in answer.err[0]
@@ -216,20 +216,16 @@ def test_what_cannot_be_done_is_one_line(
 @pytest.mark.parametrize(
     "args", [["user", "list"], ["audit"], ["export", "--user", "u1"], ["user", "disable", "u1"]]
 )
-def test_without_a_database_there_is_nothing_to_see(
-    run: Run, tmp_path: Path, args: list[str]
-) -> None:
-    """Only who adds somebody makes one."""
+def test_reading_commands_do_not_create_database(run: Run, tmp_path: Path, args: list[str]) -> None:
     answer = run(*args)
-    assert answer == Answer(
+    assert answer == CommandResult(
         ERROR, "", [f"zmqchat: database {tmp_path}/chat.db: does not exist yet"]
     )
     assert not (tmp_path / "chat.db").exists()
 
 
-def test_a_bad_password_is_refused_without_being_repeated(run: Run, typed: Typed) -> None:
-    """The line says what is wrong with it, and no account is made."""
-    typed("s3cret!\n")
+def test_bad_password_is_rejected_and_not_echoed(run: Run, set_stdin: Typed) -> None:
+    set_stdin("s3cret!\n")
     answer = run("user", "add", "Ann", "--password-stdin")
     assert answer.code == ERROR
     assert "has 7 characters; expected 8 to 1024" in answer.err[0]
@@ -238,8 +234,7 @@ def test_a_bad_password_is_refused_without_being_repeated(run: Run, typed: Typed
 
 
 @pytest.mark.usefixtures("ann")
-def test_an_account_is_disabled_and_enabled(run: Run) -> None:
-    """The list tells, and no link is made for who is disabled."""
+def test_user_disable_and_enable(run: Run) -> None:
     assert run("user", "disable", "Ann").out == "disabled Ann\n"
     assert ["Ann", "agent", "Ann", "yes", "disabled"] in [
         line.split() for line in run("user", "list").out.splitlines()
@@ -248,8 +243,7 @@ def test_an_account_is_disabled_and_enabled(run: Run) -> None:
     assert run("user", "enable", "Ann").out == "enabled Ann\n"
 
 
-def test_the_desk_gets_a_link_before_any_node_has_started(run: Run) -> None:
-    """The first sign-in of all: its account and the database are made for it."""
+def test_desk_link_works_before_first_node_start(run: Run) -> None:
     Path("nodes.yaml").write_text(
         "tls: {cert: c.pem, key: k.pem}\nnodes: [{name: n1, http: '127.0.0.1:8443'}]\n"
     )
@@ -259,8 +253,7 @@ def test_the_desk_gets_a_link_before_any_node_has_started(run: Run) -> None:
 
 
 @pytest.mark.usefixtures("ann")
-def test_a_link_is_for_every_node_of_the_file(run: Run) -> None:
-    """The same token, in addresses as browsers use them; how long it works is no part of them."""
+def test_user_link_prints_url_for_every_node(run: Run) -> None:
     answer = run("user", "link", "Ann")
     first, second = answer.out.splitlines()
     address, _, token = first.partition("#link=")
@@ -277,9 +270,8 @@ def test_a_link_is_for_every_node_of_the_file(run: Run) -> None:
 
 
 @pytest.mark.usefixtures("ann")
-def test_the_audit_is_listed(run: Run, typed: Typed) -> None:
-    """For people and for programs, the newest first, so many, of one person."""
-    typed(PASSWORD)
+def test_audit_lists_and_filters_entries(run: Run, set_stdin: Typed) -> None:
+    set_stdin(PASSWORD)
     run("user", "add", "Bob", "--password-stdin")
     run("user", "disable", "Ann")
     lines = run("audit").out.splitlines()
@@ -301,8 +293,7 @@ def test_the_audit_is_listed(run: Run, typed: Typed) -> None:
 
 
 @pytest.mark.usefixtures("ann")
-def test_what_somebody_tried_cannot_steer_a_terminal(run: Run) -> None:
-    """Control characters of a name are replaced in a table; brackets are only brackets."""
+def test_tables_escape_control_characters_and_markup(run: Run) -> None:
     run_sql(
         "INSERT INTO audit (at, node, action, actor)"
         " VALUES (0, '', 'sign_in_failed', char(27) || '[2J[red]x')"
@@ -316,8 +307,7 @@ def test_what_somebody_tried_cannot_steer_a_terminal(run: Run) -> None:
 
 
 @pytest.mark.usefixtures("ann")
-def test_a_person_is_exported(run: Run, tmp_path: Path) -> None:
-    """To stdout, or into a file of its own that nobody else may read."""
+def test_export_to_stdout_or_private_file(run: Run, tmp_path: Path) -> None:
     chat(("u1", None), ("u1", "Ann"))
     out = run("export", "--user", "u1").out
     lines = [json.loads(line) for line in out.splitlines()]
@@ -328,18 +318,17 @@ def test_a_person_is_exported(run: Run, tmp_path: Path) -> None:
         "message",
         "audit",
     ]
-    assert run("export", "--user", "u1", "--output", "u1.jsonl") == Answer(SUCCESS, "", [])
+    assert run("export", "--user", "u1", "--output", "u1.jsonl") == CommandResult(SUCCESS, "", [])
     file = tmp_path / "u1.jsonl"
     assert file.read_text().splitlines()[:3] == out.splitlines()[:3]
     assert stat.S_IMODE(file.stat().st_mode) == 0o600
     again = run("export", "--user", "u1", "--output", "u1.jsonl")
-    assert again == Answer(ERROR, "", ["zmqchat: u1.jsonl: File exists"])
+    assert again == CommandResult(ERROR, "", ["zmqchat: u1.jsonl: File exists"])
     assert run("export", "--user", "nobody", "--output", "other").code == ERROR
     assert not Path("other").exists()
 
 
-def test_a_person_is_erased(run: Run) -> None:
-    """What was erased is counted, and that nothing is left is looked for, at once or later."""
+def test_erase_counts_rows_and_verifies(run: Run) -> None:
     chat(("u1", None), ("u2", None))
     left = run("erase", "--user", "u1", "--verify")
     assert left.code == ERROR
@@ -354,17 +343,16 @@ def test_a_person_is_erased(run: Run) -> None:
         " case entry 0, conversation 1, details 0, account 0",
         "no data of u1 remains",
     ]
-    assert run("erase", "--user", "u1", "--verify") == Answer(
+    assert run("erase", "--user", "u1", "--verify") == CommandResult(
         SUCCESS, "no data of u1 remains\n", []
     )
     again = run("erase", "--user", "u1", "--yes")
-    assert again == Answer(ERROR, "", [f"zmqchat: {ErrorCode.ERASED.text}: 'u1'"])
+    assert again == CommandResult(ERROR, "", [f"zmqchat: {ErrorCode.ERASED.text}: 'u1'"])
     assert run("user", "add", "u1", "--role", "customer").code == ERROR
     assert run("erase", "--user", "u2", "--verify").code == ERROR
 
 
-def test_an_erasure_is_asked_for(run: Run, at_a_terminal: Callable[..., list[str]]) -> None:
-    """At a terminal, and whoever says no has changed nothing."""
+def test_erase_asks_for_confirmation(run: Run, at_a_terminal: Callable[..., list[str]]) -> None:
     chat(("u1", None))
     asked = at_a_terminal("n")
     assert run("erase", "--user", "u1").code == ERROR
@@ -374,25 +362,23 @@ def test_an_erasure_is_asked_for(run: Run, at_a_terminal: Callable[..., list[str
     assert run("erase", "--user", "u1").code == SUCCESS
 
 
-def test_an_announcement_is_kept_for_the_nodes(run: Run) -> None:
-    """They tell it; whom it is for has to be said."""
+def test_announce_stores_text_and_requires_recipients(run: Run) -> None:
     chat()
     assert run("announce", "We are back.").code == USAGE
     said = run("announce", "We are back.", "--to", "customers")
-    assert said == Answer(SUCCESS, "announced to customers\n", [])
+    assert said == CommandResult(SUCCESS, "announced to customers\n", [])
     (entry,) = json.loads(run("audit", "--json").out)
     assert (entry["action"], entry["actor"]) == ("announced", "operator")
 
 
-def test_a_purge_is_counted_first(run: Run, at_a_terminal: Callable[..., list[str]]) -> None:
-    """A dry run asks nobody; what is new stays."""
+def test_purge_and_dry_run(run: Run, at_a_terminal: Callable[..., list[str]]) -> None:
     chat(("u1", None), ("u1", None))
     nothing = (
         "messages 0, scheduled messages 0, case entries 0, announcements 0, waits 0, events 0,"
         " audit entries 0, customer details 0, accounts 0, unattached uploads 0\n"
     )
     dry = run("purge", "--older-than", "1d", "--dry-run")
-    assert dry == Answer(SUCCESS, f"would delete {nothing}", [])
+    assert dry == CommandResult(SUCCESS, f"would delete {nothing}", [])
     at_a_terminal("n")
     assert run("purge", "--older-than", "1d").code == ERROR
     run_sql("UPDATE message SET create_time = 0 WHERE seq = 1")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.test_commands import Answer, Run, run
+from tests.cli.test_commands import CommandResult, Run, run
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.protocol.tokens import BadToken, Identified, Purpose, Tokens
 from zmqchat.store import nodes
@@ -28,29 +28,28 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("nodes.yaml").write_text(NODES)
 
 
-def shown_by(answer: Answer, secret: bytes) -> Identified:
-    """Read the token that a command wrote, as nodes do."""
+def decode_token(answer: CommandResult, secret: bytes) -> Identified:
+    """Decode the token that a command printed, as nodes do."""
     assert answer.code == SUCCESS, answer
     return Tokens(secret, "zmqchat").read(Purpose.RENEWAL, Identified, answer.out.strip(), 0)
 
 
-def test_a_bot_gets_one_token_at_a_time(run: Run) -> None:
-    """Each is for a newer version of the account; nothing of it is kept."""
+def test_new_bot_token_replaces_previous_one(run: Run) -> None:
     first = run("token", "create", "faq", "--display-name", "Questions")
     assert first.err == ["It is not shown again. It gives access to every conversation."]
     with open_database("sqlite:///chat.db") as transactions:
         secret = nodes.cluster_secret(transactions)
     second = run("token", "create", "faq")
-    versions = [shown_by(answer, secret).pv for answer in (first, second)]
+    versions = [decode_token(answer, secret).pv for answer in (first, second)]
     assert versions == [1, 2]
     assert first.out.strip().encode() not in Path("chat.db").read_bytes()
     bot = {"name": "faq", "role": "bot", "displayName": "Questions", "hasPassword": False}
     assert json.loads(run("token", "list", "--json").out) == [bot | {"disabled": False}]
-    assert run("token", "revoke", "faq") == Answer(SUCCESS, "revoked the token of faq\n", [])
+    assert run("token", "revoke", "faq") == CommandResult(SUCCESS, "revoked the token of faq\n", [])
     assert ["faq", "Questions", "disabled"] in [
         line.split() for line in run("token", "list").out.splitlines()
     ]
-    assert shown_by(run("token", "create", "faq"), secret).pv == 4
+    assert decode_token(run("token", "create", "faq"), secret).pv == 4
     noted = json.loads(run("audit", "--user", "faq", "--json").out)
     assert [one["action"] for one in noted] == [
         "token_made",
@@ -60,24 +59,22 @@ def test_a_bot_gets_one_token_at_a_time(run: Run) -> None:
     ]
 
 
-def test_the_token_is_signed_as_the_nodes_sign(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    """By the secret of the environment; without it only where the database has theirs."""
+def test_token_is_signed_with_cluster_secret(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ZMQCHAT_SECRET", SECRET)
     made = run("token", "create", "faq")
-    assert shown_by(made, SECRET.encode()).sub == "faq"
+    assert decode_token(made, SECRET.encode()).sub == "faq"
     with pytest.raises(BadToken):
-        shown_by(made, b"x" * 32)
+        decode_token(made, b"x" * 32)
     monkeypatch.delenv("ZMQCHAT_SECRET")
     with closing(sqlite3.connect("chat.db", isolation_level=None)) as database:
         database.execute("INSERT INTO node VALUES (1, 'n1', 1, '', '', '')")
     refused = run("token", "create", "faq")
-    assert refused == Answer(
+    assert refused == CommandResult(
         USAGE, "", ["zmqchat: ZMQCHAT_SECRET: expected the value of the nodes, got none"]
     )
 
 
-def test_what_is_no_bot(run: Run) -> None:
-    """People have no token, and bots no password."""
+def test_users_get_no_token_and_bots_no_password(run: Run) -> None:
     assert run("user", "add", "v-1", "--role", "customer").code == SUCCESS
     assert run("token", "create", "faq").code == SUCCESS
     mistakes = {

@@ -1,7 +1,7 @@
-"""`zmqchat up`: order, restarts, stops, and nothing left behind. Its children are small scripts.
+"""`zmqchat up`: start order, restarts, shutdown and cleanup.
 
-A script plays a node: it says ``NAME ready: …`` and what signals it gets. The delays are short;
-everything else is as operators have it.
+Small scripts simulate nodes: they print ``NAME ready: …`` and the signals that they receive. Delays
+are shortened; everything else is as in production.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ def start_up(tmp_path: Path) -> Iterator[StartUp]:
 
 
 def await_end(process: Process) -> None:
-    """Wait until none of the children that told their process id runs."""
+    """Wait until all children that printed their process id have exited."""
     wait_until(
         lambda: not any(map(is_alive, pids(process))),
         "the end of all children",
@@ -88,19 +88,19 @@ def await_end(process: Process) -> None:
 
 
 def pids(process: Process) -> list[int]:
-    """Return the process ids that the children told."""
+    """Return the process ids that the children printed."""
     return [int(pid) for pid in re.findall(r" has pid (\d+)", process.output)]
 
 
 def is_alive(pid: int) -> bool:
-    """Whether a process runs; one that waits to be reaped does not."""
+    """Whether a process is running and not a zombie."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
     except (FileNotFoundError, ProcessLookupError):
         return False
 
 
-def said(process: Process, name: str = "up") -> list[str]:
+def lines_from(process: Process, name: str = "up") -> list[str]:
     """Return the lines of one name, without the name and the time."""
     lines = [line.partition(" | ") for line in process.output.splitlines()]
     return [
@@ -108,7 +108,7 @@ def said(process: Process, name: str = "up") -> list[str]:
     ]
 
 
-# -- what is run --------------------------------------------------------------------------------
+# -- stages -------------------------------------------------------------------------------------
 
 CONFIG = Config(
     nodes=[Node(name="n1", http="127.0.0.1:8001"), Node(name="n2", http="127.0.0.1:8002")],
@@ -117,8 +117,7 @@ CONFIG = Config(
 )
 
 
-def test_what_is_run_for_a_cluster() -> None:
-    """Forwarders come before nodes; all children are told the file, their name and the parent."""
+def test_stages_list_forwarders_before_nodes() -> None:
     forwarders, nodes = stages(CONFIG, Path("x.yaml"), insecure=True)
     common = ("--config", "x.yaml", "--name")
     parent = ("--parent", str(os.getpid()))
@@ -131,8 +130,7 @@ def test_what_is_run_for_a_cluster() -> None:
     ]
 
 
-def test_modules_of_the_current_folder_are_not_run(tmp_path: Path) -> None:
-    """Children find their own, whatever lies where an operator starts them."""
+def test_children_do_not_import_from_current_folder(tmp_path: Path) -> None:
     for module in ("yaml", "zmqchat"):
         (tmp_path / f"{module}.py").write_text("raise SystemExit('a module of this folder')")
     for child, *_ in stages(CONFIG, Path("none.yaml"), insecure=False):
@@ -140,24 +138,21 @@ def test_modules_of_the_current_folder_are_not_run(tmp_path: Path) -> None:
         assert done.stderr == "zmqchat: none.yaml: cannot be read: No such file or directory\n"
 
 
-def test_a_direct_mesh_needs_no_forwarder() -> None:
-    """Forwarders that are listed but not used by the topology are not started."""
+def test_direct_mesh_starts_no_forwarder() -> None:
     direct = Config(nodes=CONFIG.nodes, forwarders=CONFIG.forwarders)
     forwarders, nodes = stages(direct, Path("x.yaml"), insecure=False)
     assert forwarders == []
     assert [program.name for program in nodes] == ["n1", "n2"]
 
 
-def test_the_delay_doubles_until_a_child_settles() -> None:
-    """1, 2, 4 … 30 seconds for a child that dies at once, 1 again after ten seconds of life."""
+def test_restart_delay_doubles_and_resets_after_stable_run() -> None:
     backoff = Backoff(Times())
     assert [backoff.after(0.5) for _ in range(7)] == [1, 2, 4, 8, 16, 30, 30]
     assert backoff.after(10.0) == 1
     assert backoff.after(9.9) == 2
 
 
-def test_how_a_process_ended() -> None:
-    """An exit code and a signal are told apart."""
+def test_describe_exit_distinguishes_code_from_signal() -> None:
     assert describe_exit(3) == "exit code 3"
     assert describe_exit(-signal.SIGKILL) == "killed by SIGKILL"
 
@@ -178,13 +173,12 @@ def test_stages_start_in_order_and_stop_in_reverse(
     lines = [line for line in up.output.splitlines() if " has pid " not in line]
     assert lines[0] == "f1 | f1 ready: http://127.0.0.1:1 mesh x"
     assert set(lines[1:3]) == {f"n{i} | n{i} ready: http://127.0.0.1:1 mesh x" for i in (1, 2)}
-    assert "stopping; a second signal kills all processes immediately" in said(up)
+    assert "stopping; a second signal kills all processes immediately" in lines_from(up)
     assert set(lines[-3:-1]) == {"n1 | n1 got TERM", "n2 | n2 got TERM"}
     assert lines[-1] == "f1 | f1 got TERM"
 
 
-def test_a_hangup_reaches_nodes_and_stops_nothing(start_up: StartUp) -> None:
-    """The log continues in a new file after it was rotated; one that starts is left alone."""
+def test_sighup_reopens_log_and_reaches_ready_children(start_up: StartUp) -> None:
     on_hangup = "signal.signal(signal.SIGHUP, lambda *_: say('n1 got HUP')); ready()"
     up = start_up({"f1": "ready()"}, {"n1": on_hangup, "n2": "say('n2 starts')"})
     up.expect(r"n2 \| n2 starts")
@@ -196,8 +190,7 @@ def test_a_hangup_reaches_nodes_and_stops_nothing(start_up: StartUp) -> None:
     assert up.returncode is None
 
 
-def test_a_closed_terminal_stops_everything() -> None:
-    """Nobody would see what goes on; a signal alone does not do that."""
+def test_closed_terminal_stops_everything() -> None:
     near, far = os.openpty()
     stages = [[program("n1", "ready()")]]
     argv = [sys.executable, "-c", UP, json.dumps([stages, TIMES])]
@@ -211,8 +204,7 @@ def test_a_closed_terminal_stops_everything() -> None:
         assert up.wait(PATIENCE_S) in (0, 1)
 
 
-def test_a_log_for_programs_is_json_from_first_to_last(start_up: StartUp) -> None:
-    """What children log goes on as it is, and all else is put into the same form."""
+def test_json_log_has_only_json_lines(start_up: StartUp) -> None:
     logged = json_line("n1", "hello", logger="zmqchat.node")
     up = start_up({"n1": f"say({logged!r}); ready()"}, log="json")
     up.expect(".*customer http.*")
@@ -223,18 +215,17 @@ def test_a_log_for_programs_is_json_from_first_to_last(start_up: StartUp) -> Non
     assert "n1 ready: http://127.0.0.1:1 mesh x" in [line["message"] for line in lines]
 
 
-def test_ctrl_c_of_a_terminal_reaches_no_child(start_up: StartUp) -> None:
-    """A terminal signals its whole process group; the children are in none of it."""
+def test_ctrl_c_does_not_reach_children(start_up: StartUp) -> None:
+    """A terminal signals its process group, so the children must be outside it."""
     up = start_up({"n1": "ready()"})
     up.expect(r"up \| customer .*")
     os.killpg(up.pid, signal.SIGINT)
     assert up.wait() == 0
-    assert said(up, "n1")[-1] == "n1 got TERM"
+    assert lines_from(up, "n1")[-1] == "n1 got TERM"
     assert "n1 got INT" not in up.output
 
 
-def test_a_second_signal_kills_at_once(start_up: StartUp) -> None:
-    """A child that does not want to stop is killed as soon as the operator insists."""
+def test_second_signal_kills_immediately(start_up: StartUp) -> None:
     up = start_up(
         {"n1": "signal.signal(signal.SIGTERM, lambda *_: say('n1 stays')); ready()"},
         times=TIMES._replace(stop_s=2 * PATIENCE_S),
@@ -246,54 +237,51 @@ def test_a_second_signal_kills_at_once(start_up: StartUp) -> None:
     assert up.wait() == 0  # long before stop_s
 
 
-def test_a_child_that_does_not_stop_is_killed(start_up: StartUp) -> None:
-    """Patience ends after `stop_s`, and is said to have ended."""
+def test_child_is_killed_after_stop_timeout(start_up: StartUp) -> None:
     up = start_up(
         {"n1": "signal.signal(signal.SIGTERM, signal.SIG_IGN); ready()"},
         times=TIMES._replace(stop_s=0.2),
     )
     up.expect(r"up \| customer .*")
     assert up.stop() == 0
-    assert said(up)[-1] == "n1 did not stop within 0.2 s: killed"
+    assert lines_from(up)[-1] == "n1 did not stop within 0.2 s: killed"
 
 
-def test_a_stop_while_children_start(start_up: StartUp) -> None:
-    """A signal in the middle of a start stops what has started and starts nothing more."""
+def test_signal_during_startup_stops_everything(start_up: StartUp) -> None:
     up = start_up({"f1": ""}, {"n1": "ready()"})
     up.expect(r"f1 \| f1 has pid \d+")
     assert up.stop() == 0
-    assert said(up, "n1") == []
+    assert lines_from(up, "n1") == []
 
 
-# -- deaths -------------------------------------------------------------------------------------
+# -- failures -----------------------------------------------------------------------------------
 
 
-def test_a_child_that_dies_is_started_again(start_up: StartUp) -> None:
-    """A child killed or ended is back after the delay; the others do not notice."""
+def test_dead_child_is_restarted(start_up: StartUp) -> None:
     up = start_up({"n1": "ready()", "n2": "ready()"})
     up.expect(r"up \| customer .*\(n2\)")
     for life, killed in enumerate((signal.SIGKILL, signal.SIGTERM), start=1):
         os.kill(pids_of(up, "n1")[-1], killed)
-        await_life(up, "n1", life + 1)
-    assert said(up)[-2:] == [
+        await_restart(up, "n1", life + 1)
+    assert lines_from(up)[-2:] == [
         "n1 ended, killed by SIGKILL; restarting in 0.1 s",
         "n1 ended, exit code 0; restarting in 0.2 s",
     ]
     assert len(pids_of(up, "n2")) == 1
 
 
-def await_life(up: Process, name: str, number: int) -> None:
-    """Wait until a child was ready so many times."""
+def await_restart(up: Process, name: str, number: int) -> None:
+    """Wait until a child has been ready a given number of times."""
     wait_until(
-        lambda: len([line for line in said(up, name) if " ready: " in line]) == number,
+        lambda: len([line for line in lines_from(up, name) if " ready: " in line]) == number,
         f"life {number} of {name}",
         state=lambda: up.last_words,
     )
 
 
 def pids_of(up: Process, name: str) -> list[int]:
-    """Return the process ids of all lives of a child."""
-    return [int(line.split()[-1]) for line in said(up, name) if " has pid " in line]
+    """Return the process ids of all runs of a child."""
+    return [int(line.split()[-1]) for line in lines_from(up, name) if " has pid " in line]
 
 
 NOTIFYING = """
@@ -305,8 +293,8 @@ def beat():
 """
 
 
-def test_a_child_that_is_frozen_is_started_again(start_up: StartUp) -> None:
-    """It sent heartbeats and stopped to; one that never sent any is left alone."""
+def test_frozen_child_is_restarted(start_up: StartUp) -> None:
+    """A child that never sent heartbeats is left alone."""
     up = start_up(
         {"n1": f"{NOTIFYING}\nready(); beat()", "n2": "ready()"},
         times=TIMES._replace(silence_s=3.0),
@@ -315,7 +303,7 @@ def test_a_child_that_is_frozen_is_started_again(start_up: StartUp) -> None:
     for name in ("n1", "n2"):
         os.kill(pids_of(up, name)[0], signal.SIGSTOP)
     up.expect(r"up \| \S+Z n1 sent no heartbeat for 3 s: killed")
-    await_life(up, "n1", 2)
+    await_restart(up, "n1", 2)
     assert len(pids_of(up, "n2")) == 1
     os.kill(pids_of(up, "n2")[0], signal.SIGCONT)
 
@@ -336,10 +324,9 @@ FREEZE = "os.kill(os.getpid(), signal.SIGSTOP)"
     ],
     ids=["before its first heartbeat", "while it starts", "while it stops"],
 )
-def test_a_child_that_freezes_in_any_phase(
+def test_child_frozen_in_any_phase_is_restarted(
     start_up: StartUp, tmp_path: Path, body: str, times: dict[str, float], reason: str
 ) -> None:
-    """The first life of f1 freezes; it is ended and started again, and nodes follow."""
     once = f"p = {str(tmp_path / 'flag')!r}\nif not os.path.exists(p): open(p, 'w'); {body}"
     up = start_up(
         {"f1": f"{NOTIFYING}\n{once}\nready(); beat()"},
@@ -352,19 +339,18 @@ def test_a_child_that_freezes_in_any_phase(
 
 
 @pytest.mark.parametrize("code", [1, 2])
-def test_a_start_that_fails_stops_everything(start_up: StartUp, code: int) -> None:
-    """A child that cannot start is not tried for ever: its line is shown, its code returned."""
+def test_failed_first_start_stops_everything(start_up: StartUp, code: int) -> None:
     up = start_up(
         {"f1": "ready()"}, {"n1": "ready()", "n2": f"say('n2: no such port'); sys.exit({code})"}
     )
     assert up.wait() == code
-    assert said(up, "n2")[-1] == "n2: no such port"
-    assert said(up)[-1] == f"n2 did not start, exit code {code}; stopping"
-    assert said(up, "f1")[-1] == "f1 got TERM"
+    assert lines_from(up, "n2")[-1] == "n2: no such port"
+    assert lines_from(up)[-1] == f"n2 did not start, exit code {code}; stopping"
+    assert lines_from(up, "f1")[-1] == "f1 got TERM"
 
 
-def test_a_node_that_was_replaced_stops_no_other(start_up: StartUp, tmp_path: Path) -> None:
-    """Another machine runs its name now; everything stops once that is so for all nodes."""
+def test_replaced_node_does_not_stop_others(start_up: StartUp, tmp_path: Path) -> None:
+    """Everything stops once all nodes are replaced."""
     flag = tmp_path / "flag"
     await_flag = f"while not os.path.exists({str(flag)!r}): time.sleep(0.01)"
     up = start_up(
@@ -375,11 +361,10 @@ def test_a_node_that_was_replaced_stops_no_other(start_up: StartUp, tmp_path: Pa
     up.expect(r"up \| customer .*\(n2\)")
     flag.touch()
     assert up.wait() == 3
-    assert said(up)[-1] == "n2 was replaced, exit code 3; stopping"
+    assert lines_from(up)[-1] == "n2 was replaced, exit code 3; stopping"
 
 
-def test_a_failure_after_the_first_start_is_tried_again(start_up: StartUp, tmp_path: Path) -> None:
-    """What ran once is restarted even when its new start fails: others must not pay for it."""
+def test_failed_restart_is_retried(start_up: StartUp, tmp_path: Path) -> None:
     flag = tmp_path / "flag"
     up = start_up(
         {"n1": f"p = {str(flag)!r}; os.path.exists(p) and sys.exit(2); open(p, 'w'); ready()"}
@@ -388,20 +373,18 @@ def test_a_failure_after_the_first_start_is_tried_again(start_up: StartUp, tmp_p
     os.kill(pids(up)[0], signal.SIGKILL)
     up.expect(r"up \| \S+Z n1 ended, exit code 2; restarting in 0\.2 s")
     flag.unlink()
-    await_life(up, "n1", 2)
+    await_restart(up, "n1", 2)
     assert up.stop() == 0
 
 
-def test_a_program_that_cannot_be_run(start_up: StartUp) -> None:
-    """A mistake of ours in what is to be run is shown as one, and leaves no child behind."""
+def test_launch_error_is_raised_and_leaves_no_child(start_up: StartUp) -> None:
     up = start_up({"n1": "ready()"}, {"n2": NO_PROGRAM})
     assert up.wait() == 1
     assert "FileNotFoundError" in up.output
-    assert said(up, "n1")[-1] == "n1 got TERM"
+    assert lines_from(up, "n1")[-1] == "n1 got TERM"
 
 
-def test_children_die_with_a_parent_that_is_killed(start_up: StartUp) -> None:
-    """A kill -9 of `up` takes even a child along that ignores every signal."""
+def test_children_die_with_killed_parent(start_up: StartUp) -> None:
     stubborn = (
         "signal.signal(signal.SIGTERM, signal.SIG_IGN)\n"
         f"sys.path.insert(0, {str(ROOT)!r})\n"
@@ -414,8 +397,7 @@ def test_children_die_with_a_parent_that_is_killed(start_up: StartUp) -> None:
     await_end(up)
 
 
-def test_a_parent_that_ended_before_the_child_looked(tmp_path: Path) -> None:
-    """A child whose parent is gone already does not begin to live."""
+def test_child_exits_if_parent_has_already_ended(tmp_path: Path) -> None:
     call = f"end_with_parent({os.getpid() + 1}); print('lives')"
     program = f"from zmqchat.process import end_with_parent; {call}"
     with Process(tmp_path / "log", [sys.executable, "-c", program]) as orphan:
@@ -426,8 +408,8 @@ def test_a_parent_that_ended_before_the_child_looked(tmp_path: Path) -> None:
 # -- the log ------------------------------------------------------------------------------------
 
 
-def test_the_log_says_who_wrote_each_line(start_up: StartUp) -> None:
-    """Names are padded to one width; long lines and bytes that are no text pass through."""
+def test_log_lines_are_prefixed_with_process_name(start_up: StartUp) -> None:
+    """Long lines and invalid UTF-8 pass through."""
     body = (
         "ready(); say('x' * 200_000); os.write(2, b'\\xff\\n');"
         " os.write(1, b'last words'); sys.exit()"
@@ -435,12 +417,11 @@ def test_the_log_says_who_wrote_each_line(start_up: StartUp) -> None:
     up = start_up({"n1": body, "longer": "ready()"})
     up.expect(r"longer \| longer ready: .*")
     up.expect(r"n1     \| last words")
-    assert sum(line.count("x") for line in said(up, "n1") if "xx" in line) == 200_000
-    assert "\ufffd" in said(up, "n1")
+    assert sum(line.count("x") for line in lines_from(up, "n1") if "xx" in line) == 200_000
+    assert "\ufffd" in lines_from(up, "n1")
 
 
-def test_a_log_that_nobody_reads_any_more(tmp_path: Path) -> None:
-    """When the reader of a pipe is gone, everything stops, and without a traceback."""
+def test_broken_log_pipe_stops_everything(tmp_path: Path) -> None:
     child = [
         sys.executable,
         "-S",
@@ -495,8 +476,7 @@ def children_of(pid: int) -> list[int]:
 
 
 @pytest.mark.cluster
-def test_a_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
-    """A node that is killed comes back by itself; Ctrl-C ends all without a traceback."""
+def test_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
     os.kill(children_of(real_up.pid)[0], signal.SIGKILL)
     real_up.expect(r"up \| \S+Z n\d ended, killed by SIGKILL; restarting in 1 s")
     wait_until(
@@ -516,13 +496,12 @@ def test_real_nodes_die_with_a_killed_parent(real_up: Process) -> None:
 
 
 @pytest.mark.cluster
-def test_a_real_port_in_use_ends_everything(real_up: Process, tmp_path: Path) -> None:
-    """The line of the node that cannot start is shown, and `up` ends with exit code 1."""
+def test_real_node_with_port_in_use_stops_everything(real_up: Process, tmp_path: Path) -> None:
     port = real_up.expect(r"n2 \| n2 ready: http://127\.0\.0\.1:(\d+) mesh .*")[1]
     folder = tmp_path / "second"
     folder.mkdir()
     (folder / "nodes.yaml").write_text(NODES.replace(":0", f":{port}", 1))
     with Process(folder / "log", (*ZMQCHAT, "up"), cwd=folder) as second:
         assert second.wait() == 1
-        assert f"zmqchat: n1: cannot listen on 127.0.0.1:{port}" in said(second, "n1")[0]
-        assert said(second)[-1] == "n1 did not start, exit code 1; stopping"
+        assert f"zmqchat: n1: cannot listen on 127.0.0.1:{port}" in lines_from(second, "n1")[0]
+        assert lines_from(second)[-1] == "n1 did not start, exit code 1; stopping"

@@ -1,1 +1,1 @@
-"""Tests of the client for programs."""
+"""Tests of the Python client."""

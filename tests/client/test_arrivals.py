@@ -1,4 +1,4 @@
-"""The order of what arrives, in whatever order it comes."""
+"""Ordering and deduplication of incoming messages."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ def message(seq: int, conversation: str = "u1") -> Message:
     )
 
 
-def settled() -> MessageOrder:
-    """A client that has had the first message."""
+def after_backfill() -> MessageOrder:
+    """Return the state after the first message and the backfill."""
     order = MessageOrder()
     order.end_backfill()
     order.add_live(message(1))
@@ -27,23 +27,24 @@ def settled() -> MessageOrder:
 @given(
     live=st.lists(st.integers(1, 12)), missed=st.integers(1, 12), new=st.lists(st.integers(1, 12))
 )
-def test_each_message_comes_once_and_in_order(live: list[int], missed: int, new: list[int]) -> None:
-    """After a reconnect live ones come in any order and copies, before what was missed."""
-    order = settled()
+def test_each_message_is_delivered_once_and_in_order(
+    live: list[int], missed: int, new: list[int]
+) -> None:
+    """After a reconnect, live messages arrive shuffled and duplicated, before the missed ones."""
+    order = after_backfill()
     order.start_backfill()
-    turns = [one for seq in live for one in order.add_live(message(seq))]
-    turns += order.add_history([message(seq) for seq in range(2, missed + 1)])
-    turns += order.end_backfill()
-    turns += [one for seq in new for one in order.add_live(message(seq))]
-    turns += order.skip_to("u1", 12)
-    seqs = [one.seq for one in turns]
+    delivered = [one for seq in live for one in order.add_live(message(seq))]
+    delivered += order.add_history([message(seq) for seq in range(2, missed + 1)])
+    delivered += order.end_backfill()
+    delivered += [one for seq in new for one in order.add_live(message(seq))]
+    delivered += order.skip_to("u1", 12)
+    seqs = [one.seq for one in delivered]
     assert seqs == sorted(set(seqs))
     assert {*range(2, missed + 1), *live, *new} - {1} == set(seqs)
 
 
-def test_what_is_new_begins_where_it_is_heard_of_first() -> None:
-    """While something may be missing it is held, and after that it is not."""
-    order = settled()
+def test_unknown_conversation_is_held_only_during_backfill() -> None:
+    order = after_backfill()
     assert [one.seq for one in order.add_live(message(7, "u2"))] == [7]
     order.start_backfill()
     assert order.add_live(message(4, "u3")) == []
@@ -51,9 +52,9 @@ def test_what_is_new_begins_where_it_is_heard_of_first() -> None:
     assert order.add_live(message(4, "u3")) == []
 
 
-def test_a_node_that_leaves_out_or_repeats_something_is_told_on() -> None:
-    """What another node had sent before may come again."""
-    order = settled()
+def test_gaps_and_duplicates_are_reported() -> None:
+    """Duplicates of messages from the previous node are allowed."""
+    order = after_backfill()
     assert order.problem(message(2)) is None
     assert order.problem(message(3)) == "arrived out of order, after 1"
     assert order.problem(message(1)) == "arrived again"

@@ -1,4 +1,4 @@
-"""The file of answers of docs/bot.py, as people write it."""
+"""Parsing of the answers file of docs/bot.py."""
 
 import asyncio
 import importlib.util
@@ -40,7 +40,7 @@ def bot():
     ],
 )
 def test_answers_are_found(bot, tmp_path, monkeypatch, question, expected):
-    """Capitals, missing spaces, other commas and words that YAML knows make no difference."""
+    """Case, missing spaces, kinds of commas and YAML keywords make no difference."""
     (tmp_path / "answers.yaml").write_bytes(ANSWERS.encode("utf-8-sig"))
     monkeypatch.setattr(bot, "KNOWN", bot.read_answers(tmp_path / "answers.yaml"))
     asked = types.SimpleNamespace(msg=question)

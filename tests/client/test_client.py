@@ -1,4 +1,4 @@
-"""Programs that talk to a node: who they are, what they send, and what they get."""
+"""The Python client against a node: logging in, sending and receiving."""
 
 from __future__ import annotations
 
@@ -52,8 +52,8 @@ from zmqchat.store.transactions import open_database
 T = TypeVar("T")
 
 
-async def some(client: Client, kind: type[T], count: int) -> list[T]:
-    """Wait for so many events of a kind."""
+async def next_events(client: Client, kind: type[T], count: int) -> list[T]:
+    """Wait for a number of events of a type."""
     found: list[T] = []
     async for event in client:
         if isinstance(event, kind):
@@ -64,12 +64,11 @@ async def some(client: Client, kind: type[T], count: int) -> list[T]:
 
 
 async def texts(client: Client, count: int) -> list[str]:
-    """Wait for so many messages."""
-    return [message.msg for message in await some(client, Message, count)]
+    """Wait for a number of messages."""
+    return [message.msg for message in await next_events(client, Message, count)]
 
 
-async def test_every_way_to_say_who_one_is(tmp_path: Path) -> None:
-    """A visitor comes back by the token; a site vouches; agents have a password, or a token."""
+async def test_all_login_methods(tmp_path: Path) -> None:
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
     vouched = jwt.encode(claims, SITE_SECRET, algorithm="HS256")
 
@@ -96,8 +95,7 @@ async def test_every_way_to_say_who_one_is(tmp_path: Path) -> None:
             assert refused.value.code is code
 
 
-async def test_every_way_to_send(tmp_path: Path) -> None:
-    """In order, whichever way each goes; what is refused says why."""
+async def test_all_send_methods_keep_order_and_report_rejections(tmp_path: Path) -> None:
     done: list[Message | Receipt | Exception] = []
     async with (
         one_node(tmp_path) as node,
@@ -116,17 +114,16 @@ async def test_every_way_to_send(tmp_path: Path) -> None:
         assert isinstance(refused, Refused)
         assert refused.code is ErrorCode.EMPTY_MESSAGE
         answer = await desk.send("4", to="u1")
-        assert (await some(customer, Message, 4))[-1] == answer
+        assert (await next_events(customer, Message, 4))[-1] == answer
         await customer.tell(MarkRead("u1", 4))
-        assert await some(desk, Read, 1) == [Read("u1", 4, "u1")]
+        assert await next_events(desk, Read, 1) == [Read("u1", 4, "u1")]
         with pytest.raises(ValueError, match="expected the name of a customer"):
             await desk.send("to whom?")
         with pytest.raises(ValueError, match="customers can only write to 'super_admin'"):
             await customer.send("no", to="u2")
 
 
-async def test_whatever_goes_wrong_is_told(tmp_path: Path) -> None:
-    """What cannot be sent does not hold up the next message, nor is a sender left waiting."""
+async def test_send_failure_is_reported_and_blocks_nothing(tmp_path: Path) -> None:
     done: list[Message | Receipt | Exception] = []
     async with one_node(tmp_path) as node:
         nodes = [node.record.url, "http://127.0.0.1:1"]
@@ -137,13 +134,12 @@ async def test_whatever_goes_wrong_is_told(tmp_path: Path) -> None:
                         await customer.send("half an emoji: \ud83d")
                     assert (await customer.send("whole")).seq == 1
                 customer.send_soon("later", delay=60, on_done=done.append)
-                await asyncio.sleep(0)  # it is under way
+                await asyncio.sleep(0)  # it is in flight
                 raise LookupError
         assert [type(outcome) for outcome in done] == [Closed]
 
 
-async def test_a_site_that_gives_no_token_is_asked_again(tmp_path: Path) -> None:
-    """A client whose login has run out goes on once the site works again."""
+async def test_failed_site_token_callback_is_retried(tmp_path: Path) -> None:
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
     answers = [claims, None, claims]
 
@@ -162,8 +158,7 @@ async def test_a_site_that_gives_no_token_is_asked_again(tmp_path: Path) -> None
         assert answers == []
 
 
-async def test_a_site_vouches_again_for_who_has_another_password(tmp_path: Path) -> None:
-    """What the client was given before is good for nothing then."""
+async def test_site_user_logs_in_again_after_password_change(tmp_path: Path) -> None:
     claims = {"iss": "shop", "sub": "42", "name": "Max", "exp": int(time.time()) + 60}
     vouched = jwt.encode(claims, SITE_SECRET, algorithm="HS256")
     async with (
@@ -180,8 +175,7 @@ async def test_a_site_vouches_again_for_who_has_another_password(tmp_path: Path)
         assert (await client.send("still here")).seq == 1
 
 
-async def test_messages_keep_their_order(tmp_path: Path) -> None:
-    """One that a node refuses for a moment is not overtaken by those behind it."""
+async def test_retried_message_is_not_overtaken(tmp_path: Path) -> None:
     few = Limits(customer=CustomerLimits(messages_per_s=20, message_burst=4))
     async with (
         one_node(tmp_path, limits=few) as node,
@@ -194,8 +188,7 @@ async def test_messages_keep_their_order(tmp_path: Path) -> None:
         assert node.services.limiter.counts["messages_per_s"]
 
 
-async def test_whoever_writes_to_many_is_slowed_down(tmp_path: Path) -> None:
-    """A node refuses what is too much; each message arrives all the same."""
+async def test_rate_limited_bulk_send_delivers_everything(tmp_path: Path) -> None:
     few = Limits(agent=AgentLimits(messages_per_s=100, message_burst=40))
     async with (
         one_node(tmp_path, limits=few) as node,
@@ -207,8 +200,7 @@ async def test_whoever_writes_to_many_is_slowed_down(tmp_path: Path) -> None:
         assert node.services.limiter.counts["messages_per_s"]
 
 
-async def test_many_customers_get_a_message_of_one_id(tmp_path: Path) -> None:
-    """Each has it in the own conversation, and the answer is about that."""
+async def test_same_client_id_in_many_conversations(tmp_path: Path) -> None:
     async with (
         one_node(tmp_path) as node,
         Client.connect(node.record.url, Name(DESK)) as desk,
@@ -218,12 +210,13 @@ async def test_many_customers_get_a_message_of_one_id(tmp_path: Path) -> None:
         async with asyncio.timeout(30):
             stored = await asyncio.gather(*sending)
         assert len({message.id for message in stored}) == len(customers)
-        found = {message.id: message.conversation for message in await some(desk, Message, 8)}
+        found = {
+            message.id: message.conversation for message in await next_events(desk, Message, 8)
+        }
         assert found == {message.id: message.conversation for message in stored}
 
 
-async def test_what_was_written_while_a_client_was_away(tmp_path: Path) -> None:
-    """Customers and agents get all of it once and in order, also of who is new."""
+async def test_missed_messages_are_delivered_once_and_in_order(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
         url = node.record.url
         async with Client.connect(url, Name("u1")) as u1, Client.connect(url, Name("u2")) as u2:
@@ -240,17 +233,17 @@ async def test_what_was_written_while_a_client_was_away(tmp_path: Path) -> None:
                     await u2.send(text)
                     await u1.send(text)
                 await u2.send("4")
-                found = await some(desk, Message, 5)
+                found = await next_events(desk, Message, 5)
                 for user, expected in (("u1", ["2", "3"]), ("u2", ["2", "3", "4"])):
                     assert [m.msg for m in found if m.conversation == user] == expected
             assert await texts(u1, 4) == ["before", "1", "2", "3"]
             async with Client.connect(url, Name(DESK), since=begun) as later:
-                found = await some(later, Message, 6)
+                found = await next_events(later, Message, 6)
                 assert "before" not in [message.msg for message in found]
 
 
 def let_hours_pass(folder: Path, desk: Client) -> None:
-    """What is stored was written an hour ago, and the client has been connected for two."""
+    """Backdate stored messages by one hour, and the client's connection by two."""
     with contextlib.closing(sqlite3.connect(folder / "chat.db")) as database, database:
         database.execute("UPDATE message SET create_time = create_time - 3600000")
         database.execute("UPDATE conversation SET updated_at = updated_at - 3600000")
@@ -259,8 +252,7 @@ def let_hours_pass(folder: Path, desk: Client) -> None:
     known._since_ms -= 2 * 3600 * 1000
 
 
-async def test_a_node_that_was_cut_off_answers_for_nothing(tmp_path: Path) -> None:
-    """What it had not heard of is found after the next connect."""
+async def test_messages_missed_by_partitioned_node_arrive_after_reconnect(tmp_path: Path) -> None:
     async with (
         one_node(tmp_path) as node,
         Client.connect(node.record.url, Name(DESK)) as desk,
@@ -274,8 +266,7 @@ async def test_a_node_that_was_cut_off_answers_for_nothing(tmp_path: Path) -> No
         assert await texts(desk, 1) == ["elsewhere"]
 
 
-async def test_another_database_brings_nothing_old(tmp_path: Path) -> None:
-    """After a restore only what was written since the client was last connected is missing."""
+async def test_restore_does_not_redeliver_old_messages(tmp_path: Path) -> None:
     async with (
         one_node(tmp_path) as node,
         Client.connect(node.record.url, Name("u1")) as customer,
@@ -290,8 +281,7 @@ async def test_another_database_brings_nothing_old(tmp_path: Path) -> None:
         assert await texts(desk, 1) == ["new"]
 
 
-async def test_only_its_answer_ends_a_resume(tmp_path: Path) -> None:
-    """Neither the answer to another one, nor an error that something else has caused."""
+async def test_resume_ignores_unrelated_answers_and_errors(tmp_path: Path) -> None:
     async with (
         one_node(tmp_path) as node,
         Client.connect(node.record.url, Name(DESK)) as desk,
@@ -300,13 +290,12 @@ async def test_only_its_answer_ends_a_resume(tmp_path: Path) -> None:
         for other in (Typing(typing=True), Resume("u2", 0)):
             await session.post(other)
             assert (await session.resume(Resume("u1", 0))).conversation == "u1"
-        assert [one.code for one in await some(desk, Failure, 1)] == [ErrorCode.BAD_EVENT]
+        assert [one.code for one in await next_events(desk, Failure, 1)] == [ErrorCode.BAD_EVENT]
 
 
-async def test_more_was_missed_than_a_node_sends(
+async def test_large_gap_is_read_from_history(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The rest is read from the history, page by page."""
     monkeypatch.setattr(resume, "MAX_MISSED", 3)
     monkeypatch.setattr(resume, "MAX_HEADS", 1)
     monkeypatch.setattr(rest, "PAGE_SIZE", 2)
@@ -320,14 +309,13 @@ async def test_more_was_missed_than_a_node_sends(
                 customer = await all_.enter_async_context(Client.connect(url, Name(user)))
                 for number in range(1, 6):
                     await customer.send(f"{number}")
-            found = [m for m in await some(desk, Message, 16) if m.msg != "0"]
+            found = [m for m in await next_events(desk, Message, 16) if m.msg != "0"]
             for user in ("u1", "u2", "u3"):
                 told = [message.msg for message in found if message.conversation == user]
                 assert told == ["1", "2", "3", "4", "5"]
 
 
-async def test_a_client_that_is_sent_away_stays_away(tmp_path: Path) -> None:
-    """Who logs in elsewhere ends the program's loop and whatever it sends."""
+async def test_login_elsewhere_closes_client_permanently(tmp_path: Path) -> None:
     sessions = SessionRules(customer="one")
     async with one_node(tmp_path, sessions=sessions) as node:
         url = node.record.url
@@ -336,14 +324,15 @@ async def test_a_client_that_is_sent_away_stays_away(tmp_path: Path) -> None:
             assert (await first.send("still here")).seq == 1
             async with Client.connect(url, Name("u1")):
                 with pytest.raises(Closed) as closed:
-                    await some(first, Message, 2)
+                    await next_events(first, Message, 2)
                 assert closed.value.code == CloseCode.LOGGED_IN_ELSEWHERE
                 with pytest.raises(Closed):
                     await first.send("too late")
 
 
-async def test_no_node_answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The first connection fails with a reason, a message later by its own time limit."""
+async def test_unreachable_nodes_fail_connect_and_send(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with monkeypatch.context() as patch:
         patch.setattr(reconnecting, "START_S", 0.1)
         with pytest.raises(Unreachable):

@@ -1,4 +1,4 @@
-"""What nodes send is what clients read."""
+"""Clients and nodes decode each other's events."""
 
 from __future__ import annotations
 
@@ -62,13 +62,12 @@ def read(frame: bytes) -> Event | None:
 
 
 @pytest.mark.parametrize("key", Key)
-def test_every_event_is_read(key: Key) -> None:
-    """Whoever adds an event says here how it looks."""
+def test_every_event_is_decoded(key: Key) -> None:
+    """A new event needs an example here."""
     assert read(FRAMES[key]) is not None
 
 
-def test_what_is_read_is_what_was_sent() -> None:
-    """Types of the protocol come as they are, errors with their code."""
+def test_node_events_round_trip() -> None:
     assert read(FRAMES[Key.MESSAGE]) == MESSAGE
     assert read(FRAMES[Key.WELCOME]) == WELCOME
     assert read(FRAMES[Key.CLOSE]) == CHANGE
@@ -77,8 +76,7 @@ def test_what_is_read_is_what_was_sent() -> None:
     assert repr(error.error()) == repr(Refused(ErrorCode.BUSY, "later", "c1"))
 
 
-def test_what_a_later_version_sends_is_left_out() -> None:
-    """Neither an event nor a value that is not known ends a connection."""
+def test_unknown_events_and_values_are_ignored() -> None:
     assert decode('{"key":99,"data":{"x":1}}') is None
     assert decode('{"key":3,"data":{"seq":"new"}}') is None
 
@@ -95,6 +93,5 @@ def test_what_a_later_version_sends_is_left_out() -> None:
         Ping(),
     ],
 )
-def test_what_clients_send_is_read_by_nodes(event: ClientEvent) -> None:
-    """Both sides have the same types."""
+def test_client_events_round_trip(event: ClientEvent) -> None:
     assert decode_event(encode(event)) == event

@@ -1,4 +1,4 @@
-"""Messages that are to come later, or only if something works out."""
+"""Scheduled and prepared messages."""
 
 from __future__ import annotations
 
@@ -18,8 +18,7 @@ from zmqchat.client import Account, Client, ErrorCode, Message, Name, Receipt, R
 HOUR_S = 3600
 
 
-async def test_every_way_to_send_later(tmp_path: Path) -> None:
-    """After a while, at a time or by a level; what is still to come is listed and taken back."""
+async def test_schedule_list_and_cancel(tmp_path: Path) -> None:
     done: asyncio.Queue[Message | Receipt | Exception] = asyncio.Queue()
     async with (
         one_node(tmp_path) as node,
@@ -48,7 +47,7 @@ async def test_every_way_to_send_later(tmp_path: Path) -> None:
         assert sorted(await texts(desk, 2)) == ["forgotten", "soon"]
         for receipt in never:
             await customer.cancel(receipt.client_id)
-        # What was delivered may be listed for a moment more.
+        # A delivered message may stay listed briefly.
         left = {one.client_id for one in await customer.scheduled()}
         assert left.isdisjoint(receipt.client_id for receipt in never)
         with pytest.raises(ValueError, match="level: expected 1 to 18, got 19"):
@@ -57,8 +56,7 @@ async def test_every_way_to_send_later(tmp_path: Path) -> None:
             customer.send_and_forget("never", level=1, delay=1)
 
 
-async def test_a_message_in_a_transaction(tmp_path: Path) -> None:
-    """It goes out if the block ends well, and is taken back if not."""
+async def test_prepared_message_is_sent_only_if_block_succeeds(tmp_path: Path) -> None:
     async with (
         world(tmp_path) as here,
         Client.connect(here.url, Visitor("Zoé")) as zoe,

@@ -1,4 +1,4 @@
-"""What a program is told of a message that no node has acknowledged."""
+"""Errors for messages that no node has acknowledged."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ BUSY = Refused(ErrorCode.BUSY)
         ([TimeoutError(), Refused(ErrorCode.EMPTY_MESSAGE)], Refused),
     ],
 )
-async def test_refused_is_only_what_is_not_stored(
+async def test_refused_is_raised_only_if_message_is_not_stored(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     answers: list[Exception],
     expected: type[Exception],
 ) -> None:
-    """A try without an answer may have been stored, whatever is said to the next."""
+    """An unanswered attempt may have been stored, even if the next one is rejected."""
     left = iter(answers)
 
     async def send(_session: NodeSession, _send: Send, _client_id: str) -> Ack:

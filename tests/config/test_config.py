@@ -1,4 +1,4 @@
-"""The configuration: what loads, what is refused and in which words, what is documented."""
+"""Loading, validation and printing of the configuration."""
 
 from __future__ import annotations
 
@@ -63,14 +63,14 @@ def load_text(folder: Path, text: str, **environ: str) -> Config:
     return load(file, environ)
 
 
-def refusal(folder: Path, text: str, **environ: str) -> list[str]:
-    """Load a text that is wrong, and return the lines that say so."""
+def load_errors(folder: Path, text: str, **environ: str) -> list[str]:
+    """Load an invalid text, and return the error lines."""
     with pytest.raises(ConfigError) as caught:
         load_text(folder, text, **environ)
     return str(caught.value).splitlines()
 
 
-def good_but(path: str, value: object) -> str:
+def config_with(path: str, value: object) -> str:
     """Write the good configuration with one value replaced, as in ``nodes[1].http``."""
     changed = json.loads(json.dumps(GOOD))
     *way, last = [int(step) if step.isdigit() else step for step in re.findall(r"\w+", path)]
@@ -81,8 +81,7 @@ def good_but(path: str, value: object) -> str:
     return json.dumps(changed)  # JSON is YAML
 
 
-def test_the_example_cluster_loads() -> None:
-    """The file that ships with the project is right."""
+def test_example_config_loads() -> None:
     config = load(ROOT / "nodes.yaml", {})
     assert [node.name for node in config.nodes] == ["n1", "n2", "n3"]
     assert config.mesh.topology == "forwarder"
@@ -100,7 +99,7 @@ REACHABLE = "expected an address that nodes can connect to"
 EXPOSED = "is beyond loopback and frames are not encrypted; expected a loopback address"
 UNLESS = "mesh.keys, or mesh.insecure: true"
 
-# A path in the good configuration, a value to put there, and what is then said of that path.
+# A path in the valid configuration, a value to put there, and the expected error.
 REFUSED: list[tuple[str, object, str]] = [
     ("sessions.agent", "two", "expected many or one, got two"),
     ("auth.identity", "yes", "expected off, optional or required, got yes"),
@@ -223,17 +222,15 @@ REFUSED: list[tuple[str, object, str]] = [
 
 
 @pytest.mark.parametrize(("path", "value", "mistake"), REFUSED)
-def test_a_mistake_is_one_line_with_its_path(
+def test_error_is_one_line_with_path(
     tmp_path: Path, path: str, value: object, mistake: str
 ) -> None:
-    """Each wrong value is named by its path, with what was expected and what was found."""
-    assert refusal(tmp_path, good_but(path, value)) == [f"{path}: {mistake}"]
+    assert load_errors(tmp_path, config_with(path, value)) == [f"{path}: {mistake}"]
 
 
 @pytest.mark.parametrize("http", ["0.0.0.0:8001", "[::]:8001", "*:8001"])
-def test_a_wildcard_needs_a_url(tmp_path: Path, http: str) -> None:
-    """No browser can connect to all addresses of a machine."""
-    assert refusal(tmp_path, good_but("nodes[0].http", http)) == [
+def test_wildcard_address_requires_url(tmp_path: Path, http: str) -> None:
+    assert load_errors(tmp_path, config_with("nodes[0].http", http)) == [
         f"nodes[0].url: missing; browsers cannot connect to {http}"
     ]
 
@@ -258,34 +255,30 @@ def test_a_wildcard_needs_a_url(tmp_path: Path, http: str) -> None:
         ("limits.header_timeout_s", 10),
     ],
 )
-def test_what_is_allowed(tmp_path: Path, path: str, value: object) -> None:
-    """The forms are no narrower than their words say."""
-    load_text(tmp_path, good_but(path, value))
+def test_valid_values_are_accepted(tmp_path: Path, path: str, value: object) -> None:
+    load_text(tmp_path, config_with(path, value))
 
 
 @pytest.mark.parametrize(("given", "missing"), [("cert", "key"), ("key", "cert")])
-def test_a_certificate_and_its_key_go_together(tmp_path: Path, given: str, missing: str) -> None:
-    """One alone is a mistake, and the other is named."""
-    assert refusal(tmp_path, good_but("tls", {given: "a.pem"})) == [
+def test_certificate_and_key_require_each_other(tmp_path: Path, given: str, missing: str) -> None:
+    assert load_errors(tmp_path, config_with("tls", {given: "a.pem"})) == [
         f"tls.{missing}: missing; expected both, or neither, with tls.{given}"
     ]
 
 
-def test_what_tls_changes(tmp_path: Path) -> None:
-    """Its files lie beside the configuration, and a url that is not secure is a mistake."""
-    text = good_but("tls", {"cert": "a.pem", "key": "/etc/a.key"})
+def test_tls_resolves_paths_and_requires_https_urls(tmp_path: Path) -> None:
+    text = config_with("tls", {"cert": "a.pem", "key": "/etc/a.key"})
     tls = load_text(tmp_path, text).tls
     assert (tls.cert, tls.key, tls.in_use) == (f"{tmp_path}/a.pem", "/etc/a.key", True)
-    assert not load_text(tmp_path, good_but("tls", {})).tls.in_use
+    assert not load_text(tmp_path, config_with("tls", {})).tls.in_use
     changed = json.loads(text)
     changed["nodes"][0]["url"] = "http://a.example"
-    assert refusal(tmp_path, json.dumps(changed)) == [
+    assert load_errors(tmp_path, json.dumps(changed)) == [
         "nodes[0].url: expected https:// with tls, got http://a.example"
     ]
 
 
-def test_two_nodes_may_take_any_port(tmp_path: Path) -> None:
-    """Port 0 stands for a free port, so it may stand often."""
+def test_port_zero_may_be_repeated(tmp_path: Path) -> None:
     load_text(
         tmp_path,
         """
@@ -296,9 +289,8 @@ def test_two_nodes_may_take_any_port(tmp_path: Path) -> None:
     )
 
 
-def test_all_mistakes_are_told_at_once(tmp_path: Path) -> None:
-    """An operator mends a file in one go."""
-    assert refusal(
+def test_all_errors_are_reported_together(tmp_path: Path) -> None:
+    assert load_errors(
         tmp_path,
         """
         clusterr: x
@@ -317,10 +309,10 @@ def test_all_mistakes_are_told_at_once(tmp_path: Path) -> None:
     ]
 
 
-def test_no_more_nodes_than_message_ids_can_tell(tmp_path: Path) -> None:
-    """The 1,024th node is refused."""
+def test_node_count_is_limited(tmp_path: Path) -> None:
+    """Message ids can distinguish 1,023 nodes."""
     nodes = [{"name": f"n{i}", "http": "127.0.0.1:0"} for i in range(1024)]
-    assert refusal(tmp_path, json.dumps({"nodes": nodes})) == [
+    assert load_errors(tmp_path, json.dumps({"nodes": nodes})) == [
         "nodes: expected 1 to 1,023 nodes, got 1024"
     ]
 
@@ -344,25 +336,20 @@ def test_no_more_nodes_than_message_ids_can_tell(tmp_path: Path) -> None:
         ("a: 2024-13-32\n", "not YAML: month must be in 1..12"),
     ],
 )
-def test_what_is_no_yaml_is_told_by_line_and_column(
-    tmp_path: Path, text: str, mistake: str
-) -> None:
-    """A file that cannot be read as keys is refused in one line with the place."""
-    (line,) = refusal(tmp_path, text)
+def test_yaml_error_has_line_and_column(tmp_path: Path, text: str, mistake: str) -> None:
+    (line,) = load_errors(tmp_path, text)
     assert line.startswith(f"{tmp_path}/nodes.yaml: ")
     assert mistake in line
 
 
-def test_a_file_that_cannot_be_opened(tmp_path: Path) -> None:
-    """A missing file and a folder are told apart."""
+def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match=r"none\.yaml: cannot be read: No such file or directory"):
         load(tmp_path / "none.yaml", {})
     with pytest.raises(ConfigError, match="cannot be read: Is a directory"):
         load(tmp_path, {})
 
 
-def test_bytes_that_are_no_text(tmp_path: Path) -> None:
-    """A file that is not UTF-8 is refused in one line."""
+def test_non_utf8_file_is_rejected(tmp_path: Path) -> None:
     file = tmp_path / "nodes.yaml"
     file.write_bytes(b"cluster: \xff\xfe\n")
     with pytest.raises(ConfigError) as caught:
@@ -380,10 +367,9 @@ def test_bytes_that_are_no_text(tmp_path: Path) -> None:
         max_leaves=20,
     )
 )
-def test_any_content_loads_or_is_refused(
+def test_any_content_loads_or_raises_config_error(
     tmp_path_factory: pytest.TempPathFactory, content: object
 ) -> None:
-    """Whatever the file holds, nothing but `ConfigError` with single lines comes out."""
     file = tmp_path_factory.getbasetemp() / "any.yaml"
     file.write_text(yaml.safe_dump(content))
     mistakes = []
@@ -394,56 +380,53 @@ def test_any_content_loads_or_is_refused(
     assert all(line and line.isprintable() for line in mistakes)
 
 
-# -- what is in force ---------------------------------------------------------------------------
+# -- effective values ---------------------------------------------------------------------------
 
 
-def test_a_relative_database_lies_beside_the_file(tmp_path: Path) -> None:
-    """The working directory does not decide which database a node uses."""
+def test_database_path_is_relative_to_config_file(tmp_path: Path) -> None:
     assert (
-        load_text(tmp_path, good_but("cluster", "x")).database == f"sqlite:///{tmp_path}/zmqchat.db"
+        load_text(tmp_path, config_with("cluster", "x")).database
+        == f"sqlite:///{tmp_path}/zmqchat.db"
     )
-    absolute = good_but("database", "sqlite:////var/chat.db")
+    absolute = config_with("database", "sqlite:////var/chat.db")
     assert load_text(tmp_path, absolute).database == "sqlite:////var/chat.db"
 
 
-def test_a_folder_that_an_address_cannot_carry(tmp_path: Path) -> None:
-    """A ? or # in the path would cut the address; it is refused instead of another file made."""
+def test_database_path_with_url_delimiter_is_rejected(tmp_path: Path) -> None:
+    """A ? or # would truncate the URL, and another file would be created."""
     folder = tmp_path / "a#b"
     folder.mkdir()
-    (line,) = refusal(folder, good_but("cluster", "x"))
+    (line,) = load_errors(folder, config_with("cluster", "x"))
     assert line == f"database: expected a path without ? and #, got sqlite:///{folder}/zmqchat.db"
 
 
-def test_the_environment_overrides_the_database(tmp_path: Path) -> None:
-    """ZMQCHAT_DATABASE wins over the file, and is checked in the same way."""
-    text = good_but("database", "sqlite:///file.db")
+def test_environment_overrides_database(tmp_path: Path) -> None:
+    text = config_with("database", "sqlite:///file.db")
     config = load_text(tmp_path, text, ZMQCHAT_DATABASE="sqlite:///other.db")
     assert config.database == f"sqlite:///{tmp_path}/other.db"
-    assert refusal(tmp_path, text, ZMQCHAT_DATABASE="oracle:x") == [
+    assert load_errors(tmp_path, text, ZMQCHAT_DATABASE="oracle:x") == [
         f"ZMQCHAT_DATABASE: {DATABASE}, got oracle:x"
     ]
     for url in ("mysql://me@db:3307/chat?ssl_ca=/etc/ca.pem", "mariadb://me@db/chat"):
         assert load_text(tmp_path, text, ZMQCHAT_DATABASE=url).database == url
 
 
-def test_the_environment_overrides_the_log(tmp_path: Path) -> None:
-    """So one process can say more, or in another form, than the others."""
-    text = good_but("log", {"level": "warning", "format": "json"})
+def test_environment_overrides_log_settings(tmp_path: Path) -> None:
+    text = config_with("log", {"level": "warning", "format": "json"})
     assert load_text(tmp_path, text, ZMQCHAT_LOG_LEVEL="error").log == Log("error", "json")
     assert load_text(tmp_path, text, ZMQCHAT_LOG_FORMAT="text").log == Log("warning", "text")
-    assert refusal(tmp_path, text, ZMQCHAT_LOG_LEVEL="loud") == [
+    assert load_errors(tmp_path, text, ZMQCHAT_LOG_LEVEL="loud") == [
         "ZMQCHAT_LOG_LEVEL: expected info, warning or error, got loud"
     ]
 
 
 def _joined(folder: Path, **options: str | None) -> tuple[Config, Node]:
-    """Join the good configuration."""
+    """Add a node to the valid configuration."""
     settings = load_text(folder, json.dumps(GOOD))
     return join(settings, **{"name": "n9", "http": "127.0.0.1:8009", **options})  # type: ignore[arg-type]
 
 
-def test_a_node_that_is_not_listed(tmp_path: Path) -> None:
-    """It stands behind those that are, with the defaults they have."""
+def test_unlisted_node_is_appended_with_defaults(tmp_path: Path) -> None:
     settings, node = _joined(tmp_path)
     assert [one.name for one in settings.nodes] == ["n1", "n2", "n9"]
     assert node == settings.nodes[-1] == Node(name="n9", http="127.0.0.1:8009")
@@ -471,17 +454,15 @@ def test_a_node_that_is_not_listed(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_a_node_that_cannot_join(
+def test_errors_of_unlisted_node_name_the_options(
     tmp_path: Path, options: dict[str, str | None], lines: list[str]
 ) -> None:
-    """What is wrong is told by the names of the options, each mistake in a line."""
     with pytest.raises(ConfigError) as caught:
         _joined(tmp_path, **options)
     assert str(caught.value).splitlines() == lines
 
 
-def test_picking_a_node() -> None:
-    """The only node needs no name; an unknown name is answered with those there are."""
+def test_find_node() -> None:
     one, two = Node(name="n1", http="127.0.0.1:1"), Node(name="n2", http="127.0.0.1:2")
     assert find_node(Config(nodes=[one])) is one
     assert find_node(Config(nodes=[one, two]), "n2") is two
@@ -503,8 +484,7 @@ def test_picking_a_node() -> None:
         ("0.0.0.0:80", "https://chat.example.com", "https://chat.example.com", False),
     ],
 )
-def test_where_a_node_is_found(http: str, url: str | None, effective: str, loopback: bool) -> None:
-    """A node's url is what browsers use, whatever it listens on."""
+def test_public_url_of_node(http: str, url: str | None, effective: str, loopback: bool) -> None:
     node = Node(name="n1", http=http, url=url)
     address = node.http_address
     assert node.url_on(address.port) == effective
@@ -514,15 +494,13 @@ def test_where_a_node_is_found(http: str, url: str | None, effective: str, loopb
     )
 
 
-def test_the_port_that_was_really_bound() -> None:
-    """With port 0 the url carries the port that the system gave, unless one is configured."""
+def test_default_url_has_bound_port() -> None:
     assert Node(name="n1", http="127.0.0.1:0").url_on(4711) == "http://127.0.0.1:4711"
     assert Node(name="n1", http="[::1]:0").url_on(4711, secure=True) == "https://[::1]:4711"
     assert Node(name="n1", http="127.0.0.1:0", url="http://a").url_on(4711) == "http://a"
 
 
-def test_open_mode_stays_on_this_machine() -> None:
-    """A node that trusts any name listens beyond loopback only when it was told to."""
+def test_open_mode_requires_loopback_or_insecure() -> None:
     config = Config(nodes=[Node(name="n1", http="192.0.2.1:8001")], auth=Auth(mode="open"))
     with pytest.raises(ConfigError, match=r"n1: 192\.0\.2\.1:8001 is beyond loopback.*--insecure"):
         check_open_mode(config, config.nodes[0], insecure=False)
@@ -532,8 +510,7 @@ def test_open_mode_stays_on_this_machine() -> None:
     check_open_mode(accounts, accounts.nodes[0], insecure=False)
 
 
-def test_sites_have_secrets_of_their_own(tmp_path: Path) -> None:
-    """They are read from files beside the configuration, and are long enough or refused."""
+def test_site_secrets_are_read_and_validated(tmp_path: Path) -> None:
     site = "{name: shop, secret_file: shop.secret, origins: ['https://shop.example.com']}"
     text = f"auth: {{sites: [{site}]}}\nnodes: [{{name: n1, http: '127.0.0.1:0'}}]"
     config = load_text(tmp_path, text)
@@ -554,32 +531,30 @@ def test_sites_have_secrets_of_their_own(tmp_path: Path) -> None:
     assert "x" * 32 not in as_yaml(config) + as_json(config)
 
 
-def test_a_site_may_have_no_secret(tmp_path: Path) -> None:
-    """Then it shows the chat, and vouches for nobody."""
+def test_site_secret_is_optional(tmp_path: Path) -> None:
     site = "{name: shop, origins: ['https://shop.example.com']}"
     text = f"auth: {{sites: [{site}]}}\nnodes: [{{name: n1, http: '127.0.0.1:0'}}]"
     config = load_text(tmp_path, text)
     assert config.auth.sites[0].secret_file is None
     assert site_secrets(config) == {}
-    assert refusal(tmp_path, text.replace("auth: {", "auth: {identity: required, ")) == [
+    assert load_errors(tmp_path, text.replace("auth: {", "auth: {identity: required, ")) == [
         "auth.sites: expected at least one with a secret_file with auth.identity required, got none"
     ]
 
 
-def test_two_sites_have_two_names(tmp_path: Path) -> None:
-    """And where a site has to vouch, there is one."""
+def test_site_names_are_unique_and_required_identity_needs_a_site(tmp_path: Path) -> None:
     site = "{name: shop, secret_file: s}"
     nodes = "nodes: [{name: n1, http: '127.0.0.1:0'}]"
-    assert refusal(tmp_path, f"auth: {{sites: [{site}, {site}]}}\n{nodes}") == [
+    assert load_errors(tmp_path, f"auth: {{sites: [{site}, {site}]}}\n{nodes}") == [
         "auth.sites[1].name: shop is auth.sites[0].name already"
     ]
-    assert refusal(tmp_path, f"auth: {{identity: required}}\n{nodes}") == [
+    assert load_errors(tmp_path, f"auth: {{identity: required}}\n{nodes}") == [
         "auth.sites: expected at least one with a secret_file with auth.identity required, got none"
     ]
 
 
-def test_an_endpoint_of_the_command_line() -> None:
-    """An endpoint given without a file obeys the same rules, but may be a wildcard to bind."""
+def test_command_line_endpoint_is_validated() -> None:
+    """The rules of the file apply, but a wildcard is allowed."""
     assert check_endpoint("--xsub", "tcp://127.0.0.1:0", insecure=False) == "tcp://127.0.0.1:0"
     assert check_endpoint("--xsub", "tcp://0.0.0.0:1", insecure=True) == "tcp://0.0.0.0:1"
     for text, mistake in {
@@ -593,8 +568,7 @@ def test_an_endpoint_of_the_command_line() -> None:
 
 
 @given(st.text(max_size=30))
-def test_an_address_reads_back_as_it_was_written(text: str) -> None:
-    """Any text is an address or is not; what is one says the same when written again."""
+def test_address_round_trip(text: str) -> None:
     address = parse_address(text)
     if address is not None:
         assert parse_address(str(address)) == address
@@ -604,7 +578,7 @@ def test_an_address_reads_back_as_it_was_written(text: str) -> None:
 
 
 def all_keys(section: type[msgspec.Struct] = Config, path: str = "") -> list[tuple[str, str]]:
-    """List every key of the configuration as its path and its meaning."""
+    """List the path and description of every key."""
     found = []
     for name, key in keys(section).items():
         found.append((path + name, key.description))
@@ -615,7 +589,6 @@ def all_keys(section: type[msgspec.Struct] = Config, path: str = "") -> list[tup
 
 
 def test_every_key_is_documented() -> None:
-    """Each key has a sentence, and all of it stands in what `config default` prints."""
     words = " ".join(default_yaml().replace("#", " ").split())
     for path, description in all_keys():
         assert description.endswith("."), path
@@ -623,16 +596,14 @@ def test_every_key_is_documented() -> None:
         assert f"{path.rpartition('.')[2]}:" in words, path
 
 
-def test_the_printed_defaults_are_the_defaults(tmp_path: Path) -> None:
-    """The commented file loads back, and changes nothing but the example nodes."""
+def test_printed_defaults_match_schema(tmp_path: Path) -> None:
     loaded = load_text(tmp_path, default_yaml())
     expected = Config(nodes=loaded.nodes, database=f"sqlite:///{tmp_path}/zmqchat.db")
     assert loaded == expected
     assert loaded.nodes == [Node(name="n1", http="127.0.0.1:8001")]
 
 
-def test_the_printed_example_of_a_forwarder_loads(tmp_path: Path) -> None:
-    """Taking the # away from the example gives a forwarder."""
+def test_printed_forwarder_example_loads(tmp_path: Path) -> None:
     before, _, after = default_yaml().partition("forwarders: []\n")
     example, _, rest = after.partition("\n\n")
     example = "\n".join(line.removeprefix("# ") for line in example.splitlines())
@@ -640,15 +611,13 @@ def test_the_printed_example_of_a_forwarder_loads(tmp_path: Path) -> None:
     assert [one.name for one in load_text(tmp_path, text).forwarders] == ["f1"]
 
 
-def test_what_is_shown_loads_back(tmp_path: Path) -> None:
-    """`config show` writes a file that means the same, as YAML and as JSON."""
-    config = load_text(tmp_path, good_but("support.account", "客服"))
+def test_printed_config_round_trip(tmp_path: Path) -> None:
+    config = load_text(tmp_path, config_with("support.account", "客服"))
     assert load_text(tmp_path, as_yaml(config)) == config
     assert load_text(tmp_path, as_json(config)) == config
 
 
-def test_the_secret_comes_from_the_environment_alone() -> None:
-    """None without one; too short a one is refused by its length, and not shown."""
+def test_cluster_secret_is_read_from_environment_and_never_printed() -> None:
     assert read_cluster_secret({}) is None
     assert read_cluster_secret({"ZMQCHAT_SECRET": "s" * 32}) == b"s" * 32
     with pytest.raises(ConfigError) as caught:

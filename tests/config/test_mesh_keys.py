@@ -1,4 +1,4 @@
-"""Keys of the mesh: where they come from, how they are made, and that nothing prints them."""
+"""Mesh keys: sources, generation and redaction."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ ONE, TWO, THREE = (digit * 64 for digit in "123")
 NODES = "nodes: [{name: n1, http: '127.0.0.1:0'}]\n"
 
 
-def test_the_environment_comes_before_the_file_and_that_before_the_configuration(
+def test_key_source_precedence(
     tmp_path: Path,
 ) -> None:
-    """Each source is enough by itself; letters of a key may be large."""
+    """The environment, then the key file, then nodes.yaml. Upper case is accepted."""
     (tmp_path / "keys").write_text(f"# ours\n\n{TWO}\n  {THREE}  \n")
     from_file = Mesh(keys_file="keys")
     assert mesh_keys(Mesh(), tmp_path, {}) == []
@@ -43,10 +43,9 @@ def test_the_environment_comes_before_the_file_and_that_before_the_configuration
         (Mesh(), None, "secret", f"{KEYS_VARIABLE}: key 1: expected 64 hexadecimal digits"),
     ],
 )
-def test_bad_keys_are_told_by_where_they_stand(
+def test_invalid_key_error_names_source_but_not_key(
     tmp_path: Path, mesh: Mesh, content: str | None, environ: str, expected: str
 ) -> None:
-    """One line names the place and what was expected, and shows nothing of the key."""
     if content is not None:
         (tmp_path / "k").write_text(content)
     with pytest.raises(ConfigError) as refused:
@@ -63,7 +62,7 @@ def test_bad_keys_are_told_by_where_they_stand(
         (f'{{"{ONE}": }}', "mesh.***: unknown key"),
     ],
 )
-def test_a_key_in_the_wrong_place_is_not_shown(tmp_path: Path, mesh: str, expected: str) -> None:
+def test_misplaced_key_is_redacted(tmp_path: Path, mesh: str, expected: str) -> None:
     """The error would be logged."""
     file = tmp_path / "nodes.yaml"
     file.write_text(f"{NODES}mesh: {mesh}\n")
@@ -73,8 +72,7 @@ def test_a_key_in_the_wrong_place_is_not_shown(tmp_path: Path, mesh: str, expect
     assert ONE not in str(refused.value)
 
 
-def test_keygen_adds_to_a_file_that_only_its_owner_reads(tmp_path: Path) -> None:
-    """Two keys are what a file holds; a third is refused and changes nothing."""
+def test_keygen_appends_up_to_two_keys_to_private_file(tmp_path: Path) -> None:
     file = tmp_path / "mesh.keys"
     for number in (1, 2):
         result = CliRunner().invoke(commands, ["keygen", "--file", str(file)])
@@ -91,15 +89,13 @@ def test_keygen_adds_to_a_file_that_only_its_owner_reads(tmp_path: Path) -> None
     assert file.read_text().split() == keys
 
 
-def test_keygen_writes_a_new_key_each_time() -> None:
-    """Without a file the key goes to whoever asked."""
+def test_keygen_prints_new_key_each_time() -> None:
     made = {CliRunner().invoke(commands, ["keygen"]).output for _ in range(5)}
     assert len(made) == 5
     assert all(len(key.strip()) == 64 and int(key, 16) for key in made)
 
 
-def test_what_is_in_force_shows_no_key(tmp_path: Path) -> None:
-    """A fingerprint tells keys apart in print, as YAML and as JSON."""
+def test_printed_config_has_fingerprints_instead_of_keys(tmp_path: Path) -> None:
     key = new_key()
     file = tmp_path / "nodes.yaml"
     file.write_text(f"{NODES}mesh: {{keys: ['{key}']}}\n")

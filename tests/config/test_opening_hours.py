@@ -1,4 +1,4 @@
-"""When somebody is at the desk: time zones, nights, changes of the clock, and holidays."""
+"""Opening hours: time zones, night shifts, daylight saving time and holidays."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ NIGHT = ["21:00-02:00"] * 7
 
 
 def at(text: str) -> datetime.datetime:
-    """Read a moment in UTC."""
+    """Parse a time in UTC."""
     return datetime.datetime.fromisoformat(text).replace(tzinfo=datetime.UTC)
 
 
@@ -28,7 +28,7 @@ def at(text: str) -> datetime.datetime:
         # Now, and after the last minute of a Friday.
         (OFFICE, "Europe/Berlin", [], "2026-12-18 15:59", "2026-12-18 08:00", "2026-12-18 16:00"),
         (OFFICE, "Europe/Berlin", [], "2026-12-18 16:00", "2026-12-21 08:00", "2026-12-21 16:00"),
-        # The night before goes on after midnight.
+        # The previous day's shift continues after midnight.
         (NIGHT, "Europe/Berlin", [], "2026-12-14 00:30", "2026-12-13 20:00", "2026-12-14 01:00"),
         # Clocks go from 2:00 to 3:00, and back from 3:00 to 2:00.
         (
@@ -39,28 +39,26 @@ def at(text: str) -> datetime.datetime:
             ["22:00-06:00"] * 7, "Europe/Berlin", [], "2026-10-24 23:00",
             "2026-10-24 20:00", "2026-10-25 05:00",
         ),
-        # Holidays: nobody comes before the 28th, a Monday.
+        # Holidays: closed until the 28th, a Monday.
         (
             OFFICE, "Europe/Berlin", ["2026-12-24", "2026-12-25"], "2026-12-23 17:00",
             "2026-12-28 08:00", "2026-12-28 16:00",
         ),
-        # Shifts that follow each other are one.
+        # Adjacent shifts are merged.
         (
             ["8:00-12:00, 12:00-16:00"] * 7, "UTC", [], "2026-12-14 07:00",
             "2026-12-14 08:00", "2026-12-14 16:00",
         ),
     ],
 )  # fmt: skip
-def test_when_the_desk_is_open(
+def test_current_or_next_opening_is_first(
     week: list[str], zone: str, closed: list[str], now: str, start: str, end: str
 ) -> None:
-    """What comes first is now or next."""
     first = openings(week, zone, closed, at(now))[0]
     assert first == tuple(int(at(moment).timestamp() * 1000) for moment in (start, end))
 
 
-def test_always_and_never() -> None:
-    """Days without an end are one opening; without any day there is none."""
+def test_always_open_and_never_open() -> None:
     always = openings(["0:00-24:00"] * 7, "UTC", [], at("2026-12-14 07:00"))
     assert len(always) == 1
     assert openings([""] * 7, "UTC", [], at("2026-12-14 07:00")) == []
@@ -70,8 +68,7 @@ def test_always_and_never() -> None:
     "text",
     ["9-5", "13pm-5pm", "9:00", "9:00-25:00", "9:00-9:00", "9:60-10:00", "9:00-24:30", "24-7"],
 )
-def test_what_is_no_shift(text: str) -> None:
-    """It is not guessed at."""
+def test_invalid_shift_is_rejected(text: str) -> None:
     assert parse_shifts(text) is None
 
 
@@ -90,13 +87,11 @@ def test_what_is_no_shift(text: str) -> None:
         ("Closed", "closed"),
     ],
 )
-def test_shifts_as_people_type_them(text: str, meaning: str) -> None:
-    """Other spellings of the same hours mean the same."""
+def test_alternative_shift_spellings(text: str, meaning: str) -> None:
     assert parse_shifts(text) == parse_shifts(meaning) is not None
 
 
-def test_weekdays_say_what_no_day_says() -> None:
-    """A day may say otherwise, or that it is off; the weekend is not meant."""
+def test_weekdays_is_default_for_monday_to_friday() -> None:
     hours = Hours(weekdays="9:00-17:00", wed="closed", fri="9:00–12:00")
     office = "9:00-17:00"
     assert hours.week == [office, office, "closed", office, "9:00–12:00", "", ""]

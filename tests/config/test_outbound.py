@@ -1,4 +1,4 @@
-"""What nodes.yaml says of webhooks and mail."""
+"""The ``webhooks`` and ``mail`` sections of nodes.yaml."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.config.test_config import GOOD, load_text, refusal
+from tests.config.test_config import GOOD, load_errors, load_text
 from zmqchat.config import mail_password, webhook_secrets
 from zmqchat.errors import ConfigError
 
@@ -16,7 +16,7 @@ HOOK = {"url": "https://a.example/x?key=1", "secret_file": "hook.secret"}
 MAIL = {"server": "smtp.example.com:587", "sender": "chat@example.com"}
 
 
-def good_with(**sections: Any) -> str:
+def config_with_sections(**sections: Any) -> str:
     """The good configuration with these sections."""
     return json.dumps({**GOOD, **sections})
 
@@ -41,9 +41,8 @@ def good_with(**sections: Any) -> str:
         ([HOOK, HOOK], "webhooks[1].url: is webhooks[0].url already"),
     ],
 )
-def test_mistakes_of_webhooks(tmp_path: Path, hooks: list[object], mistake: str) -> None:
-    """Each is told by its path."""
-    assert refusal(tmp_path, good_with(webhooks=hooks)) == [mistake]
+def test_webhook_errors(tmp_path: Path, hooks: list[object], mistake: str) -> None:
+    assert load_errors(tmp_path, config_with_sections(webhooks=hooks)) == [mistake]
 
 
 @pytest.mark.parametrize(
@@ -61,22 +60,20 @@ def test_mistakes_of_webhooks(tmp_path: Path, hooks: list[object], mistake: str)
         ),
     ],
 )
-def test_mistakes_of_mail(tmp_path: Path, changes: dict[str, Any], mistake: str) -> None:
-    """Each is told by its path."""
-    assert refusal(tmp_path, good_with(mail={**MAIL, **changes})) == [mistake]
+def test_mail_errors(tmp_path: Path, changes: dict[str, Any], mistake: str) -> None:
+    assert load_errors(tmp_path, config_with_sections(mail={**MAIL, **changes})) == [mistake]
 
 
-def test_mail_needs_accounts(tmp_path: Path) -> None:
-    """A link in it lets somebody in."""
-    text = good_with(mail=MAIL, auth={"mode": "open"})
-    (line,) = refusal(tmp_path, text)
+def test_mail_requires_accounts_mode(tmp_path: Path) -> None:
+    """The link in a mail signs the customer in."""
+    text = config_with_sections(mail=MAIL, auth={"mode": "open"})
+    (line,) = load_errors(tmp_path, text)
     assert line.startswith("mail.server: expected auth.mode accounts")
 
 
-def test_secrets_stand_in_files(tmp_path: Path) -> None:
-    """Beside nodes.yaml; one that is too short to sign with is refused."""
+def test_secret_files_are_read_and_validated(tmp_path: Path) -> None:
     mail = {**MAIL, "user": "chat", "password_file": "mail.password"}
-    config = load_text(tmp_path, good_with(webhooks=[HOOK], mail=mail))
+    config = load_text(tmp_path, config_with_sections(webhooks=[HOOK], mail=mail))
     with pytest.raises(ConfigError, match=r"webhooks\[0\]\.secret_file: .* cannot be read"):
         webhook_secrets(config)
     (tmp_path / "hook.secret").write_text("short")

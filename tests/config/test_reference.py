@@ -1,4 +1,4 @@
-"""docs/configuration.md: current, and true about its example and the accepted spellings."""
+"""docs/configuration.md is up to date, and its examples are valid."""
 
 import pytest
 
@@ -8,13 +8,12 @@ from zmqchat.config.formats import SHIFTS, ValueFormat
 from zmqchat.config.opening_hours import parse_shifts
 
 
-def test_the_file_is_current():
-    """A change of the schema needs scripts/configuration."""
+def test_file_is_up_to_date():
+    """Run scripts/configuration after changing the schema."""
     assert FILE.read_text() == text(), "run scripts/configuration"
 
 
-def test_the_example_loads(tmp_path):
-    """It can be copied into a file."""
+def test_example_loads(tmp_path):
     assert [node.name for node in load_text(tmp_path, EXAMPLE).nodes] == ["n1", "n2"]
 
 
@@ -22,8 +21,7 @@ def test_the_example_loads(tmp_path):
     ("value_format", "typed", "stored"),
     [(value_format, *pair) for value_format, (_, also) in VALUES.items() for pair in also.items()],
 )
-def test_other_spellings_are_accepted(value_format: ValueFormat, typed: str, stored: str):
-    """Each means what the page says."""
+def test_documented_spellings_are_accepted(value_format: ValueFormat, typed: str, stored: str):
     assert value_format.is_valid(value_format.normalize(typed))
     if value_format is SHIFTS:
         assert parse_shifts(typed) == parse_shifts(stored)

@@ -1,11 +1,11 @@
-"""nodes.yaml and secret files as people type and save them."""
+"""Spellings, typos and encodings in nodes.yaml and secret files."""
 
 import codecs
 from pathlib import Path
 
 import pytest
 
-from tests.config.test_config import good_but, load_text, refusal
+from tests.config.test_config import config_with, load_errors, load_text
 from zmqchat.config import load, read_cluster_secret
 from zmqchat.config.schema import Mesh
 from zmqchat.config.secrets import mesh_keys
@@ -34,9 +34,8 @@ SITE = {"name": "shop"}
         ("auth.sites", [SITE | {"look": {"colour": "Green"}}], "#008000"),
     ],
 )
-def test_other_spellings(tmp_path, path, typed, meant):
-    """What can mean one thing only is accepted, and stored in one spelling."""
-    config = load_text(tmp_path, good_but(path, typed))
+def test_unambiguous_spellings_are_normalized(tmp_path, path, typed, meant):
+    config = load_text(tmp_path, config_with(path, typed))
     values = {
         "nodes[0].url": config.nodes[0].url,
         "allowed_origins": config.allowed_origins,
@@ -51,32 +50,29 @@ def test_other_spellings(tmp_path, path, typed, meant):
     assert value == meant or meant in value
 
 
-def test_what_yaml_reads_as_something_else(tmp_path):
-    """A date and the word off need no quotes."""
+def test_dates_and_off_need_no_quotes(tmp_path):
     text = f"{SMALL}auth: {{identity: off}}\nsupport: {{hours: {{closed: [2026-12-25]}}}}"
     config = load_text(tmp_path, text)
     assert config.auth.identity == "off"
     assert config.support.hours.closed == ["2026-12-25"]
 
 
-def test_a_date_that_could_be_two_days(tmp_path):
-    """It is refused, and the error shows the form."""
+def test_ambiguous_date_is_rejected(tmp_path):
     text = f"{SMALL}support: {{hours: {{closed: ['1/2/2026']}}}}"
-    assert refusal(tmp_path, text) == [
+    assert load_errors(tmp_path, text) == [
         "support.hours.closed[0]: expected a date as 2026-12-25, got 1/2/2026"
     ]
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_encodings_that_editors_mark(tmp_path, encoding):
-    """Notepad and PowerShell write a byte-order mark."""
+def test_byte_order_mark_is_accepted(tmp_path, encoding):
+    """Notepad and PowerShell write one."""
     file = tmp_path / "nodes.yaml"
     file.write_bytes(f"{SMALL}support: {{account: Zoë}}\r\n".encode(encoding))
     assert load(file, {}).support.account == "Zoë"
 
 
-def test_a_code_page_that_is_not_marked(tmp_path):
-    """It does no harm in a comment, and is refused by its line in a value."""
+def test_legacy_encoding_is_accepted_only_in_comments(tmp_path):
     file = tmp_path / "nodes.yaml"
     file.write_bytes(f"# für uns\n{SMALL}".encode("cp1252"))
     assert load(file, {}).cluster == "shop"
@@ -96,18 +92,17 @@ def test_a_code_page_that_is_not_marked(tmp_path):
         ("log: " + "[" * 5_000, "nested more than 20 levels deep"),
     ],
 )
-def test_typing_mistakes_are_named(tmp_path, first, mistake):
-    """The error names the line and the mistake, not what YAML made of it later."""
-    (line,) = refusal(tmp_path, f"{first}\nnodes:\n  - {{name: n1, http: '127.0.0.1:0'}}\n")
+def test_typo_is_reported_with_its_line(tmp_path, first, mistake):
+    (line,) = load_errors(tmp_path, f"{first}\nnodes:\n  - {{name: n1, http: '127.0.0.1:0'}}\n")
     assert mistake in line
 
 
-def test_what_only_looks_like_a_typing_mistake_hides_no_other(tmp_path):
+def test_apparent_typo_does_not_hide_real_error(tmp_path):
     """A greeting may have a colon without a space; here a brace is missing."""
     text = (
         "support:\n  greeting: |\n    Hi:) how are you?\nnodes: [{name: n1, http: '127.0.0.1:0']\n"
     )
-    (line,) = refusal(tmp_path, text)
+    (line,) = load_errors(tmp_path, text)
     assert "line 3, column 8: no space after the colon; or line 4, column " in line
 
 
@@ -123,23 +118,21 @@ SECRET = "s" * 32
         codecs.BOM_UTF16_BE + SECRET.encode("utf-16-be"),
     ],
 )
-def test_secrets_as_editors_save_them(tmp_path, saved):
-    """However a secret is saved, it is the same one."""
+def test_secret_ignores_encoding_and_whitespace(tmp_path, saved):
     assert secret(saved) == SECRET.encode()
     doubled = (SECRET * 2).replace("s", "a")
     (tmp_path / "keys").write_bytes(doubled.encode("utf-16"))
     assert mesh_keys(Mesh(keys_file="keys"), tmp_path, {}) == [doubled]
 
 
-def test_random_bytes_are_a_secret_as_they_are():
-    """Bytes that happen to begin like marked text are not decoded."""
+def test_binary_secret_starting_with_bom_is_not_decoded():
     for start in (codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE):
         random = start + bytes(range(128, 160))
         assert secret(random) == random
 
 
-def test_the_secret_in_the_environment_is_used_as_it_is():
-    """A line end, as Kubernetes passes it on, has been signed with by all other nodes, too."""
+def test_environment_secret_is_not_stripped():
+    """Other nodes also sign with the trailing newline that Kubernetes passes on."""
     assert read_cluster_secret({"ZMQCHAT_SECRET": f"{SECRET}\n"}) == f"{SECRET}\n".encode()
 
 
@@ -151,8 +144,8 @@ def test_the_secret_in_the_environment_is_used_as_it_is():
         ("nodes: []\ncluster shop\nauth: {}\n", "line 2: "),
     ],
 )
-def test_what_is_missing_at_the_end_of_a_line(tmp_path: Path, text: str, where: str) -> None:
-    """YAML notices it in the next line, where nothing is wrong."""
+def test_unfinished_line_is_reported(tmp_path: Path, text: str, where: str) -> None:
+    """YAML only notices the error in the next line."""
     (tmp_path / "nodes.yaml").write_text(text)
     with pytest.raises(ConfigError, match=f"nodes.yaml: {where}"):
         load(tmp_path / "nodes.yaml")

@@ -1,1 +1,1 @@
-"""Tests of what is told outside."""
+"""Tests of webhooks and e-mail."""

@@ -1,4 +1,4 @@
-"""A receiver of webhooks, whose answers tests decide."""
+"""A webhook receiver whose responses tests control."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Event = dict[str, Any]
 
 
 class Post(NamedTuple):
-    """Something that was posted."""
+    """A received request."""
 
     path: str
     headers: HTTPHeaders
@@ -30,11 +30,11 @@ class Post(NamedTuple):
 
 
 class Hook:
-    """Listens from the start; `serving` answers as ``answer`` says."""
+    """Listens immediately; while `serving`, ``answer`` determines each response."""
 
     def __init__(self, folder: Path) -> None:
         self.posts: list[Post] = []
-        self.taken: list[Event] = []  # with an answer of 200
+        self.taken: list[Event] = []  # answered with 200
         self.answer: Callable[[Event], int] = lambda _: 200
         self._secret_file = folder / "webhook.secret"
         self._secret_file.write_text(f"{SECRET}\n")
@@ -42,12 +42,12 @@ class Hook:
         self.url = f"http://127.0.0.1:{self._sockets[0].getsockname()[1]}/hook"
 
     def settings(self, **more: object) -> dict[str, Any]:
-        """What stands of it in nodes.yaml."""
+        """Return its entry for nodes.yaml."""
         return {"url": self.url, "secret_file": str(self._secret_file), "internal": True, **more}
 
     @contextlib.asynccontextmanager
     async def serving(self) -> AsyncIterator[None]:
-        """Answer in this event loop."""
+        """Serve requests in this event loop."""
         server = HTTPServer(self._serve)
         server.add_sockets(self._sockets)
         try:
@@ -73,7 +73,7 @@ class Hook:
         connection.finish()
 
     def texts(self, conversation: str) -> list[str]:
-        """What was written in a conversation, as it was taken, each event once."""
+        """Return the accepted message texts of a conversation in order, without duplicates."""
         texts = {
             event["id"]: event["message"]["msg"]
             for event in self.taken

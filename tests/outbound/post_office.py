@@ -1,4 +1,4 @@
-"""A real SMTP server that keeps what it is given, by who signs in over TLS."""
+"""A real SMTP server that requires TLS and a login, and records the mails that it receives."""
 
 from __future__ import annotations
 
@@ -21,11 +21,9 @@ USER, PASSWORD = "chat", "correct horse"
 
 
 class PostOffice(Resource):
-    """Runs in a thread of its own; ``refusal`` is what it answers instead of taking a mail.
+    """Runs in a separate thread; clients must trust ``certificate``.
 
-    ``refusal_of_recipient`` comes sooner, before it gets the text.
-
-    Whoever is to believe it needs ``certificate``.
+    If set, ``refusal`` is the reply to DATA, and ``refusal_of_recipient`` the reply to RCPT.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -37,7 +35,7 @@ class PostOffice(Resource):
         self.mails: list[EmailMessage] = []
         self.refusal = ""
         self.refusal_of_recipient = ""
-        self.greetings: list[str] = []  # the names that clients gave
+        self.greetings: list[str] = []  # EHLO names
         self.refused = 0
 
     def held(self) -> Iterator[None]:
@@ -64,7 +62,7 @@ class PostOffice(Resource):
     async def handle_RCPT(  # noqa: N802 - aiosmtpd calls it so
         self, _server: SMTP, session: Session, envelope: Envelope, address: str, _options: list[str]
     ) -> str:
-        """Take a recipient, or refuse it."""
+        """Accept or reject a recipient."""
         self.greetings.append(session.host_name or "")
         if self.refusal_of_recipient:
             return self.refusal_of_recipient
@@ -72,7 +70,7 @@ class PostOffice(Resource):
         return "250 taken"
 
     async def handle_DATA(self, _server: SMTP, _session: Session, envelope: Envelope) -> str:  # noqa: N802 - aiosmtpd calls it so
-        """Take a mail, or refuse it."""
+        """Accept or reject a mail."""
         if self.refusal:
             self.refused += 1
             return self.refusal
@@ -85,7 +83,7 @@ class PostOffice(Resource):
 
 
 def _knows(*asked: object) -> AuthResult:
-    """Let in who has the password."""
+    """Check the user name and password."""
     return AuthResult(success=asked[-1] == LoginPassword(USER.encode(), PASSWORD.encode()))
 
 
@@ -95,7 +93,7 @@ async def _close(server: asyncio.Server) -> None:
 
 
 def text_of(mail: EmailMessage, kind: str = "plain") -> str:
-    """What a mail says, as text or HTML."""
+    """Return the text or HTML body of a mail."""
     part = mail.get_body((kind,))
     assert part is not None
     text: str = part.get_content()

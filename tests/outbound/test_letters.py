@@ -1,4 +1,4 @@
-"""What stands in a mail, and what cannot get into it."""
+"""Content, escaping and encoding of e-mails."""
 
 from __future__ import annotations
 
@@ -39,17 +39,18 @@ WHOLE: dict[str, Any] = {
 }
 
 
-def written(*answers: Message, **changes: Any) -> EmailMessage:
-    """Write a mail, and read it as its receiver does."""
+def build_and_parse(*answers: Message, **changes: Any) -> EmailMessage:
+    """Build a mail, and parse it as a mail client does."""
     mail = build_email(answers, **{**WHOLE, **changes})
     read = message_from_bytes(mail.as_bytes(), policy=policy.default)
     assert isinstance(read, EmailMessage)
     return read
 
 
-def test_a_mail_speaks_the_language_and_wears_the_look() -> None:
-    """Of the customer, and of the site; links are whole, also in the header."""
-    mail = written(answer("今天发货"), language="zh", name="帐篷\r\nBcc: x@y.z", colour="#ffd43b")
+def test_mail_uses_customer_language_and_site_appearance() -> None:
+    mail = build_and_parse(
+        answer("今天发货"), language="zh", name="帐篷\r\nBcc: x@y.z", colour="#ffd43b"
+    )
     assert mail["Subject"] == "帐篷 Bcc: x@y.z：您有新的回复"
     assert mail["Bcc"] is None
     assert mail["From"].addresses[0].addr_spec == "chat@shop.example"
@@ -60,9 +61,8 @@ def test_a_mail_speaks_the_language_and_wears_the_look() -> None:
     assert "background:#ffd43b;color:#000000" in text_of(mail, "html")
 
 
-def test_what_was_said_is_text_in_html() -> None:
-    """Whatever an agent, or who calls oneself one, has written."""
-    html = text_of(written(answer("<img src=x>\na & b", "<b>")), "html")
+def test_agent_name_and_text_are_escaped_in_html() -> None:
+    html = text_of(build_and_parse(answer("<img src=x>\na & b", "<b>")), "html")
     assert "&lt;img src=x&gt;<br>a &amp; b" in html
     assert "&lt;b&gt;" in html
 
@@ -76,8 +76,7 @@ NAMES = [
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_lines_are_as_long_as_mail_allows(name: str) -> None:
-    """All but links; and a name is read as it is, whatever stands in it."""
+def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
     text = "Straße " * 100 + "\n" + "hello " * 100
     raw = build_email([answer(text)], **{**WHOLE, "name": name}).as_bytes()
     assert raw.isascii()
@@ -94,16 +93,14 @@ def test_lines_are_as_long_as_mail_allows(name: str) -> None:
     assert str(make_header(decode_header(subject))) == f"{name}: an answer for you"
 
 
-def test_a_quoted_recipient() -> None:
-    """Its quotes stay."""
+def test_quoted_recipient_keeps_quotes() -> None:
     assert (
         b'\nTo: "a..b"@example.com\r'
         in build_email([answer("hi")], **{**WHOLE, "to": '"a..b"@example.com'}).as_bytes()
     )
 
 
-def test_one_click_needs_https() -> None:
-    """Else there is only the link in the text."""
+def test_one_click_unsubscribe_requires_https() -> None:
     links = LINKS._replace(one_click_stop="http://10.0.0.1:8001/api/mail/stop?token=x")
-    mail = written(answer("hi"), links=links)
+    mail = build_and_parse(answer("hi"), links=links)
     assert mail["List-Unsubscribe"] is mail["List-Unsubscribe-Post"] is None

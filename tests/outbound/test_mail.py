@@ -38,14 +38,13 @@ async def answers(node: RunningNode, *times: int) -> list[QueuedEvent]:
 
 
 def mailer(node: RunningNode, now_ms: list[int], mail: Mail | None = None) -> Mailer:
-    """One whose time a test sets."""
+    """Create a mailer whose clock the test controls."""
     parts, config = node.services, Config(nodes=[], mail=mail or Mail())
     password = None if mail is None else PASSWORD
     return Mailer(config, password, parts.store, parts.cluster, parts.tokens, lambda: now_ms[0])
 
 
-async def test_each_answer_has_its_time_to_be_read(tmp_path: Path) -> None:
-    """An older one that was read makes no newer one due."""
+async def test_older_read_answer_does_not_make_newer_one_due(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
         now_ms = [AFTER_MS]
         post = mailer(node, now_ms)
@@ -57,8 +56,7 @@ async def test_each_answer_has_its_time_to_be_read(tmp_path: Path) -> None:
         assert await post.send(new) == 2
 
 
-async def test_an_open_page_has_half_a_day_to_show_each_answer(tmp_path: Path) -> None:
-    """Then only what is that old is given up."""
+async def test_answer_to_online_customer_is_dropped_after_half_a_day(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
         zoe = await V1Client("zoe").start(node.record.url)
         online = node.services.cluster.online.users
@@ -93,14 +91,13 @@ DONE, AGAIN = 1, 0
         ("", "550 5.7.60 not allowed to send as this sender", AGAIN),
     ],
 )
-async def test_who_is_refused(
+async def test_only_recipient_and_content_rejections_are_final(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     to_recipient: str,
     to_text: str,
     outcome: int,
 ) -> None:
-    """A mail is given up if its recipient or text is refused, not if this node or the sender is."""
     with PostOffice(tmp_path) as office:
         monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
         office.refusal_of_recipient, office.refusal = to_recipient, to_text
@@ -122,15 +119,15 @@ async def test_who_is_refused(
         assert senders == ([] if to_recipient or to_text else ["Alpine Shop"])
 
 
-def test_servers_may_take_their_time() -> None:
+def test_slow_servers_do_not_time_out() -> None:
     """Timeouts follow RFC 5321: a client that gives up sooner sends a duplicate."""
     assert mail.REPLY_TIMEOUT_S >= 5 * 60
     assert mail.DATA_TIMEOUT_S >= 10 * 60
 
 
 @pytest.mark.parametrize("url", [None, "http://localhost:8001", "http://10.0.0.1:8001"])
-def test_a_greeting_has_a_public_name(url: str | None) -> None:
-    """Many servers refuse any other."""
+def test_ehlo_name_is_public(url: str | None) -> None:
+    """Many servers reject any other name."""
     assert mail.ehlo_name(Mail(sender="chat@shop.example", url=url)) == "shop.example"
 
 
@@ -146,8 +143,8 @@ MULTIPART = (
         ("application/x-www-form-urlencoded", b"List-Unsubscribe=One-Click"),
     ],
 )
-async def test_one_click(tmp_path: Path, kind: str, body: bytes) -> None:
-    """Mail programs send either body; a browser gets a page that asks first."""
+async def test_one_click_unsubscribe(tmp_path: Path, kind: str, body: bytes) -> None:
+    """Mail programs send either body; a browser gets a confirmation page."""
     async with world(tmp_path) as here:
         token = signed(here.tokens, Purpose.MAIL_STOP, jti="no_mail_x")
         address = f"{here.url}/api/mail/stop?token={token}"

@@ -1,4 +1,4 @@
-"""What webhooks are told: everything, in order, whatever breaks, and nobody waits for them."""
+"""Webhook delivery: complete and in order despite faults, without blocking the chat."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from zmqchat.web.cluster_status import Kind, judge
 DOCS = Path(__file__).parents[2] / "docs" / "webhooks.md"
 
 
-def hooked(*hooks: Hook, **more: Any) -> dict[str, list[Webhook]]:
-    """Settings of a node that tells these."""
+def webhook_settings(*hooks: Hook, **more: Any) -> dict[str, list[Webhook]]:
+    """Return the settings of a node with these webhooks."""
     return {"webhooks": [msgspec.convert(hook.settings(**more), Webhook) for hook in hooks]}
 
 
-def documented() -> Callable[..., bool]:
-    """The function by which the documentation checks a signature."""
+def documented_verifier() -> Callable[..., bool]:
+    """Return the signature check from the documentation."""
     (code,) = re.findall(r"```python\n(.*?)```", DOCS.read_text(), re.DOTALL)
     names: dict[str, Any] = {}
     exec(code, names)
@@ -40,10 +40,9 @@ def documented() -> Callable[..., bool]:
     return check
 
 
-async def test_what_is_told_is_signed_and_whole(tmp_path: Path) -> None:
-    """The kinds in their order, each with what belongs to it, as the documentation says."""
+async def test_events_are_signed_complete_and_in_order(tmp_path: Path) -> None:
     hook = Hook(tmp_path)
-    async with hook.serving(), one_node(tmp_path, **hooked(hook)) as node:
+    async with hook.serving(), one_node(tmp_path, **webhook_settings(hook)) as node:
         url = node.record.url
         zoe, desk = [await V1Client(name).start(url) for name in ("zoe", DESK)]
         await zoe.say("help")
@@ -57,7 +56,7 @@ async def test_what_is_told_is_signed_and_whole(tmp_path: Path) -> None:
     assert waiting["case"]["waitingSince"] == question["time"]
     assert question["message"]["msg"] == "help"
     assert (answer["message"]["sender"], answer["displayName"]) == (DESK, "zoe")
-    is_genuine = documented()
+    is_genuine = documented_verifier()
     for post in hook.posts:
         assert post.headers["Webhook-Id"] == post.event["id"]
         assert is_genuine(post.headers, post.body, SECRET.encode())
@@ -67,10 +66,10 @@ async def test_what_is_told_is_signed_and_whole(tmp_path: Path) -> None:
         assert not is_genuine(post.headers, post.body, SECRET.encode())
 
 
-async def test_a_receiver_that_hangs_holds_up_nothing_else(
+async def test_hanging_receiver_blocks_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Neither other conversations, nor other webhooks; a redirect is a failure, not a way."""
+    """Other conversations and webhooks continue; a redirect counts as a failure."""
     monkeypatch.setattr(webhooks, "REQUEST_TIMEOUT_S", 1)
     monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
     (tmp_path / "other").mkdir()
@@ -81,7 +80,7 @@ async def test_a_receiver_that_hangs_holds_up_nothing_else(
     async with (
         hook.serving(),
         other.serving(),
-        one_node(tmp_path, **hooked(other, hook, events=["message"])) as node,
+        one_node(tmp_path, **webhook_settings(other, hook, events=["message"])) as node,
     ):
         people = [await V1Client(name).start(node.record.url) for name in ("bad", "good")]
         for number in range(5):
@@ -99,13 +98,14 @@ async def test_a_receiver_that_hangs_holds_up_nothing_else(
     assert other.posts
 
 
-async def test_a_dead_receiver_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """To operators by the status and the metrics, for as long as every attempt fails."""
+async def test_dead_receiver_is_reported_in_status_and_metrics(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
     monkeypatch.setattr(node_status, "REPORTED_AFTER_S", 0)
     hook = Hook(tmp_path)
     hook.answer = lambda _: 500
-    async with hook.serving(), one_node(tmp_path, **hooked(hook)) as node:
+    async with hook.serving(), one_node(tmp_path, **webhook_settings(hook)) as node:
         services, (sender,) = node.services, node._outbound.senders
         watching = node_status.Vitals(
             services.config,
@@ -134,8 +134,8 @@ async def test_a_dead_receiver_is_reported(tmp_path: Path, monkeypatch: pytest.M
 
 
 @pytest.mark.cluster
-async def test_another_node_goes_on(tmp_path: Path) -> None:
-    """The one that sends is killed while a receiver fails: all arrives in order, hardly twice."""
+async def test_other_node_takes_over_when_sender_is_killed(tmp_path: Path) -> None:
+    """All events arrive in order, with few duplicates."""
     hook = Hook(tmp_path)
     settings = [hook.settings(events=["message"])]
     with ClusterProcesses(tmp_path, nodes=2, webhooks=settings) as cluster:
@@ -158,7 +158,7 @@ async def test_another_node_goes_on(tmp_path: Path) -> None:
                 await client.wait_for(3, len(texts))
                 await client.close()
 
-        def told() -> dict[str, list[str]]:
+        def received() -> dict[str, list[str]]:
             return {name: hook.texts(name) for name in names}
 
         async with hook.serving():
@@ -167,8 +167,8 @@ async def test_another_node_goes_on(tmp_path: Path) -> None:
             (second,) = set(cluster.nodes) - {first}
             await say(cluster.url_of[first], "a", "b")
             await say(cluster.url_of[second], "c")
-            await until("all", lambda: told() == expected, told)
-            # Unless the machine stood still for so long that another node went on.
+            await until("all", lambda: received() == expected, received)
+            # Unless the machine stalled for so long that another node took over.
             assert len(hook.posts) == 18 or len(sending()) > 1, "each is sent once"
             hook.answer = lambda _: 500
             await say(cluster.url_of[first], "d", "e")
@@ -176,7 +176,7 @@ async def test_another_node_goes_on(tmp_path: Path) -> None:
             cluster.kill(first)
             await say(cluster.url_of[second], "f")
             hook.answer = lambda _: 200
-            await until("all", lambda: told() == expected, told)
+            await until("all", lambda: received() == expected, received)
 
 
 @pytest.mark.parametrize(
@@ -196,20 +196,20 @@ async def test_another_node_goes_on(tmp_path: Path) -> None:
         "64:ff9b::a00:1",
     ],
 )
-def test_internal_addresses_are_none_of_the_public(address: str) -> None:
-    """In whatever way an IPv6 address has one of them."""
+def test_internal_addresses_are_not_public(address: str) -> None:
+    """This includes IPv4 addresses embedded in IPv6."""
     assert not is_public(address)
 
 
 def test_public_addresses() -> None:
-    """Also as a network of IPv6 alone has them."""
+    """This includes NAT64 addresses."""
     assert all(map(is_public, ("1.1.1.1", "2606:4700::1111", "64:ff9b::101:101")))
 
 
-async def test_a_name_that_means_an_internal_address_is_refused(
+async def test_host_resolving_to_internal_address_is_rejected(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """When it is connected to, whatever it meant before; what is public of it may be used."""
+    """Each connection is checked; the host's public addresses stay usable."""
     found = ["1.1.1.1"]
 
     def look(_host: str, port: int, *_: object) -> list[Any]:

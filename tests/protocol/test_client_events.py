@@ -1,4 +1,4 @@
-"""JSON events of a browser."""
+"""Decoding and validation of JSON events from clients."""
 
 from __future__ import annotations
 
@@ -33,14 +33,13 @@ BARE = {"msg": "hi", "sender": "u1", "receiver": "super_admin"}
 
 
 def refused(text: str | bytes) -> Refused:
-    """Decode what must be refused."""
+    """Decode an event that must be rejected."""
     with pytest.raises(Refused) as caught:
         decode_event(text)
     return caught.value
 
 
-def test_a_bare_message_of_the_original_client() -> None:
-    """Exactly what the original page sends needs nothing else."""
+def test_bare_message_of_original_client() -> None:
     text = (
         '{"msg":"hi","sender":"u1","receiver":"super_admin",'
         '"createTime":"2023-05-16T08:00:00.000Z"}'
@@ -48,8 +47,7 @@ def test_a_bare_message_of_the_original_client() -> None:
     assert decode_event(text) == Send("hi", "u1", "super_admin", None)
 
 
-def test_a_message_with_its_key_has_its_fields_under_data() -> None:
-    """The newer shape, with a client id."""
+def test_message_with_key_and_data() -> None:
     event = {"key": 3, "data": {**BARE, "clientId": "c-1"}}
     assert decode_event(json.dumps(event)) == Send("hi", "u1", "super_admin", "c-1")
 
@@ -74,13 +72,11 @@ def test_read_and_ping() -> None:
         ),
     ],
 )
-def test_typing_needs_no_conversation_and_no_viewing(data: object, typing: Typing) -> None:
-    """A customer has one conversation, and nothing to view elsewhere."""
+def test_typing_conversation_and_viewing_are_optional(data: object, typing: Typing) -> None:
     assert decode_event(json.dumps({"key": 7, "data": data})) == typing
 
 
-def test_resume_of_one_conversation_or_of_all() -> None:
-    """A customer names the last seq it has, an agent may name the last time it was told."""
+def test_resume_by_seq_or_by_time() -> None:
     resume = '{"key":9,"data":{"conversation":"u1","after":4}}'
     assert decode_event(resume) == Resume("u1", 4)
     assert decode_event('{"key":9,"data":{"since":1700000000000}}') == ResumeHeads(1700000000000)
@@ -131,15 +127,13 @@ def test_resume_of_one_conversation_or_of_all() -> None:
         ),
     ],
 )
-def test_bad_input_is_refused_by_name(text: str, code: ErrorCode, words: str) -> None:
-    """Each mistake gets its code, and a sentence that names the field."""
+def test_invalid_event_error_has_code_and_field(text: str, code: ErrorCode, words: str) -> None:
     error = refused(text)
     assert error.code is code
     assert words in error.text
 
 
-def test_a_message_is_limited_in_bytes() -> None:
-    """64 KiB of UTF-8 pass, whatever they are made of; one byte more does not."""
+def test_message_size_is_limited_in_bytes() -> None:
     for character in ("x", "é", "中", "😀"):
         most = MAX_MESSAGE_BYTES // len(character.encode())
         fits, too_long = character * most, character * most + "y" * 4
@@ -152,16 +146,15 @@ def test_a_message_is_limited_in_bytes() -> None:
         assert error.client_id == "c1"
 
 
-def test_an_error_names_the_message_it_is_about() -> None:
-    """Even of an event that is otherwise wrong the client id is found, in both shapes."""
+def test_error_includes_client_id() -> None:
     assert refused('{"msg":7,"clientId":"c1"}').client_id == "c1"
     assert refused('{"key":3,"data":{"msg":7,"clientId":"c2"}}').client_id == "c2"
     assert refused('{"msg":7,"clientId":8}').client_id is None
     assert refused('{"key":3,"data":[]}').client_id is None
 
 
-def test_a_wrong_event_is_not_made_into_objects() -> None:
-    """To find its client id, the rest is skipped: a large one would hold up everybody else."""
+def test_invalid_event_is_not_fully_parsed() -> None:
+    """Parsing a large one just for its client id would delay other clients."""
     text = '{"key":3,"data":{"msg":1,"x":[' + "{}," * 100_000 + '0],"clientId":"c1"}}'
     tracemalloc.start()
     try:
@@ -173,8 +166,7 @@ def test_a_wrong_event_is_not_made_into_objects() -> None:
 
 
 @given(st.binary(max_size=200))
-def test_any_bytes_are_decoded_or_refused(payload: bytes) -> None:
-    """Nothing a client sends raises anything else."""
+def test_any_bytes_are_decoded_or_rejected(payload: bytes) -> None:
     with contextlib.suppress(Refused):
         decode_event(payload)
 
@@ -192,15 +184,13 @@ json_values = st.sampled_from(
         json_values | st.text(max_size=10),
     )
 )
-def test_any_object_is_decoded_or_refused(event: dict[str, Any]) -> None:
-    """The same for well-formed JSON with any values in the fields."""
+def test_any_object_is_decoded_or_rejected(event: dict[str, Any]) -> None:
     with contextlib.suppress(Refused):
         assert isinstance(decode_event(json.dumps(event)), ClientEvent)
 
 
 @given(st.text(min_size=1, max_size=300).filter(lambda text: not is_blank(text)))
-def test_text_survives(text: str) -> None:
-    """What a client writes is what is read, character by character."""
+def test_text_round_trip(text: str) -> None:
     sent = decode_event(json.dumps({**BARE, "msg": text}))
     assert isinstance(sent, Send)
     message = Message("0" * 16, 1, "u1", "u1", "d", None, sent.msg, iso_time(0), None, "text")
@@ -222,19 +212,16 @@ def test_text_survives(text: str) -> None:
         (b"", None),
     ],
 )
-def test_the_client_id_of_what_goes_no_further(text: bytes, found: str | None) -> None:
-    """Found without a look at the rest; whatever else it is has none."""
+def test_client_id_is_extracted_without_validating_event(text: bytes, found: str | None) -> None:
     assert client_id_of(text) == found
 
 
 @given(st.binary(max_size=50) | st.text(max_size=50).map(str.encode))
-def test_no_text_breaks_the_search_for_a_client_id(text: bytes) -> None:
-    """Anything that may arrive has a client id or has none."""
+def test_client_id_extraction_never_raises(text: bytes) -> None:
     client_id_of(text)
 
 
-def test_a_node_may_take_shorter_messages() -> None:
-    """Its own limit counts bytes, and stands in the error."""
+def test_message_size_limit_is_configurable() -> None:
     text = '{"msg":"你好","sender":"u1","receiver":"d","clientId":"c1"}'
     assert isinstance(decode_event(text, 6), Send)
     with pytest.raises(Refused, match="6 bytes exceed 5") as caught:

@@ -1,4 +1,4 @@
-"""What clients are sent."""
+"""Encoding of events for clients."""
 
 from __future__ import annotations
 
@@ -23,14 +23,13 @@ from zmqchat.protocol.client_frames import (
 )
 
 
-def told(frame: bytes) -> Any:
+def decode_frame(frame: bytes) -> Any:
     """Read the event in a text frame of a server."""
     assert frame[0] == 0x81
     return json.loads(frame[2 if frame[1] < 126 else 4 :])
 
 
-def test_the_shapes_of_what_goes_out() -> None:
-    """Field names as clients know them."""
+def test_field_names_of_events() -> None:
     message = Message("ab", 3, "u1", "u1", "desk", None, "hi", iso_time(1), "c1", "text")
     assert json.loads(encode_message(message)) == {
         "key": 3,
@@ -47,7 +46,7 @@ def test_the_shapes_of_what_goes_out() -> None:
             "kind": "text",
         },
     }
-    assert told(ack_frame(message, "c1", duplicate=True)) == {
+    assert decode_frame(ack_frame(message, "c1", duplicate=True)) == {
         "key": 5,
         "data": {
             "clientId": "c1",
@@ -57,7 +56,7 @@ def test_the_shapes_of_what_goes_out() -> None:
             "duplicate": True,
         },
     }
-    assert told(error_frame(Refused(ErrorCode.BUSY, "later", "c1"))) == {
+    assert decode_frame(error_frame(Refused(ErrorCode.BUSY, "later", "c1"))) == {
         "key": 6,
         "data": {
             "code": "busy",
@@ -72,8 +71,7 @@ def test_the_shapes_of_what_goes_out() -> None:
     }
 
 
-def test_typing_is_told_each_side_in_its_own_words() -> None:
-    """Agents see who it is and who only looks; for a customer there are no such fields."""
+def test_typing_details_are_sent_to_agents_only() -> None:
     assert json.loads(encode_typing_for_customer("u1", "desk", typing=True)) == {
         "key": 7,
         "data": {"conversation": "u1", "user": "desk", "typing": True},
@@ -90,15 +88,14 @@ def test_typing_is_told_each_side_in_its_own_words() -> None:
     }
 
 
-def test_the_answers_to_resume() -> None:
-    """Up to where a client has everything, or what has changed since it asked last."""
-    assert told(resumed_frame("u1", 7, complete=True)) == {
+def test_resume_responses() -> None:
+    assert decode_frame(resumed_frame("u1", 7, complete=True)) == {
         "key": 9,
         "data": {"conversation": "u1", "upTo": 7, "complete": True},
     }
     case = Case(Status.OPEN, iso_time(0), "anna", version=3, entries=1)
     head = Head("u1", seq=7, customer_read=5, desk_read=6, updated_at=iso_time(0), case=case)
-    assert told(resumed_heads_frame([head], 12, complete=True)) == {
+    assert decode_frame(resumed_heads_frame([head], 12, complete=True)) == {
         "key": 9,
         "data": {
             "heads": [
@@ -124,16 +121,14 @@ def test_the_answers_to_resume() -> None:
     }
 
 
-def test_erased_tells_which_conversation() -> None:
-    """Or that it is not known which."""
+def test_erased_has_optional_conversation() -> None:
     for conversation in ("u1", None):
         event = {"key": 12, "data": {"conversation": conversation}}
-        assert told(erased_frame(conversation)) == event
+        assert decode_frame(erased_frame(conversation)) == event
 
 
-def test_re_open_tells_where_and_when() -> None:
-    """Key 4, as clients of the original name it."""
-    assert told(re_open_frame("n2", iso_time(0))) == {
+def test_re_open_has_node_and_time() -> None:
+    assert decode_frame(re_open_frame("n2", iso_time(0))) == {
         "key": 4,
         "data": {"node": "n2", "createTime": "1970-01-01T00:00:00.000Z"},
     }

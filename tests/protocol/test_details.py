@@ -1,4 +1,4 @@
-"""E-mail addresses: which ones are valid, and how they are stored and sent to."""
+"""Validation, normalization and SMTP encoding of e-mail addresses."""
 
 from __future__ import annotations
 
@@ -22,8 +22,7 @@ from zmqchat.protocol.customer_profile import clean_email, is_email, smtp_addres
         ("chat@my_host.internal", "chat@my_host.internal", "chat@my_host.internal"),
     ],
 )
-def test_what_people_type(typed: str, stored: str, sent_to: str) -> None:
-    """Without what keyboards and copying add; a domain is encoded by IDNA 2008."""
+def test_address_is_cleaned_and_encoded(typed: str, stored: str, sent_to: str) -> None:
     assert clean_email(typed) == stored
     assert clean_email(stored) == stored
     assert smtp_address(stored) == sent_to
@@ -52,8 +51,7 @@ def test_what_people_type(typed: str, stored: str, sent_to: str) -> None:
         "zoe@" + "a." * 130 + "com",
     ],
 )
-def test_what_mail_cannot_reach(text: str) -> None:
-    """It is refused, wherever an address is entered."""
+def test_invalid_address_is_rejected(text: str) -> None:
     assert not is_email(text)
     with pytest.raises(ValueError, match="an e-mail address"):
         clean_email(text)

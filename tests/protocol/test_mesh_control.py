@@ -1,4 +1,4 @@
-"""Control frames: what is encoded comes back, and what is hostile is refused."""
+"""Control frames: round trips and hostile input."""
 
 from __future__ import annotations
 
@@ -53,8 +53,7 @@ RELAYS = [(MAX_NODE, INCARNATION, BIG, 65_535)] * MAX_RELAYS
         Suspicion(MAX_NODE, INCARNATION, BIG),
     ],
 )
-def test_control_frames_survive(control: Control) -> None:
-    """Each comes back as it was, with where it came from, to everybody or to one node."""
+def test_control_frame_round_trip(control: Control) -> None:
     decoded = RECEIVER.decode(SENDER.encode_control(control, to_node=4))
     assert decoded is not None
     header, back = decoded
@@ -62,8 +61,8 @@ def test_control_frames_survive(control: Control) -> None:
     assert (header.node, header.incarnation) == (3, INCARNATION)
 
 
-def test_a_usual_beat_is_small() -> None:
-    """With eight relays and real incarnations at most 250 bytes, since all hear all of them."""
+def test_typical_beat_is_small() -> None:
+    """At most 250 bytes with eight relays, since every node receives every beat."""
     relays = [(node, INCARNATION + node, 100_000, 900) for node in range(900, 908)]
     beat = Beat(4000, 100_000, 100_000, 500, State.UP, 10**6, BIG, relays)
     frame = SENDER.encode_control(beat)
@@ -81,7 +80,7 @@ def _frame(kind: FrameType, body: Any) -> bytes:
 @pytest.mark.parametrize(
     ("kind", "body"),
     [
-        (FrameType.BEAT, [MAX_INTERVAL_MS + 1, 1, 0, 0, 0, 0]),  # never missed
+        (FrameType.BEAT, [MAX_INTERVAL_MS + 1, 1, 0, 0, 0, 0]),  # would never time out
         (FrameType.BEAT, [500, 1, 0, 0, 7, 0]),  # no such state
         (FrameType.BEAT, [500, 1, 0, 0, 0, 0, 0, [[MAX_NODE + 1, 1, 1, 1]]]),
         (FrameType.BEAT, [500, 1, 0, 0, 0, 0, 0, [[1, 1, 1]]]),
@@ -89,29 +88,27 @@ def _frame(kind: FrameType, body: Any) -> bytes:
         (FrameType.BEAT, [500, -1, 0, 0, 0, 0]),
         (FrameType.DELTA, [0, 1, [[1, "u" * 65, False]], [], 0]),
         (FrameType.DELTA, [0, 1, [], [1] * (MAX_ENTRIES + 1), 0]),
-        (FrameType.SNAPSHOT, [1, 0, 0, [], 0]),  # of no chunk
+        (FrameType.SNAPSHOT, [1, 0, 0, [], 0]),  # zero chunks
         (FrameType.SNAPSHOT, [1, 0, MAX_CHUNKS + 1, [], 0]),
         (FrameType.SUSPICION, [MAX_NODE + 1, 1, 1]),
         (FrameType.PROBE, ["1"]),
         (FrameType.PROBE_ACK, []),
     ],
 )
-def test_hostile_values_are_refused(kind: FrameType, body: Any) -> None:
-    """What would keep a node alive for ever, or fill our memory, does not get in."""
+def test_hostile_values_are_rejected(kind: FrameType, body: Any) -> None:
+    """They would keep a node alive permanently, or exhaust memory."""
     with pytest.raises(BadFrame) as refused:
         RECEIVER.decode(_frame(kind, body))
     assert refused.value.reason == "malformed"
 
 
-def test_a_node_with_an_impossible_number_is_refused() -> None:
-    """There is room for 1,023."""
+def test_node_number_out_of_range_is_rejected() -> None:
     with pytest.raises(BadFrame):
         RECEIVER.decode(Codec("c", MAX_NODE + 1, 1).encode_control(Probe(1), to_node=4))
 
 
 @given(st.sampled_from(list(FrameType)), st.binary(max_size=60))
-def test_any_body_is_decoded_or_refused(kind: FrameType, body: bytes) -> None:
-    """Nothing but a known frame comes out, and nothing but `BadFrame` is raised."""
+def test_any_body_is_decoded_or_rejected(kind: FrameType, body: bytes) -> None:
     frame = _frame(kind, None)[:-1] + body
     try:
         decoded = RECEIVER.decode(frame)

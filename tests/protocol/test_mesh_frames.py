@@ -1,4 +1,4 @@
-"""Frames between nodes: what is encoded comes back, and nothing else does any harm."""
+"""Mesh frames: round trips and malformed input."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
 
 @dataclasses.dataclass(frozen=True)
 class Sent:
-    """A frame of node 7, and what it says."""
+    """A frame of node 7, with its content."""
 
     frame: bytes
     event: ChatFrame | Control
@@ -131,14 +131,12 @@ def _decode_or_refuse(frame: bytes) -> tuple[Header, ChatFrame | Control] | None
     return None
 
 
-# -- what is encoded comes back -----------------------------------------------------------------
+# -- round trips --------------------------------------------------------------------------------
 
 
 @given(st.lists(chats, min_size=1, max_size=5), nodes, u64)
-def test_chats_come_back_with_their_origin_and_number(
-    events: list[ChatFrame], node: int, incarnation: int
-) -> None:
-    """Each chat of a node is what it was; they are numbered one by one, but for typing."""
+def test_chat_frame_round_trip(events: list[ChatFrame], node: int, incarnation: int) -> None:
+    """Frames are numbered consecutively, except for typing."""
     writer, reader = Codec("c", node, incarnation), Codec("c", node % 1023 + 1, 1)
     counted = 0
     for event in events:
@@ -151,10 +149,8 @@ def test_chats_come_back_with_their_origin_and_number(
 
 
 @given(st.lists(controls, min_size=1, max_size=5), nodes, u64)
-def test_controls_come_back_with_their_origin_and_number(
-    events: list[Control], node: int, incarnation: int
-) -> None:
-    """The same for control frames, which are numbered by themselves."""
+def test_control_frame_round_trip(events: list[Control], node: int, incarnation: int) -> None:
+    """Control frames are numbered separately."""
     writer, reader = Codec("c", node, incarnation), Codec("c", node % 1023 + 1, 1)
     for number, event in enumerate(events, start=1):
         frame = writer.encode_control(event, to_node=reader.node)
@@ -163,8 +159,7 @@ def test_controls_come_back_with_their_origin_and_number(
     assert (writer.chat_oseq, writer.control_oseq) == (0, len(events))
 
 
-def test_topics_of_what_is_for_everybody() -> None:
-    """Beats, deltas and takeovers go out under topics of their own."""
+def test_broadcast_topics() -> None:
     codec = Codec("c", 7, 3)
     assert codec.encode_control(Beat(1, 1, 1, 1, State.UP, 1)).startswith(TOPIC_BEAT)
     assert codec.encode_control(Delta(1, 2, [], [])).startswith(TOPIC_PRESENCE)
@@ -172,20 +167,19 @@ def test_topics_of_what_is_for_everybody() -> None:
 
 
 @given(nodes, nodes)
-def test_no_topic_of_a_node_begins_with_another(one: int, other: int) -> None:
-    """A subscription is a prefix; that of node 1 must not bring what is for node 10."""
+def test_no_node_topic_is_prefix_of_another(one: int, other: int) -> None:
+    """Subscriptions match by prefix: node 1 must not receive frames for node 10."""
     assert node_topic(one).startswith(node_topic(other)) == (one == other)
 
 
 @given(frames)
-def test_own_frames_are_none(sent: Sent) -> None:
-    """What a forwarder sends back to its origin is nothing, whatever its incarnation."""
+def test_own_frames_are_ignored(sent: Sent) -> None:
+    """A forwarder echoes frames to their origin."""
     assert Codec("c", 7, 999).decode(sent.frame) is None
 
 
 @pytest.mark.parametrize("size", [0, 1, COMPRESS_OVER_BYTES, COMPRESS_OVER_BYTES + 1])
-def test_only_bodies_above_the_threshold_are_compressed(size: int) -> None:
-    """A small frame is its parts; a large one of one letter is much smaller than its body."""
+def test_only_bodies_above_threshold_are_compressed(size: int) -> None:
     frame = _sent(ChatFrame(ChatKind.MESSAGE, Audience.ALL, "c", 1, b"x" * size)).frame
     assert (len(frame) < size) == (size > COMPRESS_OVER_BYTES)
 
@@ -200,8 +194,7 @@ def test_bodies_up_to_the_limit_pass(below: int, pattern: bytes) -> None:
     assert decoded[1] == sent.event
 
 
-def test_a_body_past_the_limit_is_not_encoded() -> None:
-    """Both kinds of frame name the size and the limit, and use no number."""
+def test_oversized_body_is_rejected_and_uses_no_oseq() -> None:
     codec = Codec("c", 7, 3)
     with pytest.raises(ValueError, match=f"{MAX_FRAME_BYTES + 1} bytes exceeds {MAX_FRAME_BYTES}"):
         codec.encode_chat(
@@ -213,28 +206,27 @@ def test_a_body_past_the_limit_is_not_encoded() -> None:
     assert (codec.chat_oseq, codec.control_oseq) == (0, 0)
 
 
-# -- whatever else comes is refused, or is somebody's frame --------------------------------------
+# -- malformed input ----------------------------------------------------------------------------
 
 
 @given(st.binary(max_size=400))
-def test_random_bytes_are_refused(noise: bytes) -> None:
-    """Bytes of nobody's: the tag of the cluster alone makes a frame of them unlikely."""
+def test_random_bytes_are_rejected(noise: bytes) -> None:
     _refused(noise)
 
 
 @given(st.sampled_from([TOPIC_CHAT, TOPIC_BEAT, node_topic(1)]), st.integers(0, 6), st.binary())
-def test_random_bytes_behind_a_proper_header_are_refused_or_decoded(
+def test_random_body_after_valid_header_is_rejected_or_decoded(
     topic: bytes, frame_type: int, noise: bytes
 ) -> None:
-    """The header is right and the rest is anything: nothing but `BadFrame` is raised."""
     header = b"\x01" + bytes([frame_type, noise[0] if noise else 0, 0])
     tag = cluster_tag("c").to_bytes(4, "big")
     _decode_or_refuse(topic + header + tag + b"\0\7" + bytes(16) + noise)
 
 
 @given(frames, st.data())
-def test_truncated_frames_are_refused_or_shorter(sent: Sent, data: st.DataObject) -> None:
-    """A frame that ends early is refused, unless only a chat's plain body is shorter."""
+def test_truncated_frame_is_rejected_or_has_shorter_chat_body(
+    sent: Sent, data: st.DataObject
+) -> None:
     length = data.draw(st.integers(0, len(sent.frame) - 1))
     decoded = _decode_or_refuse(sent.frame[:length])
     if decoded is not None:
@@ -246,8 +238,7 @@ def test_truncated_frames_are_refused_or_shorter(sent: Sent, data: st.DataObject
 
 
 @given(frames, st.data())
-def test_flipped_bits_are_refused_or_decoded(sent: Sent, data: st.DataObject) -> None:
-    """Up to four flipped bits anywhere raise nothing but `BadFrame`."""
+def test_flipped_bits_are_rejected_or_decoded(sent: Sent, data: st.DataObject) -> None:
     flipped = bytearray(sent.frame)
     for place in data.draw(st.lists(st.integers(0, 8 * len(flipped) - 1), min_size=1, max_size=4)):
         flipped[place // 8] ^= 1 << place % 8
@@ -255,16 +246,15 @@ def test_flipped_bits_are_refused_or_decoded(sent: Sent, data: st.DataObject) ->
 
 
 @given(frames, st.binary(min_size=1, max_size=20))
-def test_bytes_behind_a_control_frame_are_refused(sent: Sent, tail: bytes) -> None:
-    """A control frame is exactly one object; behind a chat's plain body nothing can be told."""
+def test_trailing_bytes_in_control_frame_are_rejected(sent: Sent, tail: bytes) -> None:
+    """They cannot be detected after an uncompressed chat body."""
     if isinstance(sent.event, ChatFrame) and len(sent.event.body) <= COMPRESS_OVER_BYTES:
         return
     assert _refused(sent.frame + tail) in {"malformed", "too_large"}
 
 
 @given(frames, st.integers(0, 255).filter(lambda version: version != 1))
-def test_another_version_is_refused(sent: Sent, version: int) -> None:
-    """Before anything behind it is read, since that may mean something else there."""
+def test_other_version_is_rejected_before_parsing(sent: Sent, version: int) -> None:
     place = sent.frame.index(b"/", 2 if sent.frame.startswith(b"n/") else 0) + 1
     frame = sent.frame[:place] + bytes([version]) + sent.frame[place + 1 :]
     assert _refused(frame) == "version"
@@ -272,8 +262,7 @@ def test_another_version_is_refused(sent: Sent, version: int) -> None:
 
 @given(chats, names.filter(lambda name: name != "c"))
 @example(ChatFrame(ChatKind.MESSAGE, Audience.ALL, "c", 1, b""), "C")
-def test_another_cluster_is_refused(event: ChatFrame, cluster: str) -> None:
-    """Two clusters on one network keep apart by their tags."""
+def test_other_cluster_is_rejected(event: ChatFrame, cluster: str) -> None:
     assert _refused(Codec(cluster, 7, 3).encode_chat(event)) == "cluster"
 
 
@@ -295,25 +284,25 @@ def _with(frame: bytes, place: int, value: bytes) -> bytes:
         (PLAIN[:_HEADER_END], "truncated"),
         (_with(PLAIN, 3, b"\x00"), "type"),
         (_with(PLAIN, 3, b"\x63"), "type"),
-        (_with(PLAIN, 3, b"\x02"), "malformed"),  # the chat's bytes said to be a beat's
+        (_with(PLAIN, 3, b"\x02"), "malformed"),  # a chat body labelled as a beat
         (_with(PLAIN, _HEADER_END, b"\x63"), "type"),  # kind
         (_with(PLAIN, _HEADER_END, b"\x05"), "type"),  # the next kind, of a newer node
         (_with(PLAIN, _HEADER_END + 1, b"\x63"), "type"),  # audience
         (_with(PLAIN, _HEADER_END + 1, b"\x03"), "type"),  # the next audience
-        (_with(PLAIN, _HEADER_END + 10, b"\xff\xff"), "truncated"),  # the name's length lies
+        (_with(PLAIN, _HEADER_END + 10, b"\xff\xff"), "truncated"),  # wrong name length
         (_with(PLAIN, _HEADER_END + 12, b"\xff"), "malformed"),  # the name is not UTF-8
-        (_with(PLAIN, 4, b"\x01"), "malformed"),  # said to be compressed
+        (_with(PLAIN, 4, b"\x01"), "malformed"),  # falsely flagged as compressed
         (_with(BEAT, 4, b"\x01"), "malformed"),
         (BEAT[:_HEADER_END], "malformed"),
         (BEAT[:_HEADER_END] + b"\xdd\xff\xff\xff\xff", "malformed"),  # 4,294,967,295 elements
-        (BEAT[:_HEADER_END] + b"\x91" * 100_000, "malformed"),  # nested without end
+        (BEAT[:_HEADER_END] + b"\x91" * 100_000, "malformed"),  # deeply nested
         (BEAT[:_HEADER_END] + b"\x96\xff\x01\x01\x01\x00\x01", "malformed"),  # a negative interval
         (BEAT[:_HEADER_END] + b"\x96\x01\x01\x01\x01\x63\x01", "malformed"),  # an unknown state
         (PLAIN + bytes(MAX_FRAME_BYTES), "too_large"),
     ],
 )
-def test_each_lie_has_its_reason(frame: bytes, reason: str) -> None:
-    """Reasons are what an operator counts by, so they must tell kinds apart."""
+def test_drop_reason_matches_defect(frame: bytes, reason: str) -> None:
+    """Operators count dropped frames by reason."""
     assert _refused(frame) == reason
 
 
@@ -321,7 +310,7 @@ def test_each_lie_has_its_reason(frame: bytes, reason: str) -> None:
 
 
 def _peak_bytes(frame: bytes) -> int:
-    """The most memory that reading a frame takes, beyond the frame."""
+    """Return the peak memory for decoding a frame, excluding the frame."""
     tracemalloc.start()
     try:
         _decode_or_refuse(frame)
@@ -335,16 +324,14 @@ def _compressed(frame: bytes, body: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("frame", [PLAIN[:-2], BEAT[:_HEADER_END]], ids=["chat", "control"])
-def test_a_compression_bomb_is_not_inflated(frame: bytes) -> None:
-    """32 MiB in a frame of 32 KiB: refused, at the cost of the limit and no more."""
+def test_compression_bomb_is_not_inflated(frame: bytes) -> None:
     bomb = _compressed(frame, bytes(32 * MIB))
     assert _refused(bomb) == "too_large"
     assert _peak_bytes(bomb) < 4 * MIB
 
 
 @pytest.mark.parametrize("tail", [zlib.compress(bytes(32 * MIB)), b"x"], ids=["bomb", "byte"])
-def test_bytes_behind_the_compressed_body_are_refused(tail: bytes) -> None:
-    """A second stream behind the first is not read."""
+def test_trailing_bytes_after_compressed_body_are_rejected(tail: bytes) -> None:
     frame = _compressed(PLAIN[:-2], b"{}") + tail
     assert _refused(frame) == "malformed"
     assert _peak_bytes(frame) < 4 * MIB
@@ -362,8 +349,8 @@ def test_bytes_behind_the_compressed_body_are_refused(tail: bytes) -> None:
     ],
     ids=["array", "map", "sessions that lie", "sessions that are there", "name", "nesting"],
 )
-def test_control_bodies_take_no_more_than_they_hold(body: bytes) -> None:
-    """Lengths that lie reserve nothing, and the largest honest list stays within bounds."""
+def test_control_body_memory_is_bounded(body: bytes) -> None:
+    """Forged lengths allocate nothing, and the largest valid list stays within bounds."""
     snapshot = _with(_sent(Snapshot(1, 0, 1, [])).frame, 0, b"n/1/")
     start = len(snapshot) - len(msgspec.msgpack.encode(Snapshot(1, 0, 1, [])))
     assert _peak_bytes(snapshot[:start] + body) < 32 * MIB

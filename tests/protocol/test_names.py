@@ -1,4 +1,4 @@
-"""The rules of names."""
+"""Validation of names."""
 
 from __future__ import annotations
 
@@ -24,8 +24,7 @@ from zmqchat.protocol.names import check_name
         "shop:42",
     ],
 )
-def test_names_that_are_allowed(name: str) -> None:
-    """Any script, inner spaces, up to 64 characters."""
+def test_valid_names(name: str) -> None:
     assert check_name(name) == name
 
 
@@ -49,8 +48,7 @@ def test_names_that_are_allowed(name: str) -> None:
         ("\u0301\u0302", "no visible characters"),
     ],
 )
-def test_names_that_are_refused(name: str, words: str) -> None:
-    """The sentence says which rule is broken."""
+def test_invalid_name_error_states_the_rule(name: str, words: str) -> None:
     with pytest.raises(Refused, match=words) as refused:
         check_name(name)
     assert refused.value.code is ErrorCode.BAD_NAME

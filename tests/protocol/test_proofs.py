@@ -1,4 +1,4 @@
-"""What a page shows to prove that it goes on with a login."""
+"""Proofs that a reconnecting page continues its login."""
 
 from __future__ import annotations
 
@@ -15,8 +15,7 @@ names = st.text(st.characters(codec="utf-8", exclude_categories=["Cc"]), min_siz
 
 
 @given(names, names, names)
-def test_a_proof_is_one_users_alone(user: str, session: str, other: str) -> None:
-    """Whoever knows the secret reads it, for that user; nobody else's secret makes it."""
+def test_proof_is_bound_to_user_and_secret(user: str, session: str, other: str) -> None:
     proof = Proofs(SECRET).make(user, session)
     assert Proofs(SECRET).check(user, proof) == session
     assert (Proofs(SECRET).check(other, proof) is None) == (other != user)
@@ -24,14 +23,12 @@ def test_a_proof_is_one_users_alone(user: str, session: str, other: str) -> None
 
 
 @given(st.text(max_size=80))
-def test_anything_else_proves_nothing(text: str) -> None:
-    """Whatever a client offers is refused, not raised."""
+def test_arbitrary_text_is_rejected_without_exception(text: str) -> None:
     assert Proofs(SECRET).check("u1", text) is None
 
 
 @given(names, names, st.integers(0, 200), st.sampled_from("AZaz09-_"))
-def test_a_changed_proof_proves_nothing(user: str, session: str, place: int, to: str) -> None:
-    """Neither the name nor the signature can be edited."""
+def test_modified_proof_is_rejected(user: str, session: str, place: int, to: str) -> None:
     proof = Proofs(SECRET).make(user, session)
     place %= len(proof)
     changed = proof[:place] + to + proof[place + 1 :]
@@ -41,8 +38,7 @@ def test_a_changed_proof_proves_nothing(user: str, session: str, place: int, to:
 
 
 @given(names, names)
-def test_a_proof_may_be_a_subprotocol(user: str, session: str) -> None:
-    """It has only letters that such a header allows, and is found among others."""
+def test_proof_is_valid_subprotocol(user: str, session: str) -> None:
     proof = Proofs(SECRET).make(user, session)
     assert re.fullmatch("[A-Za-z0-9_-]+", proof)
     assert offered_proof(f"zmqchat.v1, {PROOF_PREFIX}{proof}") == proof

@@ -26,22 +26,20 @@ from zmqchat.protocol.search_text import PIECE, fold, fold_letters
         ("12 345, 3 x 4", "12 345, 3 x 4"),
     ],
 )
-def test_what_makes_no_difference(text: str, folded: str) -> None:
-    """Accents, case, widths, kinds of digits, spaces in long numbers; other marks do."""
+def test_insignificant_differences_are_folded(text: str, folded: str) -> None:
     assert fold(text) == folded
 
 
 @given(st.text())
 @example("ǰ")
 @example("İ")
-def test_folding_is_done_once_and_for_all(text: str) -> None:
-    """What is folded already stays as it is."""
+def test_folding_is_idempotent(text: str) -> None:
     assert fold(fold(text)) == fold(text)
 
 
 @given(st.lists(st.text(max_size=50), max_size=5))
-def test_long_texts_are_folded_as_short_ones(words: list[str]) -> None:
-    """Although that is done in pieces: marks without end would else take minutes."""
+def test_long_texts_are_folded_like_short_ones(words: list[str]) -> None:
+    """They are folded in pieces, since a long run of combining marks would take minutes."""
     many = words * 50
     assert fold_letters(" ".join(many)) == " ".join(map(fold_letters, many))
     pieces = PIECE.findall("".join(many) + 1000 * "\u0301\u0323")
