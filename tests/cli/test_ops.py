@@ -136,7 +136,7 @@ async def test_configured_nodes_are_queried_without_database(
         config["nodes"][0]["http"] = cluster.urls[0].removeprefix("http://")
         config["database"] = "sqlite:///missing.db"
         cluster.config_file.write_text(yaml.safe_dump(config))
-        answer = run("status")
+        answer = await asyncio.to_thread(run, "status")
         assert answer.code == ERROR
         assert "does not exist yet" in answer.out.splitlines()[0]
         assert re.search(r"^ n1 +up +\S+ +\? ", answer.out, re.MULTILINE)
@@ -152,7 +152,7 @@ async def test_configured_nodes_are_queried_without_database(
         kicked = await asyncio.to_thread(run, "kick", "ann")
         assert (kicked.code, kicked.out) == (SUCCESS, "closed 1 sessions of ann\n")
         await ann.ended()
-        assert run("drain", "n1").code == SUCCESS
+        assert (await asyncio.to_thread(run, "drain", "n1")).code == SUCCESS
         assert cluster.processes["n1"].wait() == 0
 
 
