@@ -181,7 +181,7 @@ def _needs_server(item: pytest.Item) -> bool:
     """Whether a test uses a database server, by itself or because it runs on every database."""
     assert isinstance(item, pytest.Function)
     params = item.callspec.params if hasattr(item, "callspec") else {}
-    return "server_type" in item.fixturenames or params.get("make_place") == "server"
+    return "server_type" in item.fixturenames or params.get("make_db") == "server"
 
 
 def pytest_collection_finish() -> None:

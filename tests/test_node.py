@@ -49,7 +49,7 @@ async def test_chat_continues_without_the_search_index(
     async def fail(_: Store) -> float:
         raise LookupError("a mistake")
 
-    monkeypatch.setattr(Store, "index_some", fail)
+    monkeypatch.setattr(Store, "index_batch", fail)
     config = config_of(tmp_path)
     async with node.running(config, config.nodes[0]) as started:
         await until("it fails", lambda: "background task failed" in caplog.text, lambda: "")

@@ -225,8 +225,8 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
                 Store.open,
                 config.database,
                 asyncio.get_running_loop(),
-                file_room=config.limits.file_bytes_per_conversation,
-                left_free=config.limits.free_disk_bytes,
+                file_quota=config.limits.file_bytes_per_conversation,
+                reserved=config.limits.free_disk_bytes,
                 receivers=receivers_of(config),
             )
         except DatabaseDown as error:

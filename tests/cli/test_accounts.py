@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli.test_commands import CommandResult, Run, run
-from tests.store.stores import draft, store_it
+from tests.store.stores import draft, store_draft
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.errors import ErrorCode
 from zmqchat.store import accounts
@@ -87,7 +87,7 @@ def chat(*messages: tuple[str, str | None]) -> None:
         await store.register("n1", http="h:1", url="http://h:1", mesh="")
         try:
             for name, agent in messages:
-                await store_it(store, draft(name, f"hello from {agent or name}", agent=agent))
+                await store_draft(store, draft(name, f"hello from {agent or name}", agent=agent))
         finally:
             await store.close()
 

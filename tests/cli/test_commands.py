@@ -20,7 +20,7 @@ import click
 import pytest
 import yaml
 
-from tests.store.stores import SqlitePlace
+from tests.store.stores import TempSqlite
 from tests.support.databases import Server
 from tests.support.processes import ANY_PORT, ZMQCHAT, Process
 from zmqchat import __version__, config
@@ -447,7 +447,7 @@ def test_db_compact_shrinks_file_after_purge(
 ) -> None:
     """A purge alone leaves the space for new messages."""
     monkeypatch.setattr(privacy, "COMPACT_HINT_BYTES", 1)
-    place = SqlitePlace(tmp_path)
+    place = TempSqlite(tmp_path)
     (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
     assert "does not exist yet" in run("db", "compact").err[0]
     run("db", "migrate")
@@ -531,7 +531,7 @@ def test_commands_time_out_when_database_server_hangs(
     monkeypatch: pytest.MonkeyPatch,
     command: tuple[str, ...],
 ) -> None:
-    monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.1)
+    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.1)
     url = server.fresh()
     (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
     server.send(signal.SIGSTOP)

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from tests.compat.releases import LAST, unpack
-from tests.store.conftest import make_place
+from tests.store.conftest import make_db
 
-__all__ = ["last_release", "make_place"]
+__all__ = ["last_release", "make_db"]
 
 
 @pytest.fixture(scope="session")

@@ -15,10 +15,11 @@ import pytest
 
 from tests.compat.releases import LAST, RELEASES
 from tests.compat.write_stores import fill, restore
-from tests.store.stores import Place, SqlitePlace, opened
+from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.protocol.client_events import Role, To
 from zmqchat.protocol.customer_profile import Facts, Visit
 from zmqchat.store import (
+    access_checks,
     accounts,
     announcements,
     audit_log,
@@ -54,7 +55,7 @@ Rows = dict[str, list[dict[str, Any]]]
 class Old(NamedTuple):
     """A release's database, and its rows before and after migration."""
 
-    place: Place
+    db: TempDatabase
     release: str
     before: Rows
     after: Rows
@@ -62,21 +63,21 @@ class Old(NamedTuple):
 
 @pytest.fixture(scope="module", params=RELEASES)
 def old(
-    make_place: Callable[[Path], Place],
+    make_db: Callable[[Path], TempDatabase],
     request: pytest.FixtureRequest,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Old:
     """A migrated database of each release."""
-    place = make_place(tmp_path_factory.mktemp("old"))
-    restore(place, request.param)
-    before = rows_of(place)
-    migrate(dialect_of(place.url))
-    return Old(place, request.param, before, rows_of(place))
+    db = make_db(tmp_path_factory.mktemp("old"))
+    restore(db, request.param)
+    before = rows_of(db)
+    migrate(dialect_of(db.url))
+    return Old(db, request.param, before, rows_of(db))
 
 
-def rows_of(place: Place) -> Rows:
+def rows_of(db: TempDatabase) -> Rows:
     """Read all rows of all tables, with the names of their columns."""
-    database = dialect_of(place.url).database(for_writing=False)
+    database = dialect_of(db.url).database(for_writing=False)
     found = {}
     with database.connection_context():
         for name in sorted({model._meta.table_name for model in tables()}):
@@ -91,7 +92,7 @@ def rows_of(place: Place) -> Rows:
 @contextlib.asynccontextmanager
 async def store_of(old: Old) -> AsyncIterator[Store]:
     """Open a database as the node that wrote it."""
-    async with opened(old.place, "n1") as store:
+    async with opened(old.db, "n1") as store:
         yield store
 
 
@@ -122,7 +123,7 @@ async def test_accounts_are_preserved(old: Old) -> None:
         assert not await store.is_erased("mia")
         (login,) = await store.read(logins.newest, ["mia", "anna"])
         assert (login.user, login.epoch, login.session) == ("mia", 2, "s-2")
-        signed_out = await store.read(accounts.signed_out_since, 0)
+        signed_out = await store.read(access_checks.signed_out_since, 0)
         assert signed_out == {"a sign-in that was ended"}
         noted = {(one.action, one.subject) for one in await store.read(audit_log.read)}
         assert {("sign_in", None), ("user_disabled", "carl"), ("link_made", "ben")} <= noted
@@ -180,14 +181,14 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
         to_come = [
             (one.client_id, one.msg)
             for author in ("mia", "anna")
-            for one in await store.read(scheduled.of_author, author, "", 9)
+            for one in await store.read(scheduled.by_author, author, "", 9)
         ]
         assert to_come == [("later-1", "Is it here yet?"), ("later-2", "We call you.")]
         told = {
             receiver: [
                 waiting.event and waiting.event.kind
                 for conversation in await store.read(event_queue.due, receiver, 2**60, [], 9)
-                for waiting in await store.read(event_queue.first_of, receiver, conversation)
+                for waiting in await store.read(event_queue.oldest, receiver, conversation)
             ]
             for receiver in ("hook", "mail")
         }
@@ -197,24 +198,24 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
 
 
 def test_the_last_release_works_with_newer_tables(
-    make_place: Callable[[Path], Place], last_release: Path, tmp_path: Path
+    make_db: Callable[[Path], TempDatabase], last_release: Path, tmp_path: Path
 ) -> None:
     """During an upgrade its nodes stay ready and store everything, despite newer migrations."""
-    place, scripts = make_place(tmp_path), tmp_path / "scripts"
+    db, scripts = make_db(tmp_path), tmp_path / "scripts"
     shutil.copytree(SCRIPTS, scripts, ignore=shutil.ignore_patterns("__pycache__"))
     (scripts / "9999_later.py").write_text(
         "def up(migrator, db):\n    db.execute_sql('CREATE TABLE later (id INTEGER)')\n"
     )
-    migrate(dialect_of(place.url), scripts)
-    fill(place, LAST, last_release)
-    assert place.run("SELECT COUNT(*) FROM message") == [(len(TEXTS) + 1,)]
+    migrate(dialect_of(db.url), scripts)
+    fill(db, LAST, last_release)
+    assert db.run("SELECT COUNT(*) FROM message") == [(len(TEXTS) + 1,)]
 
 
 def test_a_backup_of_the_last_release_is_restored(
-    make_place: Callable[[Path], Place], last_release: Path, tmp_path: Path
+    make_db: Callable[[Path], TempDatabase], last_release: Path, tmp_path: Path
 ) -> None:
     """It restores completely into any kind of database."""
-    saved, file = SqlitePlace(tmp_path), tmp_path / "old.backup"
+    saved, file = TempSqlite(tmp_path), tmp_path / "old.backup"
     restore(saved, LAST)
     script = "import pathlib, sys; from zmqchat.store import backup"
     script += "; backup.save(sys.argv[1], pathlib.Path(sys.argv[2]))"
@@ -222,7 +223,7 @@ def test_a_backup_of_the_last_release_is_restored(
     subprocess.run(argv, cwd=last_release, check=True)
     assert backup.verify(file)[1] == []
     (tmp_path / "new").mkdir()
-    place = make_place(tmp_path / "new")
-    backup.restore(place.url, file, desk="super_admin")
-    found = place.run("SELECT msg FROM message WHERE author <> 'v-rude' ORDER BY seq")
+    db = make_db(tmp_path / "new")
+    backup.restore(db.url, file, desk="super_admin")
+    found = db.run("SELECT msg FROM message WHERE author <> 'v-rude' ORDER BY seq")
     assert [text for (text,) in found] == TEXTS

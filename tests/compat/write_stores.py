@@ -16,57 +16,57 @@ from pathlib import Path
 from typing import Any
 
 from tests.compat.releases import RELEASES, unpack
-from tests.store.stores import Place, ServerPlace, SqlitePlace
+from tests.store.stores import TempDatabase, TempMysql, TempSqlite
 from tests.support.databases import MariaServer
 
 STORES = Path(__file__).parent / "stores"
 
 
-def restore(place: Place, release: str) -> None:
+def restore(db: TempDatabase, release: str) -> None:
     """Fill an empty database with what a release has written."""
-    kind = "sqlite" if isinstance(place, SqlitePlace) else "server"
+    kind = "sqlite" if isinstance(db, TempSqlite) else "server"
     statements = (STORES / f"{release}.{kind}.sql").read_text(encoding="utf-8").splitlines()
-    if isinstance(place, SqlitePlace):
-        with place._connection() as connection:
+    if isinstance(db, TempSqlite):
+        with db._connection() as connection:
             connection.executescript("\n".join(["BEGIN;", *statements, "COMMIT;"]))
         return
-    assert isinstance(place, ServerPlace)
-    with place.server.connection(place.name) as connection, connection.cursor() as cursor:
+    assert isinstance(db, TempMysql)
+    with db.server.connection(db.name) as connection, connection.cursor() as cursor:
         for statement in statements:
             cursor.execute(statement)
 
 
-def _dump_sqlite(place: SqlitePlace) -> Iterator[str]:
-    made = place.run(
+def _dump_sqlite(db: TempSqlite) -> Iterator[str]:
+    made = db.run(
         "SELECT type, name, sql FROM sqlite_master WHERE sql IS NOT NULL AND name NOT LIKE"
         " 'sqlite_%' AND name NOT LIKE 'message_index_%'"
     )
     yield from (f"{_one_line(sql)};" for _, _, sql in made)
     tables = [name for kind, name, sql in made if kind == "table" and "VIRTUAL" not in sql]
     for table in [*tables, "sqlite_sequence"]:
-        if not place.run(f"SELECT * FROM sqlite_master WHERE name = '{table}'"):
+        if not db.run(f"SELECT * FROM sqlite_master WHERE name = '{table}'"):
             continue
         yield f'DELETE FROM "{table}";'  # earlier inserts fill sqlite_sequence
-        columns = [row[1] for row in place.run(f"PRAGMA table_info({table})")]
+        columns = [row[1] for row in db.run(f"PRAGMA table_info({table})")]
         quoted = ", ".join(f'quote("{column}")' for column in columns)
-        for row in place.run(f'SELECT {quoted} FROM "{table}"'):
+        for row in db.run(f'SELECT {quoted} FROM "{table}"'):
             values = ", ".join(row).replace("\n", "' || char(10) || '")
             yield f'INSERT INTO "{table}" ({", ".join(columns)}) VALUES ({values});'
 
 
-def _dump_server(place: ServerPlace) -> Iterator[str]:
+def _dump_server(db: TempMysql) -> Iterator[str]:
     yield "SET foreign_key_checks = 0"
-    with place.server.connection(place.name) as connection:
+    with db.server.connection(db.name) as connection:
 
         def quoted(value: Any) -> str:
             if isinstance(value, bytes):
                 return f"x'{value.hex()}'"
             return str(connection.escape(value))
 
-        for (table,) in place.run("SHOW TABLES"):
-            yield _one_line(place.run(f"SHOW CREATE TABLE `{table}`")[0][1])
-            columns = ", ".join(f"`{row[0]}`" for row in place.run(f"SHOW COLUMNS FROM `{table}`"))
-            for row in place.run(f"SELECT * FROM `{table}`"):
+        for (table,) in db.run("SHOW TABLES"):
+            yield _one_line(db.run(f"SHOW CREATE TABLE `{table}`")[0][1])
+            columns = ", ".join(f"`{row[0]}`" for row in db.run(f"SHOW COLUMNS FROM `{table}`"))
+            for row in db.run(f"SELECT * FROM `{table}`"):
                 yield f"INSERT INTO `{table}` ({columns}) VALUES ({', '.join(map(quoted, row))})"
 
 
@@ -74,26 +74,26 @@ def _one_line(sql: str) -> str:
     return " ".join(sql.split())
 
 
-def fill(place: Place, release: str, source: Path) -> None:
+def fill(db: TempDatabase, release: str, source: Path) -> None:
     """Have the release in the folder ``source`` write every kind of record."""
     script = Path(__file__).with_name(f"fill_{release}.py")
     env = {**os.environ, "PYTHONPATH": str(source)}
-    subprocess.run([sys.executable, script, place.url], env=env, check=True)
+    subprocess.run([sys.executable, script, db.url], env=env, check=True)
 
 
-def _write(release: str, place: Place, kind: str, dump: Callable[[Any], Iterator[str]]) -> None:
+def _write(release: str, db: TempDatabase, kind: str, dump: Callable[[Any], Iterator[str]]) -> None:
     with tempfile.TemporaryDirectory() as source:
         unpack(release, Path(source))
-        fill(place, release, Path(source))
-    (STORES / f"{release}.{kind}.sql").write_text("\n".join([*dump(place), ""]), encoding="utf-8")
+        fill(db, release, Path(source))
+    (STORES / f"{release}.{kind}.sql").write_text("\n".join([*dump(db), ""]), encoding="utf-8")
 
 
 def main() -> None:
     """Write the databases of every release and kind."""
     for release in RELEASES:
         with tempfile.TemporaryDirectory() as folder, MariaServer(Path(folder)) as server:
-            _write(release, SqlitePlace(Path(folder)), "sqlite", _dump_sqlite)
-            _write(release, ServerPlace(server), "server", _dump_server)
+            _write(release, TempSqlite(Path(folder)), "sqlite", _dump_sqlite)
+            _write(release, TempMysql(server), "server", _dump_server)
 
 
 if __name__ == "__main__":

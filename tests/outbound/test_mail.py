@@ -8,7 +8,7 @@ import pytest
 from tornado.httpclient import AsyncHTTPClient
 
 from tests.outbound.post_office import PASSWORD, USER, PostOffice
-from tests.store.stores import draft, mark, store_it
+from tests.store.stores import draft, mark, store_draft
 from tests.support.client import V1Client, until
 from tests.web.auth.test_rights import signed, world
 from tests.web.one_node import one_node
@@ -21,7 +21,7 @@ from zmqchat.outbound.sender import NOT_YET
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.protocol.webhooks import Event, EventKind
 from zmqchat.store import customer_profile
-from zmqchat.store.event_queue import PATIENCE_MS, QueuedEvent
+from zmqchat.store.event_queue import MAX_AGE_MS, QueuedEvent
 from zmqchat.store.records import Side
 
 AFTER_MS = 600_000
@@ -31,7 +31,7 @@ async def answers(node: RunningNode, *times: int) -> list[QueuedEvent]:
     """Store an answer for zoe, who has no address, for each of these times."""
     found: list[QueuedEvent] = []
     for at_ms in times:
-        stored = await store_it(node.services.store, draft("zoe", "hi", agent="anna"))
+        stored = await store_draft(node.services.store, draft("zoe", "hi", agent="anna"))
         event = Event("1", EventKind.ANSWER, "", "zoe", "zoe", message=stored.message)
         found.append(QueuedEvent(len(found), at_ms, 0, event))
     return found
@@ -61,9 +61,9 @@ async def test_answer_to_online_customer_is_dropped_after_half_a_day(tmp_path: P
         zoe = await V1Client("zoe").start(node.record.url)
         online = node.services.cluster.online.users
         await until("zoe is online", lambda: "zoe" in online, lambda: online)
-        now_ms = [PATIENCE_MS // 2]
+        now_ms = [MAX_AGE_MS // 2]
         post = mailer(node, now_ms)
-        old, new = await answers(node, 0, PATIENCE_MS // 2)
+        old, new = await answers(node, 0, MAX_AGE_MS // 2)
         assert await post.send([old, new]) == NOT_YET
         now_ms[0] += 1
         assert await post.send([old, new]) == 1
@@ -110,7 +110,7 @@ async def test_only_recipient_and_content_rejections_are_final(
                 url="https://chat.shop.example",
             )
             await node.services.store.write(
-                customer_profile.keep, "zoe", {"email": "zoe@example.com"}
+                customer_profile.update, "zoe", {"email": "zoe@example.com"}
             )
             post = mailer(node, [AFTER_MS], settings)
             assert await post.send(await answers(node, 0)) == outcome

@@ -71,7 +71,7 @@ async def test_hanging_receiver_blocks_nothing_else(
 ) -> None:
     """Other conversations and webhooks continue; a redirect counts as a failure."""
     monkeypatch.setattr(webhooks, "REQUEST_TIMEOUT_S", 1)
-    monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
+    monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 100)
     (tmp_path / "other").mkdir()
     hook, other = Hook(tmp_path), Hook(tmp_path / "other")
     failures = iter((HANG, DROP, 500, 302))
@@ -101,7 +101,7 @@ async def test_hanging_receiver_blocks_nothing_else(
 async def test_dead_receiver_is_reported_in_status_and_metrics(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(event_queue, "pause_ms", lambda _: 100)
+    monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 100)
     monkeypatch.setattr(node_status, "REPORTED_AFTER_S", 0)
     hook = Hook(tmp_path)
     hook.answer = lambda _: 500

@@ -14,7 +14,7 @@ from tests.outbound.post_office import PASSWORD, USER, PostOffice, text_of
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
-from zmqchat.store.models import Event
+from zmqchat.store.models import EventTable
 from zmqchat.store.transactions import open_database
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -93,7 +93,7 @@ def test_reply_is_mailed_to_a_customer_who_left(
 
         def waiting() -> int:
             with open_database(f"sqlite:///{cluster.database}") as transactions:
-                return int(Event.select().bind(transactions.database).count())
+                return int(EventTable.select().bind(transactions.database).count())
 
         wait_until(lambda: waiting() == 0, "nothing to wait", state=waiting)
         assert len(office.mails) == 1

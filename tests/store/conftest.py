@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import Place, ServerPlace, SqlitePlace
+from tests.store.stores import TempDatabase, TempMysql, TempSqlite
 
 # These files always run on a server too; the others only with --all.
 SERVER_CORE = {"test_writes", "test_reads", "test_logins", "test_models"}
@@ -16,20 +16,20 @@ SERVER_CORE = {"test_writes", "test_reads", "test_logins", "test_models"}
 def pytest_itemcollected(item: pytest.Item) -> None:
     """Mark server tests outside `SERVER_CORE` as long."""
     params = item.callspec.params if hasattr(item, "callspec") else {}
-    if params.get("make_place") == "server" and item.path.stem not in SERVER_CORE:
+    if params.get("make_db") == "server" and item.path.stem not in SERVER_CORE:
         item.add_marker(pytest.mark.long)
 
 
 @pytest.fixture(scope="session", params=["server", "sqlite"])
-def make_place(request: pytest.FixtureRequest) -> Callable[[Path], Place]:
+def make_db(request: pytest.FixtureRequest) -> Callable[[Path], TempDatabase]:
     """A factory of empty databases of each kind; the server runs for the whole session."""
     if request.param == "sqlite":
-        return SqlitePlace
+        return TempSqlite
     server = request.getfixturevalue("server")
-    return lambda _: ServerPlace(server)
+    return lambda _: TempMysql(server)
 
 
 @pytest.fixture
-def place(make_place: Callable[[Path], Place], tmp_path: Path) -> Place:
+def db(make_db: Callable[[Path], TempDatabase], tmp_path: Path) -> TempDatabase:
     """An empty database of each kind."""
-    return make_place(tmp_path)
+    return make_db(tmp_path)

@@ -12,7 +12,7 @@ import json
 import sys
 from typing import Any
 
-from tests.store.stores import draft, log_in, store_it
+from tests.store.stores import draft, log_in, store_draft
 from zmqchat.store.database import Store
 
 
@@ -33,7 +33,7 @@ async def _write(store: Store, name: str, write: Any) -> Any:
     if isinstance(write, str):
         return (await log_in(store, write, f"{name}'s")).epoch
     conversation, msg, client_id = write
-    stored = await store_it(store, draft(conversation, msg, client_id=client_id))
+    stored = await store_draft(store, draft(conversation, msg, client_id=client_id))
     return [stored.message.id, stored.message.seq, stored.duplicate]
 
 

@@ -1,6 +1,6 @@
 """Temporary databases and write helpers for the store tests.
 
-To test another kind of database, add a class like `SqlitePlace` and a line in `conftest`.
+To test another kind of database, add a class like `TempSqlite` and a line in `conftest`.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.records import Draft, Login, Outcome, Side, Stored
 
 
-class Place(Protocol):
+class TempDatabase(Protocol):
     """An empty database of one kind, made for one test."""
 
     url: str
@@ -65,7 +65,7 @@ _PEOPLE = (
 )
 
 
-class SqlitePlace:
+class TempSqlite:
     """A file in the test's own folder."""
 
     def __init__(self, folder: Path) -> None:
@@ -158,7 +158,7 @@ _EXPENSIVE = re.compile(
 _WALK = re.compile(r"^SCAN \w+ USING (COVERING )?INDEX ")
 
 
-class ServerPlace:
+class TempMysql:
     """A separate database on the shared test server."""
 
     def __init__(self, server: Server) -> None:
@@ -284,7 +284,7 @@ def send(store: Store, message: Draft) -> asyncio.Future[Outcome]:
     return outcome
 
 
-async def store_it(store: Store, message: Draft) -> Stored:
+async def store_draft(store: Store, message: Draft) -> Stored:
     """Store a message and assert that this succeeded."""
     outcome = await send(store, message)
     assert isinstance(outcome, Stored), outcome
@@ -304,9 +304,9 @@ def mark(store: Store, conversation: str, side: Side, seq: int) -> asyncio.Futur
 
 
 @contextlib.asynccontextmanager
-async def opened(place: Place, name: str = "n1", **options: Any) -> AsyncIterator[Store]:
+async def opened(db: TempDatabase, name: str = "n1", **options: Any) -> AsyncIterator[Store]:
     """Open a store under a node's name, and close it at the end of the block."""
-    store = Store.open(place.url, asyncio.get_running_loop(), **options)
+    store = Store.open(db.url, asyncio.get_running_loop(), **options)
     try:
         await store.register(name, http="h:1", url="http://h:1", mesh="")
         yield store
@@ -315,9 +315,9 @@ async def opened(place: Place, name: str = "n1", **options: Any) -> AsyncIterato
 
 
 @contextlib.asynccontextmanager
-async def one_batch(store: Store, place: Place) -> AsyncIterator[None]:
+async def one_batch(store: Store, db: TempDatabase) -> AsyncIterator[None]:
     """Stall the writer, so that all jobs queued in the block form one batch."""
-    with place.held():
+    with db.held():
         first = send(store, draft("first", "takes the writer to where it is held up"))
         waiting = store._writer._queue._jobs
         await until("the writer takes a job", lambda: not waiting, lambda: len(waiting))

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from tests.store.stores import Place, opened
-from zmqchat.store import accounts
+from tests.store.stores import TempDatabase, opened
+from zmqchat.store import access_checks
 from zmqchat.store.access_checks import SIGN_OUT_RETENTION_MS
 from zmqchat.store.database import Store
 from zmqchat.web.auth.authentication import COOKIE_S, RENEWAL_S
@@ -11,28 +11,32 @@ from zmqchat.web.auth.authentication import COOKIE_S, RENEWAL_S
 
 async def ended(store: Store, *sign_ins: str) -> list[str]:
     """Return which of these sign-ins are revoked."""
-    standings = {one: await store.read(accounts.token_status, "v-1", "", one) for one in sign_ins}
+    standings = {
+        one: await store.read(access_checks.token_status, "v-1", "", one) for one in sign_ins
+    }
     return [one for one, standing in standings.items() if standing.is_signed_out]
 
 
-async def test_sign_out_is_idempotent_and_visible_to_all_nodes(place: Place) -> None:
-    async with opened(place, "n1") as one, opened(place, "n2") as other:
+async def test_sign_out_is_idempotent_and_visible_to_all_nodes(db: TempDatabase) -> None:
+    async with opened(db, "n1") as one, opened(db, "n2") as other:
         before_ms = await other.time_ms()
         for _ in range(2):
-            await one.write(accounts.sign_out, "a")
+            await one.write(access_checks.sign_out, "a")
         assert await ended(other, "a", "A", "b", "") == ["a"]
-        assert await other.read(accounts.signed_out_since, before_ms) == {"a"}
-        assert await other.read(accounts.signed_out_since, await other.time_ms() + 1000) == set()
+        assert await other.read(access_checks.signed_out_since, before_ms) == {"a"}
+        assert (
+            await other.read(access_checks.signed_out_since, await other.time_ms() + 1000) == set()
+        )
 
 
-async def test_sign_out_is_retained_until_tokens_expire(place: Place) -> None:
+async def test_sign_out_is_retained_until_tokens_expire(db: TempDatabase) -> None:
     assert 1000 * (max(COOKIE_S, RENEWAL_S) + 60) < SIGN_OUT_RETENTION_MS
     now_ms = SIGN_OUT_RETENTION_MS
-    async with opened(place, clock=lambda: now_ms) as store:
-        await store.write(accounts.sign_out, "a")
+    async with opened(db, clock=lambda: now_ms) as store:
+        await store.write(access_checks.sign_out, "a")
         now_ms += SIGN_OUT_RETENTION_MS
-        await store.write(accounts.sign_out, "b")
+        await store.write(access_checks.sign_out, "b")
         assert await ended(store, "a") == ["a"]
         now_ms += 1
-        await store.write(accounts.sign_out, "c")
+        await store.write(access_checks.sign_out, "c")
         assert await ended(store, "a", "b", "c") == ["b", "c"]

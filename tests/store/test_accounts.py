@@ -8,14 +8,14 @@ from collections.abc import Awaitable, Callable
 import pytest
 
 from tests.store.stores import (
-    Place,
+    TempDatabase,
     draft,
     log_in,
     mark,
     one_batch,
     opened,
     send,
-    store_it,
+    store_draft,
 )
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
@@ -27,23 +27,23 @@ from zmqchat.store.transactions import open_database
 PASSWORD = "correct horse"
 
 
-def add(place: Place, name: str, role: Role = Role.AGENT, password: str | None = PASSWORD) -> None:
+def add(
+    db: TempDatabase, name: str, role: Role = Role.AGENT, password: str | None = PASSWORD
+) -> None:
     """Make an account as a command does."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         accounts.add_user(transactions, name, role=role, display_name="Ann", password=password)
 
 
-def disable(place: Place, name: str) -> None:
+def disable(db: TempDatabase, name: str) -> None:
     """Disable an account as a command does."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         accounts.disable_user(transactions, name)
 
 
-def add_tombstone(place: Place, store: Store, name: str) -> None:
+def add_tombstone(db: TempDatabase, store: Store, name: str) -> None:
     """Record that a person was erased."""
-    place.run(
-        f"INSERT INTO erasure (name_hash, erased_at) VALUES ('{store.name_hash(name)}', 1000)"
-    )
+    db.run(f"INSERT INTO erasure (name_hash, erased_at) VALUES ('{store.name_hash(name)}', 1000)")
 
 
 def code_of(outcome: Outcome) -> ErrorCode | None:
@@ -54,8 +54,8 @@ def code_of(outcome: Outcome) -> ErrorCode | None:
 # -- accounts -----------------------------------------------------------------------------------
 
 
-async def test_customer_is_created_and_renamed(place: Place) -> None:
-    async with opened(place, clock=lambda: 5000) as store:
+async def test_customer_is_created_and_renamed(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: 5000) as store:
         assert await store.read(accounts.find, "v-1") is None
         made = await store.write(accounts.save_customer, "v-1", "Zoe")
         assert (made.name, made.role, made.display_name) == ("v-1", Role.CUSTOMER, "Zoe")
@@ -65,11 +65,11 @@ async def test_customer_is_created_and_renamed(place: Place) -> None:
         assert renamed.display_name == "zoé"
         assert renamed.changed_at_ms > made.changed_at_ms == 5000
         assert await store.read(accounts.find, "v-1") == renamed
-    assert place.run("SELECT name FROM user") == [("v-1",)]
+    assert db.run("SELECT name FROM user") == [("v-1",)]
 
 
-async def test_concurrent_saves_create_one_customer(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
+async def test_concurrent_saves_create_one_customer(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
         both = [store for store in (one, two) for _ in range(10)]
         found = await asyncio.gather(
             *(store.write(accounts.save_customer, "v-1", "Zoe") for store in both)
@@ -77,12 +77,14 @@ async def test_concurrent_saves_create_one_customer(place: Place) -> None:
         assert len(set(found)) == 1
 
 
-async def test_save_customer_refuses_disabled_erased_agent_and_invalid_names(place: Place) -> None:
-    async with opened(place) as store:
-        add(place, "Ann")
-        add(place, "v-1", Role.CUSTOMER, None)
-        disable(place, "v-1")
-        add_tombstone(place, store, "v-2")
+async def test_save_customer_refuses_disabled_erased_agent_and_invalid_names(
+    db: TempDatabase,
+) -> None:
+    async with opened(db) as store:
+        add(db, "Ann")
+        add(db, "v-1", Role.CUSTOMER, None)
+        disable(db, "v-1")
+        add_tombstone(db, store, "v-2")
         for name, shown, code in [
             ("v-1", "Zoe", ErrorCode.DISABLED),
             ("v-2", "Zoe", ErrorCode.ERASED),
@@ -96,8 +98,8 @@ async def test_save_customer_refuses_disabled_erased_agent_and_invalid_names(pla
         assert (await store.is_erased("v-2"), await store.is_erased("v-1")) == (True, False)
 
 
-async def test_desk_account_is_created_once_as_admin(place: Place) -> None:
-    async with opened(place) as store:
+async def test_desk_account_is_created_once_as_admin(db: TempDatabase) -> None:
+    async with opened(db) as store:
         made = await store.write(accounts.make_desk, "super_admin", "Support")
         assert (made.role, made.display_name) == (Role.ADMIN, "Support")
         assert await store.write(accounts.make_desk, "super_admin", "Other") == made
@@ -105,22 +107,22 @@ async def test_desk_account_is_created_once_as_admin(place: Place) -> None:
         assert (await store.write(accounts.make_desk, "desk", "Desk")).role is Role.ADMIN
 
 
-async def test_display_names_are_returned_only_if_different(place: Place) -> None:
-    async with opened(place) as store:
+async def test_display_names_are_returned_only_if_different(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for name, shown in [("v-1", "Zoe"), ("v-2", "v-2"), ("V-1", "Other")]:
             await store.write(accounts.save_customer, name, shown)
         many = ["v-1", "v-2", *(f"nobody{n}" for n in range(1200)), "V-1"]
         assert await store.read(accounts.display_names, many) == {"v-1": "Zoe", "V-1": "Other"}
 
 
-async def test_changed_since_excludes_new_accounts(place: Place) -> None:
-    async with opened(place) as store:
+async def test_changed_since_excludes_new_accounts(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for name in ("Ann", "Bob", "Cid"):
-            add(place, name)
+            add(db, name)
         await store.write(accounts.save_customer, "v-1", "Zoe")
         since_ms = await store.time_ms()
         assert await store.read(accounts.changed_since, 0) == []
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             accounts.set_password(transactions, "Ann", PASSWORD)
             accounts.disable_user(transactions, "Bob")
         changed = {one.name: one for one in await store.read(accounts.changed_since, since_ms)}
@@ -129,19 +131,19 @@ async def test_changed_since_excludes_new_accounts(place: Place) -> None:
         assert changed["Bob"].disabled
         newest_ms = max(one.changed_at_ms for one in changed.values())
         assert await store.read(accounts.changed_since, newest_ms + 1) == []
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             assert not accounts.enable_user(transactions, "Bob").disabled
 
 
 # -- one-time links -----------------------------------------------------------------------------
 
 
-async def test_link_works_once_and_is_stored_hashed(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
-        add(place, "Ann")
-        with open_database(place.url) as transactions:
+async def test_link_works_once_and_is_stored_hashed(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
+        add(db, "Ann")
+        with open_database(db.url) as transactions:
             link = accounts.make_link(transactions, "Ann")
-        assert not any(link in str(row) for row in place.run("SELECT * FROM user"))
+        assert not any(link in str(row) for row in db.run("SELECT * FROM user"))
         assert await one.write(accounts.use_link, "x") is None
         both = [store for store in (one, two) for _ in range(5)]
         taken = await asyncio.gather(*(store.write(accounts.use_link, link) for store in both))
@@ -149,12 +151,12 @@ async def test_link_works_once_and_is_stored_hashed(place: Place) -> None:
         assert await one.write(accounts.use_link, link) is None
 
 
-async def test_link_is_invalidated_by_time_new_password_or_disabling(place: Place) -> None:
-    async with opened(place) as store:
-        add(place, "Ann")
-        with open_database(place.url) as transactions:
+async def test_link_is_invalidated_by_time_new_password_or_disabling(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        add(db, "Ann")
+        with open_database(db.url) as transactions:
             old = accounts.make_link(transactions, "Ann")
-            place.run("UPDATE user SET link_expires_at = link_expires_at - 15 * 60000")
+            db.run("UPDATE user SET link_expires_at = link_expires_at - 15 * 60000")
             assert await store.write(accounts.use_link, old) is None
             stolen = accounts.make_link(transactions, "Ann")
             accounts.set_password(transactions, "Ann", PASSWORD)
@@ -171,11 +173,11 @@ async def test_link_is_invalidated_by_time_new_password_or_disabling(place: Plac
 # -- admins -------------------------------------------------------------------------------------
 
 
-async def test_only_a_command_can_lock_out_last_admin(place: Place) -> None:
-    async with opened(place) as store:
-        add(place, "Ann", Role.ADMIN)
-        add(place, "Bob", Role.ADMIN, password=None)
-        add(place, "Cid")
+async def test_only_a_command_can_lock_out_last_admin(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        add(db, "Ann", Role.ADMIN)
+        add(db, "Bob", Role.ADMIN, password=None)
+        add(db, "Cid")
         changes: list[Callable[[str, str], Awaitable[object]]] = [
             lambda name, by: store.write(accounts.disable_user, name, by=by),
             lambda name, by: store.write(accounts.set_role, name, Role.AGENT, by=by),
@@ -193,14 +195,14 @@ async def test_only_a_command_can_lock_out_last_admin(place: Place) -> None:
             with pytest.raises(Refused, match="only another admin can do this"):
                 await change("Ann", "Ann")
         await store.write(accounts.disable_user, "Ann", by="Cid")
-        disable(place, "Cid")
+        disable(db, "Cid")
         assert [one.name for one in await store.read(accounts.agents)] == ["Bob"]
 
 
-async def test_one_admin_remains_when_two_disable_each_other(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
+async def test_one_admin_remains_when_two_disable_each_other(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
         for name in ("Ann", "Bob"):
-            add(place, name, Role.ADMIN)
+            add(db, name, Role.ADMIN)
         outcomes = await asyncio.gather(
             one.write(accounts.disable_user, "Ann", by="Bob"),
             two.write(accounts.disable_user, "Bob", by="Ann"),
@@ -211,11 +213,11 @@ async def test_one_admin_remains_when_two_disable_each_other(place: Place) -> No
         assert len(await one.read(accounts.agents)) == 1
 
 
-async def test_invitation_replaces_password_and_lasts_a_day(place: Place) -> None:
-    async with opened(place) as store:
-        add(place, "Ann")
+async def test_invitation_replaces_password_and_lasts_a_day(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        add(db, "Ann")
         link = await store.write(accounts.invite, "Ann", by="root")
-        place.run("UPDATE user SET link_expires_at = link_expires_at - 23 * 3600000")
+        db.run("UPDATE user SET link_expires_at = link_expires_at - 23 * 3600000")
         account = await store.write(accounts.use_link, link)
         assert account is not None
         assert (account.password_hash, account.password_version) == (None, 2)
@@ -226,14 +228,14 @@ async def test_invitation_replaces_password_and_lasts_a_day(place: Place) -> Non
 # -- disabled and erased users ------------------------------------------------------------------
 
 
-async def test_messages_from_disabled_users_are_refused(place: Place) -> None:
-    async with opened(place) as store:
-        add(place, "Ann")
+async def test_messages_from_disabled_users_are_refused(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        add(db, "Ann")
         await store.write(accounts.save_customer, "u1", "Zoe")
-        await store_it(store, draft("u1", "before"))
+        await store_draft(store, draft("u1", "before"))
         for name in ("Ann", "u1"):
-            disable(place, name)
-        async with one_batch(store, place):
+            disable(db, name)
+        async with one_batch(store, db):
             sent = [
                 send(store, draft("u1", "a", client_id="c1")),
                 send(store, draft("u1", "b", agent="Ann")),
@@ -253,15 +255,15 @@ async def test_messages_from_disabled_users_are_refused(place: Place) -> None:
         assert await store.read(conversations.last_seq, "u3") == 0
         with pytest.raises(Refused, match="disabled: 'Ann'"):
             await log_in(store, "Ann", "s1")
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             accounts.enable_user(transactions, "u1")
-        await store_it(store, draft("u1", "again", client_id="c1"))
+        await store_draft(store, draft("u1", "again", client_id="c1"))
 
 
-async def test_no_conversation_is_created_for_erased_name(place: Place) -> None:
-    async with opened(place) as store:
-        add_tombstone(place, store, "u1")
-        async with one_batch(store, place):
+async def test_no_conversation_is_created_for_erased_name(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        add_tombstone(db, store, "u1")
+        async with one_batch(store, db):
             sent = [
                 send(store, draft("u1", "a")),
                 send(store, draft("u1", "b", client_id="c1")),
@@ -273,18 +275,18 @@ async def test_no_conversation_is_created_for_erased_name(place: Place) -> None:
         outcomes = await asyncio.gather(*sent)
         assert [code_of(one) for one in outcomes] == [ErrorCode.ERASED] * 4 + [None]
         assert await read is None
-        assert place.run("SELECT customer FROM conversation ORDER BY customer") == [
+        assert db.run("SELECT customer FROM conversation ORDER BY customer") == [
             ("first",),
             ("u2",),
         ]
     assert (store.counts.stored, store.counts.refused) == (2, 4)
 
 
-async def test_erased_agent_cannot_write_or_log_in(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "hi"))
-        add_tombstone(place, store, "Ann")
-        async with one_batch(store, place):
+async def test_erased_agent_cannot_write_or_log_in(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "hi"))
+        add_tombstone(db, store, "Ann")
+        async with one_batch(store, db):
             sent = send(store, draft("u1", "a", agent="Ann"))
             login = asyncio.ensure_future(log_in(store, "Ann", "s1"))
             other = asyncio.ensure_future(log_in(store, "Bob", "s1"))
@@ -294,15 +296,15 @@ async def test_erased_agent_cannot_write_or_log_in(place: Place) -> None:
             await login
         assert (await other).epoch == 1
         assert isinstance(await send(store, draft("u1", "b", agent="Bob")), Stored)
-    assert place.run("SELECT user FROM login") == [("Bob",)]
+    assert db.run("SELECT user FROM login") == [("Bob",)]
 
 
-async def test_all_nodes_hash_erased_names_alike(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
+async def test_all_nodes_hash_erased_names_alike(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
         hashes = {name: one.name_hash(name) for name in ("u1", "U1", "你好")}
         assert len(set(hashes.values())) == 3
         assert all(two.name_hash(name) == known for name, known in hashes.items())
-        add_tombstone(place, one, "u1")
+        add_tombstone(db, one, "u1")
         (found,) = await two.read(erased_names.erased_since, 1000)
         assert (found.name_hash, found.erased_at_ms) == (hashes["u1"], 1000)
         assert await two.read(erased_names.erased_since, 1001) == []
@@ -311,14 +313,14 @@ async def test_all_nodes_hash_erased_names_alike(place: Place) -> None:
 # -- the audit ----------------------------------------------------------------------------------
 
 
-async def test_audit_entries_have_time_and_node(place: Place) -> None:
-    async with opened(place, clock=lambda: 7000) as store:
-        await store.write(audit_log.note, AuditEntry("sign_in", "Ann", address="10.0.0.1"))
+async def test_audit_entries_have_time_and_node(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: 7000) as store:
+        await store.write(audit_log.record, AuditEntry("sign_in", "Ann", address="10.0.0.1"))
         await store.write(
-            audit_log.note, AuditEntry("session_closed", "n1", subject="Ann", detail="disabled")
+            audit_log.record, AuditEntry("session_closed", "n1", subject="Ann", detail="disabled")
         )
-        await store.write(audit_log.note, AuditEntry("sign_in_failed", "Bob"))
-    with open_database(place.url) as transactions:
+        await store.write(audit_log.record, AuditEntry("sign_in_failed", "Bob"))
+    with open_database(db.url) as transactions:
         entries = audit_log.read(transactions.database, limit=10)
         assert [one.action for one in entries] == ["sign_in_failed", "session_closed", "sign_in"]
         assert entries[2] == AuditEntry("sign_in", "Ann", address="10.0.0.1", at_ms=7000, node="n1")
@@ -326,31 +328,31 @@ async def test_audit_entries_have_time_and_node(place: Place) -> None:
         assert [one.detail for one in anns] == ["disabled"]
 
 
-async def test_audit_log_truncates_and_sanitizes_names(place: Place) -> None:
-    async with opened(place) as store:
+async def test_audit_log_truncates_and_sanitizes_names(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await store.write(
-            audit_log.note, AuditEntry("a" * 99, "你" * 99, "\ud800", "x" * 99, "y" * 999)
+            audit_log.record, AuditEntry("a" * 99, "你" * 99, "\ud800", "x" * 99, "y" * 999)
         )
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         (entry,) = audit_log.read(transactions.database, limit=10)
     assert (entry.action, entry.actor, entry.subject) == ("a" * 32, "你" * 64, "?")
     assert (entry.address, entry.detail) == ("x" * 64, "y" * 255)
 
 
-async def test_audit_log_uses_pseudonym_for_erased_person(place: Place) -> None:
-    async with opened(place) as store:
-        add_tombstone(place, store, "Ann")
-        await store.write(audit_log.note, AuditEntry("session_closed", "n1", subject="Ann"))
-        await store.write(audit_log.note, AuditEntry("sign_in_failed", "Ann"))
+async def test_audit_log_uses_pseudonym_for_erased_person(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        add_tombstone(db, store, "Ann")
+        await store.write(audit_log.record, AuditEntry("session_closed", "n1", subject="Ann"))
+        await store.write(audit_log.record, AuditEntry("sign_in_failed", "Ann"))
     pseudonym = f"erased-{store.name_hash('Ann')[:8]}"
-    rows = place.run("SELECT actor, subject FROM audit ORDER BY id")
+    rows = db.run("SELECT actor, subject FROM audit ORDER BY id")
     assert rows == [("n1", pseudonym), (pseudonym, None)]
 
 
-async def test_only_successful_account_changes_are_audited(place: Place) -> None:
-    async with opened(place):
-        add(place, "Ann")
-        with open_database(place.url) as transactions:
+async def test_only_successful_account_changes_are_audited(db: TempDatabase) -> None:
+    async with opened(db):
+        add(db, "Ann")
+        with open_database(db.url) as transactions:
             accounts.set_password(transactions, "Ann", PASSWORD)
             accounts.make_link(transactions, "Ann")
             accounts.disable_user(transactions, "Ann")

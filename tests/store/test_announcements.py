@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from tests.store.stores import Place, opened
+from tests.store.stores import TempDatabase, opened
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import To
 from zmqchat.store import announcements, audit_log, purge
 from zmqchat.store.transactions import open_database
 
 
-async def test_only_accepted_announcements_are_audited(place: Place) -> None:
-    async with opened(place) as store:
+async def test_only_accepted_announcements_are_audited(db: TempDatabase) -> None:
+    async with opened(db) as store:
         made = await store.write(announcements.add, "Closed <today>", To.CUSTOMERS, by="root")
         assert await store.read(announcements.unknown, []) == [(made, To.CUSTOMERS)]
         for text, code in (
@@ -27,22 +27,22 @@ async def test_only_accepted_announcements_are_audited(place: Place) -> None:
         assert entry.detail == "to customers: Closed <today>"
 
 
-async def test_announcement_committed_out_of_order_is_found(place: Place) -> None:
-    async with opened(place) as store:
+async def test_announcement_committed_out_of_order_is_found(db: TempDatabase) -> None:
+    async with opened(db) as store:
         made = [await store.write(announcements.add, f"{n}", To.ALL) for n in range(60)]
         known = await store.read(announcements.newest)
-        assert known == [one.id for one in reversed(made)][: announcements.REMEMBERED]
+        assert known == [one.id for one in reversed(made)][: announcements.TRACKED_IDS]
         late = known[7]
         known[7] = made[-1].id + 1
         assert [one.id for one, _ in await store.read(announcements.unknown, known)] == [late]
 
 
-async def test_ids_are_not_reused_after_purge(place: Place) -> None:
-    async with opened(place, clock=lambda: 0) as store:
+async def test_ids_are_not_reused_after_purge(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: 0) as store:
         for text in ("old", "newer"):
             await store.write(announcements.add, text, To.ALL)
         known = await store.read(announcements.newest)
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             for dry_run in (True, False):
                 assert purge.purge(transactions, days=1, dry_run=dry_run)["announcements"] == 1
         new = await store.write(announcements.add, "new", To.ALL)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import Place, draft, opened, store_it
+from tests.store.stores import TempDatabase, draft, opened, store_draft
 from tests.store.test_files import CHUNK, upload, with_file
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.store import accounts, backup, files, privacy
@@ -17,27 +17,27 @@ from zmqchat.store.transactions import open_database
 DESK = "super_admin"
 
 
-async def test_restore_repeats_later_erasures(place: Place, tmp_path: Path) -> None:
+async def test_restore_repeats_later_erasures(db: TempDatabase, tmp_path: Path) -> None:
     file = tmp_path / "chat.backup"
-    async with opened(place) as store:
+    async with opened(db) as store:
         for user in ("u1", "u2"):
             await store.write(accounts.save_customer, user, f"I am {user}")
             message = draft(user, f"hello from {user}")
-            await store_it(store, with_file(message, await upload(store, user, chunks=5)))
-    made = backup.save(place.url, file)
+            await store_draft(store, with_file(message, await upload(store, user, chunks=5)))
+    made = backup.save(db.url, file)
     assert (made.tables["conversation"].rows, made.tables["message"].rows) == (2, 2)
     assert backup.verify(file) == (made, [])
-    async with opened(place) as store:
-        await store_it(store, draft("u2", "later"))
-        await store_it(store, draft("u3", "who came later"))
-    with open_database(place.url) as transactions:
+    async with opened(db) as store:
+        await store_draft(store, draft("u2", "later"))
+        await store_draft(store, draft("u3", "who came later"))
+    with open_database(db.url) as transactions:
         for user in ("u1", "u3"):
             privacy.erase(transactions, user, desk=DESK)
-    assert backup.restore(place.url, file, desk=DESK) == 1
-    with open_database(place.url) as transactions:
-        assert not any(privacy.left_of(transactions, "u1").values())
-        assert not any(privacy.strays(transactions).values())
-    async with opened(place) as store:
+    assert backup.restore(db.url, file, desk=DESK) == 1
+    with open_database(db.url) as transactions:
+        assert not any(privacy.count_remaining(transactions, "u1").values())
+        assert not any(privacy.count_orphans(transactions).values())
+    async with opened(db) as store:
         found = await store.search("hello", None, 9)
         assert [hit.message.msg for hit in found.hits] == ["hello from u2"]
         file_of = found.hits[0].message.file
@@ -45,21 +45,21 @@ async def test_restore_repeats_later_erasures(place: Place, tmp_path: Path) -> N
         kept = await store.read(files.find, "u2", file_of.id)
         assert kept is not None
         assert await store.read(files.read_chunk, kept, 4) == CHUNK
-        assert (await store_it(store, draft("u2", "and on"))).message.seq == 2
+        assert (await store_draft(store, draft("u2", "and on"))).message.seq == 2
         for user in ("u1", "u3"):
             with pytest.raises(Refused) as refused:
                 await store.write(accounts.save_customer, user, "again")
             assert refused.value.code is ErrorCode.ERASED
 
 
-async def test_verify_detects_corruption(place: Place, tmp_path: Path) -> None:
+async def test_verify_detects_corruption(db: TempDatabase, tmp_path: Path) -> None:
     file = tmp_path / "chat.backup"
-    async with opened(place) as store:
+    async with opened(db) as store:
         for text in ("one", "two", "three"):
-            await store_it(store, draft("u1", text))
-    backup.save(place.url, file)
+            await store_draft(store, draft("u1", text))
+    backup.save(db.url, file)
     with pytest.raises(StartError, match="already exists"):
-        backup.save(place.url, file)
+        backup.save(db.url, file)
     whole = file.read_bytes()
 
     file.write_bytes(whole.replace(b"three", b"threw"))

@@ -8,7 +8,7 @@ import itertools
 import msgspec
 import pytest
 
-from tests.store.stores import Place, draft, one_batch, opened, send, store_it
+from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Status
 from zmqchat.protocol.client_events import Role, iso_time
@@ -85,10 +85,10 @@ def _shown(case: Case) -> tuple[Status, str | None, str | None]:
 
 
 @pytest.mark.parametrize("story", STORIES)
-async def test_transitions_match_the_table(place: Place, story: str) -> None:
+async def test_transitions_match_the_table(db: TempDatabase, story: str) -> None:
     time_ms = itertools.count(1_000_000, 1000)
     now = [next(time_ms)]
-    async with opened(place, clock=lambda: now[0]) as store:
+    async with opened(db, clock=lambda: now[0]) as store:
         for name, shown in (ANNA, BEN):
             await store.write(
                 accounts.add_user, name, role=Role.AGENT, display_name=shown, password=None
@@ -108,7 +108,7 @@ async def test_transitions_match_the_table(place: Place, story: str) -> None:
                 agent = None if step == "customer" else step
                 message = draft("u1", "hi", agent=agent)
                 message = msgspec.structs.replace(message, takes=agent != BOT)
-                told = (await store_it(store, message)).case
+                told = (await store_draft(store, message)).case
             ((*_, case),) = await store.read(conversations.states, ["u1"])
             assert _shown(case) == (status, None if since is None else moments[since - 1], whose)
             assert told in (None, case)
@@ -118,9 +118,9 @@ async def test_transitions_match_the_table(place: Place, story: str) -> None:
             assignee = whose
 
 
-async def test_messages_in_one_batch_change_case_in_order(place: Place) -> None:
-    async with opened(place) as store:
-        async with one_batch(store, place):
+async def test_messages_in_one_batch_change_case_in_order(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        async with one_batch(store, db):
             sent = [send(store, draft("u1", "x", agent=by)) for by in (None, "anna", None)]
         *_, last = await asyncio.gather(*sent)
         assert not isinstance(last, Refused)
@@ -128,9 +128,9 @@ async def test_messages_in_one_batch_change_case_in_order(place: Place) -> None:
         assert _shown(last.case) == (OPEN, last.message.create_time, "anna")
 
 
-async def test_only_one_of_two_agents_takes_a_case(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "help"))
+async def test_only_one_of_two_agents_takes_a_case(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "help"))
         case, _ = await store.write(cases.act, "u1", Act.TAKE, ANNA)
         with pytest.raises(Refused) as refused:
             await store.write(cases.act, "u1", Act.TAKE, BEN)
@@ -146,25 +146,25 @@ async def test_only_one_of_two_agents_takes_a_case(place: Place) -> None:
         ]
 
 
-async def test_case_with_unseen_question_cannot_be_closed(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "help"))
-        await store_it(store, draft("u1", "and this?"))
+async def test_case_with_unseen_question_cannot_be_closed(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "help"))
+        await store_draft(store, draft("u1", "and this?"))
         with pytest.raises(Refused) as refused:
             await store.write(cases.act, "u1", Act.DONE, ANNA, seq=1)
         assert refused.value.code is ErrorCode.UNREAD
         for _ in range(2):
             case, _ = await store.write(cases.act, "u1", Act.DONE, ANNA, seq=2)
             assert case.status is DONE
-            await store_it(store, draft("u1", "you are welcome", agent="anna"))
-        await store_it(store, draft("u1", "one more thing"))
+            await store_draft(store, draft("u1", "you are welcome", agent="anna"))
+        await store_draft(store, draft("u1", "one more thing"))
         with pytest.raises(Refused, match="the customer has written again"):
             await store.write(cases.act, "u1", Act.DONE, ANNA, seq=2)
 
 
-async def test_case_can_be_assigned_only_to_agents(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "help"))
+async def test_case_can_be_assigned_only_to_agents(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "help"))
         for to in (None, "u1", "nobody"):
             with pytest.raises(Refused, match="to: expected the account of an agent"):
                 await store.write(cases.act, "u1", Act.GIVE, ANNA, to=to)
@@ -172,9 +172,9 @@ async def test_case_can_be_assigned_only_to_agents(place: Place) -> None:
             await store.write(cases.act, "u2", Act.DONE, ANNA)
 
 
-async def test_note_is_idempotent_and_does_not_end_wait(place: Place) -> None:
-    async with opened(place) as store:
-        before = (await store_it(store, draft("u1", "help"))).case
+async def test_note_is_idempotent_and_does_not_end_wait(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        before = (await store_draft(store, draft("u1", "help"))).case
         assert before is not None
         for _ in range(2):
             case, entry = await store.write(cases.note, "u1", ANNA, "a VIP", "c1")
@@ -184,12 +184,12 @@ async def test_note_is_idempotent_and_does_not_end_wait(place: Place) -> None:
         assert await store.read(cases.entries, "u1", entry.id) == []
 
 
-async def test_waiting_list_has_longest_wait_first(place: Place) -> None:
+async def test_waiting_list_has_longest_wait_first(db: TempDatabase) -> None:
     time_ms = itertools.count(1_000_000, 1000)
-    async with opened(place, clock=lambda: next(time_ms)) as store:
+    async with opened(db, clock=lambda: next(time_ms)) as store:
         for name in ("u3", "u1", "u2", "u4", "u1"):
-            await store_it(store, draft(name, "help"))
-        await store_it(store, draft("u2", "hello", agent="anna"))
+            await store_draft(store, draft(name, "help"))
+        await store_draft(store, draft("u2", "hello", agent="anna"))
         first = await store.read(conversations.waiting, before=None, limit=2)
         rest = await store.read(conversations.waiting, before=first[-1].cursor, limit=2)
         assert [head.conversation for head in (*first, *rest)] == ["u3", "u1", "u4"]
@@ -199,12 +199,12 @@ async def test_waiting_list_has_longest_wait_first(place: Place) -> None:
         assert await store.read(conversations.heads, before=None, limit=9, assignee="anna") == []
 
 
-async def test_messages_from_older_nodes_mark_customers_waiting(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "help"))
-        await store_it(store, draft("u2", "help"))
-        await store_it(store, draft("u2", "here", agent="anna"))
-        place.run("UPDATE conversation SET waiting_since = NULL, case_version = 0, is_done = 1")
+async def test_messages_from_older_nodes_mark_customers_waiting(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "help"))
+        await store_draft(store, draft("u2", "help"))
+        await store_draft(store, draft("u2", "here", agent="anna"))
+        db.run("UPDATE conversation SET waiting_since = NULL, case_version = 0, is_done = 1")
         assert await store.write(cases.mark_waiting) == 1
         assert await store.write(cases.mark_waiting) == 0
         for name, status in (("u1", OPEN), ("u2", DONE)):
@@ -212,10 +212,10 @@ async def test_messages_from_older_nodes_mark_customers_waiting(place: Place) ->
             assert (case.status, case.waiting_since is None) == (status, status is DONE)
 
 
-async def test_blocked_customer_cannot_write_on_any_node(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
+async def test_blocked_customer_cannot_write_on_any_node(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
         for name in ("u1", "u2"):
-            await store_it(one, draft(name, "hi"))
+            await store_draft(one, draft(name, "hi"))
         case, entry = await one.write(cases.act, "u1", Act.BLOCK, ANNA)
         assert _shown(case) == (DONE, None, None)
         assert (entry.kind, entry.author) == ("block", "anna")
@@ -223,9 +223,9 @@ async def test_blocked_customer_cannot_write_on_any_node(place: Place) -> None:
             refused = await send(store, draft("u1", "again"))
             assert isinstance(refused, Refused)
             assert refused.code is ErrorCode.DISABLED
-            await store_it(store, draft("u2", "again"))
+            await store_draft(store, draft("u2", "again"))
         assert (await two.write(cases.act, "u1", Act.UNBLOCK, BEN))[0].status is DONE
-        assert (await store_it(two, draft("u1", "sorry"))).case is not None
+        assert (await store_draft(two, draft("u1", "sorry"))).case is not None
         noted = await one.read(audit_log.read)
         assert [(note.action, note.actor, note.subject) for note in noted] == [
             ("user_enabled", "ben", "u1"),
@@ -233,9 +233,9 @@ async def test_blocked_customer_cannot_write_on_any_node(place: Place) -> None:
         ]
 
 
-async def test_agent_cannot_be_blocked(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("ben", "hi"))
+async def test_agent_cannot_be_blocked(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("ben", "hi"))
         await store.write(
             accounts.add_user, "ben", role=Role.AGENT, display_name="Ben", password=None
         )
@@ -245,16 +245,16 @@ async def test_agent_cannot_be_blocked(place: Place) -> None:
         assert state.case.status is OPEN
 
 
-async def test_case_stays_urgent_until_closed(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "the stove leaks gas"))
+async def test_case_stays_urgent_until_closed(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "the stove leaks gas"))
 
         async def after(act: Act) -> bool:
             case, _ = await store.write(cases.act, "u1", act, ANNA)
             return case.urgent
 
         assert await after(Act.URGENT)
-        answered = (await store_it(store, draft("u1", "close the valve", agent="anna"))).case
+        answered = (await store_draft(store, draft("u1", "close the valve", agent="anna"))).case
         assert answered is not None
         assert answered.urgent
         assert not await after(Act.DONE)
@@ -263,10 +263,10 @@ async def test_case_stays_urgent_until_closed(place: Place) -> None:
         assert not await after(Act.NOT_URGENT)
 
 
-async def test_assignments_and_mentions_are_listed_until_agent_acts(place: Place) -> None:
-    async with opened(place) as store:
+async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for customer in ("u1", "u2", "u3"):
-            await store_it(store, draft(customer, "hello"))
+            await store_draft(store, draft(customer, "hello"))
         for name in ("anna", "ben"):
             await store.write(
                 accounts.add_user, name, role=Role.AGENT, display_name=name, password=None

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, opened, send
-from zmqchat.store import accounts, conversations, erased_names, logins
+from tests.store.stores import TempDatabase, draft, opened, send
+from zmqchat.store import access_checks, accounts, conversations, erased_names, logins
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_of
@@ -49,11 +49,11 @@ def some_jobs(count: int) -> list[Job]:
     return jobs + [Mark(f"c{n}", Side.DESK, 3, print, 0) for n in range(1, 4)]
 
 
-async def test_batch_uses_indexes_and_few_statements(place: Place) -> None:
-    async with opened(place):
-        place.fill(50, 1000)
-        place.fill_people(50)
-        dialect = dialect_of(place.url)
+async def test_batch_uses_indexes_and_few_statements(db: TempDatabase) -> None:
+    async with opened(db):
+        db.fill(50, 1000)
+        db.fill_people(50)
+        dialect = dialect_of(db.url)
         database = dialect.database(for_writing=True)
         numbers = []
         with database.connection_context():
@@ -63,16 +63,16 @@ async def test_batch_uses_indexes_and_few_statements(place: Place) -> None:
                 Batch(some_jobs(count), str).write(cursor, dialect.statements, 1, is_retry=True)
                 database.rollback()
                 assert {sql.split()[0] for sql, _ in cursor.asked} >= {"SELECT", "INSERT"}
-                scans = [place.scans(*asked, may_walk=False) for asked in cursor.asked]
+                scans = [db.scans(*asked, may_walk=False) for asked in cursor.asked]
                 assert not any(scans), scans
                 numbers.append(len(cursor.asked))
     assert numbers[-1] < 4 * numbers[0], "many times the drafts"
 
 
-async def test_reads_use_indexes(place: Place) -> None:
-    async with opened(place) as store:
-        place.fill_people(4000)
-        place.fill(4000, 16_000)  # MariaDB rightly scans small tables
+async def test_reads_use_indexes(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        db.fill_people(4000)
+        db.fill(4000, 16_000)  # MariaDB rightly scans small tables
         asked: list[tuple[str, Any]] = []
         store._database.query_hooks.append(
             lambda event: asked.append((event.sql, event.params or ()))
@@ -87,8 +87,8 @@ async def test_reads_use_indexes(place: Place) -> None:
         await store.read(conversations.changed, 30, 5)
         await store.read(conversations.states, ["c1", "c2"])
         await store.read(accounts.find, "c1")
-        await store.read(accounts.token_status, "c1", "", "")
-        await store.read(accounts.customer_access, {"h1": "c1", "h2": "c2"})
+        await store.read(access_checks.token_status, "c1", "", "")
+        await store.read(access_checks.customer_access, {"h1": "c1", "h2": "c2"})
         await store.read(accounts.display_names, ["c1", "c2"])
         await store.read(accounts.changed_since, 3990)
         await store.is_erased("c1")
@@ -99,17 +99,17 @@ async def test_reads_use_indexes(place: Place) -> None:
         await store.read(conversations.heads, before=cursor, limit=5)
         await store.read(conversations.customers)
         assert (len(lookups), len(asked)) == (17, 3), "one query each"
-        scans = [place.scans(*query, may_walk=False) for query in lookups]
-        scans += [place.scans(*query, may_walk=True) for query in asked]
+        scans = [db.scans(*query, may_walk=False) for query in lookups]
+        scans += [db.scans(*query, may_walk=True) for query in asked]
         assert not any(scans), scans
 
 
 @pytest.mark.long
 async def test_batch_cost_is_independent_of_database_size(
-    make_place: Callable[[Path], Place], tmp_path: Path
+    make_db: Callable[[Path], TempDatabase], tmp_path: Path
 ) -> None:
     """With 500,000 stored messages a batch takes at most twice as long as with 1,000."""
-    small, large = (make_place(tmp_path / name) for name in ("small", "large"))
+    small, large = (make_db(tmp_path / name) for name in ("small", "large"))
     for folder in ("small", "large"):
         (tmp_path / folder).mkdir()
     async with opened(small) as small_store, opened(large) as large_store:
@@ -124,18 +124,18 @@ async def test_batch_cost_is_independent_of_database_size(
     assert medians["large"] < 2 * medians["small"], medians
 
 
-async def _cost(store: Store, place: Place, number: int) -> float:
+async def _cost(store: Store, db: TempDatabase, number: int) -> float:
     """Return the CPU seconds for storing `BATCH` messages, which excludes disk latency."""
     drafts = [
         draft(f"c{n % 10 + 1}", "a new message", client_id=f"{number}-{n}") for n in range(BATCH)
     ]
     # One future for all: in asyncio's debug mode a future costs more than a message.
     outcomes: list[Outcome] = []
-    before = place.cpu_s()
+    before = db.cpu_s()
     for message in drafts[:-1]:
         assert store.append(message, outcomes.append)
     outcomes.append(await send(store, drafts[-1]))
-    cost = place.cpu_s() - before
+    cost = db.cpu_s() - before
     assert all(isinstance(outcome, Stored) for outcome in outcomes)
     assert len(outcomes) == BATCH
     return cost

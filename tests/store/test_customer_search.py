@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, opened, store_it
+from tests.store.stores import TempDatabase, draft, opened, store_draft
 from zmqchat.protocol.customer_profile import Facts
 from zmqchat.store import accounts, customer_profile, customer_search, privacy
 from zmqchat.store.customer_search import words_of
@@ -30,8 +30,8 @@ async def add_customer(store: Store, name: str, shown: str, **parts: Any) -> Non
     """Create a customer with a name, optional details and one message."""
     await store.write(accounts.save_customer, name, shown)
     if parts:
-        await store.write(customer_profile.keep, name, parts)
-    await store_it(store, draft(name, "hello"))
+        await store.write(customer_profile.update, name, parts)
+    await store_draft(store, draft(name, "hello"))
 
 
 @pytest.mark.parametrize(
@@ -49,8 +49,8 @@ def test_word_boundaries(text: str, words: set[str]) -> None:
     assert words_of(text) == words
 
 
-async def test_customers_are_found_by_name_or_address_prefix(place: Place) -> None:
-    async with opened(place) as store:
+async def test_customers_are_found_by_name_or_address_prefix(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await add_customer(store, "v-1", "Tom Meier", email="T.Meier@Example.com")
         await add_customer(store, "shop:2", "Zoë Müller", proven=Facts(email="zoe@müller.example"))
         await add_customer(store, "v-3", "王小明")
@@ -80,33 +80,33 @@ async def test_customers_are_found_by_name_or_address_prefix(place: Place) -> No
             assert await found(store, q) == expected, q
 
 
-async def test_index_follows_changes_and_erasures(place: Place) -> None:
-    async with opened(place) as store, opened(place, "n2") as other:
+async def test_index_follows_changes_and_erasures(db: TempDatabase) -> None:
+    async with opened(db) as store, opened(db, "n2") as other:
         await add_customer(store, "v-1", "Tom", email="tom@example.com")
         await index(store)
         await index(other)
         await other.write(accounts.save_customer, "v-1", "Tim")
-        await other.write(customer_profile.keep, "v-1", {"email": ""})
+        await other.write(customer_profile.update, "v-1", {"email": ""})
         await index(store)
         assert await found(store, "tim") == [("v-1", "")]
         assert await found(store, "tom") == []
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             privacy.erase(transactions, "v-1", desk="super_admin")
-        assert place.run("SELECT COUNT(*) FROM user_word") == [(0,)]
+        assert db.run("SELECT COUNT(*) FROM user_word") == [(0,)]
 
 
-async def test_current_index_causes_no_writes(place: Place) -> None:
-    async with opened(place) as store:
+async def test_current_index_causes_no_writes(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await add_customer(store, "v-1", "Tom", email="tom@example.com")
         await index(store)
-        with place.held():
+        with db.held():
             await index(store)
 
 
-async def test_search_uses_indexes(place: Place) -> None:
-    async with opened(place) as store:
-        place.fill_people(4000)
-        place.fill(4000, 4000)
+async def test_search_uses_indexes(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        db.fill_people(4000)
+        db.fill(4000, 4000)
         await index(store)
         asked: list[tuple[str, Any]] = []
         store._database.query_hooks.append(
@@ -114,5 +114,5 @@ async def test_search_uses_indexes(place: Place) -> None:
         )
         await found(store, "c12 c1")
         assert len(asked) == 4  # the third reads the table of addresses, which is empty
-        scans = [step for one in asked[:2] for step in place.scans(*one, may_walk=False)]
+        scans = [step for one in asked[:2] for step in db.scans(*one, may_walk=False)]
         assert [step for step in scans if step != "SCAN first"] == []  # which has a limit

@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.store.stores import Place, draft, one_batch, opened, send, store_it
+from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from tests.store.test_cost import WatchedCursor, some_jobs
 from tests.store.test_privacy import erase, exported
 from zmqchat.protocol.cases import Act, Rating
@@ -17,7 +17,7 @@ from zmqchat.store import audit_log, cases, event_queue
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_of
-from zmqchat.store.event_queue import LEASE_MS, PATIENCE_MS, Failure, QueuedEvent
+from zmqchat.store.event_queue import LEASE_MS, MAX_AGE_MS, DeliveryFailure, QueuedEvent
 from zmqchat.store.events import Events, Receiver
 
 ANNA = ("anna", "Anna")
@@ -34,7 +34,7 @@ def clock() -> tuple[Callable[[], int], list[int]]:
 async def waiting(store: Store, receiver: str, now_ms: int = 2**60) -> list[list[QueuedEvent]]:
     """Return the due events by conversation."""
     due = await store.read(event_queue.due, receiver, now_ms, [], 9)
-    return [await store.read(event_queue.first_of, receiver, one) for one in sorted(due)]
+    return [await store.read(event_queue.oldest, receiver, one) for one in sorted(due)]
 
 
 async def kinds(store: Store, receiver: str = "all") -> list[str]:
@@ -45,9 +45,9 @@ async def kinds(store: Store, receiver: str = "all") -> list[str]:
     return [str(event.event and event.event.kind) for event in found]
 
 
-async def test_each_change_queues_one_event_in_order(place: Place) -> None:
+async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
     tell, now = clock()
-    async with opened(place, clock=tell, receivers=[ALL, ANSWERS]) as store:
+    async with opened(db, clock=tell, receivers=[ALL, ANSWERS]) as store:
 
         async def after(step: str | Act | Rating) -> list[str]:
             now[0] += 1
@@ -57,7 +57,7 @@ async def test_each_change_queues_one_event_in_order(place: Place) -> None:
                 await store.write(cases.rate, "u1", step, "")
             else:
                 agent = None if step == "customer" else step
-                await store_it(store, draft("u1", "hi", agent=agent))
+                await store_draft(store, draft("u1", "hi", agent=agent))
             return await kinds(store)
 
         story: list[tuple[str | Act | Rating, list[str]]] = [
@@ -80,16 +80,16 @@ async def test_each_change_queues_one_event_in_order(place: Place) -> None:
         for step, expected in story:
             assert (step, await after(step)) == (step, expected)
         assert await kinds(store, "answers") == ["answer"] * 3
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             sent = [send(store, draft("u2", "x", agent=by)) for by in (None, "anna", None)]
         await asyncio.gather(*sent)
         assert await kinds(store) == [*["opened", "waiting", "message"] * 2, *["message"] * 2]
 
 
-async def test_events_cost_one_statement_per_batch(place: Place) -> None:
-    async with opened(place):
-        place.fill(50, 1000)
-        dialect = dialect_of(place.url)
+async def test_events_cost_one_statement_per_batch(db: TempDatabase) -> None:
+    async with opened(db):
+        db.fill(50, 1000)
+        dialect = dialect_of(db.url)
         database = dialect.database(for_writing=True)
         asked = []
         only_messages = Receiver("r", frozenset({EventKind.MESSAGE}))
@@ -105,71 +105,71 @@ async def test_events_cost_one_statement_per_batch(place: Place) -> None:
         assert asked[1] - asked[0] == 1
 
 
-async def test_failed_conversation_backs_off_and_expires_after_a_day(place: Place) -> None:
+async def test_failed_conversation_backs_off_and_expires_after_a_day(db: TempDatabase) -> None:
     tell, now = clock()
-    async with opened(place, clock=tell, receivers=[ALL]) as store:
+    async with opened(db, clock=tell, receivers=[ALL]) as store:
         for name in ("u1", "u2"):
-            await store_it(store, draft(name, "hi"))
+            await store_draft(store, draft(name, "hi"))
         first, _ = await waiting(store, "all", now[0])
         (conversation, _) = await store.read(event_queue.due, "all", now[0], [], 9)
         assert await store.read(event_queue.due, "all", now[0], [conversation], 9) != [conversation]
         for tries in (1, 2):
-            failure = Failure(conversation, first[0].row, tries)
+            failure = DeliveryFailure(conversation, first[0].row, tries)
             await store.write(event_queue.settle, "all", [], [failure])
-            await store_it(store, draft("u1", "more"))
-            due_at = now[0] + event_queue.pause_ms(tries)
+            await store_draft(store, draft("u1", "more"))
+            due_at = now[0] + event_queue.backoff_ms(tries)
             assert len(await waiting(store, "all", due_at - 1)) == 1
             again = (await waiting(store, "all", due_at))[0]
             assert [event.tries for event in again[:2]] == [tries, 0]
-        assert await store.write(event_queue.give_up, "all", "hook") == 0
-        now[0] += PATIENCE_MS + 1
-        assert await store.write(event_queue.give_up, "all", "hook") == 1
+        assert await store.write(event_queue.discard_expired, "all", "hook") == 0
+        now[0] += MAX_AGE_MS + 1
+        assert await store.write(event_queue.discard_expired, "all", "hook") == 1
         (note,) = await store.read(audit_log.read)
         assert (note.action, note.actor) == ("events_given_up", "hook")
         left = (await waiting(store, "all", now[0]))[0]
         assert [event.tries for event in left] == [0] * 4
 
 
-async def test_lease_is_exclusive_until_released_or_expired(place: Place) -> None:
+async def test_lease_is_exclusive_until_released_or_expired(db: TempDatabase) -> None:
     tell, now = clock()
-    async with opened(place, clock=tell) as store:
+    async with opened(db, clock=tell) as store:
 
         async def holds(owner: str) -> bool:
             now[0] += 1
-            return await store.write(event_queue.hold, "all", owner)
+            return await store.write(event_queue.acquire_lease, "all", owner)
 
         assert [await holds(owner) for owner in ("n1", "n2", "n1")] == [True, False, True]
-        await store.write(event_queue.release, "all", "n2")
+        await store.write(event_queue.release_lease, "all", "n2")
         assert not await holds("n2")
-        await store.write(event_queue.release, "all", "n1")
+        await store.write(event_queue.release_lease, "all", "n1")
         assert await holds("n2")
         now[0] += LEASE_MS
         assert [await holds(owner) for owner in ("n1", "n2")] == [True, False]
 
 
-async def test_event_ids_are_never_reused(place: Place) -> None:
+async def test_event_ids_are_never_reused(db: TempDatabase) -> None:
     """Otherwise a slow node could delete a different event."""
-    async with opened(place, receivers=[ALL]) as store:
+    async with opened(db, receivers=[ALL]) as store:
         seen: list[str] = []
         for number in range(3):
-            await store_it(store, draft("u1", str(number)))
+            await store_draft(store, draft("u1", str(number)))
             seen += [event.event.id for event in (await waiting(store, "all"))[0] if event.event]
             await kinds(store)
         rows = [int(one.rpartition("-")[2]) for one in seen]
         assert all(before < after for before, after in itertools.pairwise(rows))
 
 
-async def test_queued_events_are_exported_and_erased(place: Place) -> None:
-    async with opened(place, receivers=[ALL]) as store:
+async def test_queued_events_are_exported_and_erased(db: TempDatabase) -> None:
+    async with opened(db, receivers=[ALL]) as store:
         for name in ("u1", "u2"):
-            await store_it(store, draft(name, "hi"))
-        kept = [one["type"] for one in exported(place, "u1") if one["kind"] == "event"]
+            await store_draft(store, draft(name, "hi"))
+        kept = [one["type"] for one in exported(db, "u1") if one["kind"] == "event"]
         assert kept == ["opened", "waiting", "message"]
-        assert erase(place, "u1")["event"] == 3
+        assert erase(db, "u1")["event"] == 3
         (others,) = await waiting(store, "all")
         assert {event.event and event.event.conversation for event in others} == {"u2"}
 
 
 @pytest.mark.parametrize("tries", [1, 11, 99])
 def test_backoff_is_capped_at_ten_minutes(tries: int) -> None:
-    assert event_queue.pause_ms(tries) == min(500 * 2**tries, 600_000)
+    assert event_queue.backoff_ms(tries) == min(500 * 2**tries, 600_000)

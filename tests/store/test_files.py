@@ -10,7 +10,7 @@ import msgspec
 import pytest
 from peewee import Value
 
-from tests.store.stores import Place, draft, one_batch, opened, send, store_it
+from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from tests.store.test_cost import WatchedCursor
 from tests.store.test_privacy import erase, exported, left
 from zmqchat.errors import ErrorCode, Refused
@@ -51,8 +51,8 @@ def code_of(outcome: Outcome) -> ErrorCode | None:
     return outcome.code if isinstance(outcome, Refused) else None
 
 
-async def test_file_round_trip(place: Place) -> None:
-    async with opened(place) as store:
+async def test_file_round_trip(db: TempDatabase) -> None:
+    async with opened(db) as store:
         file = await upload(store, "u1", chunks=3)
         found = await store.read(files.find, "u1", file.id)
         assert found is not None
@@ -64,20 +64,20 @@ async def test_file_round_trip(place: Place) -> None:
         assert await store.read(files.find, "u1", "0" * 32) is None
 
 
-async def test_incomplete_upload_cannot_be_read_or_sent(place: Place) -> None:
-    async with opened(place) as store:
+async def test_incomplete_upload_cannot_be_read_or_sent(db: TempDatabase) -> None:
+    async with opened(db) as store:
         begun = await store.write(files.begin, "u1", "u1")
         await store.add_chunk(begun, 0, CHUNK)
         assert await store.read(files.find, "u1", begun.id) is None
         outcome = await send(store, with_file(draft("u1", "look"), begun.id))
         assert code_of(outcome) is ErrorCode.NO_FILE
         await store.write(files.drop, begun)
-        assert place.run("SELECT COUNT(*) FROM file_chunk") == [(0,)]
+        assert db.run("SELECT COUNT(*) FROM file_chunk") == [(0,)]
         with pytest.raises(Refused):
             await store.add_chunk(begun, 1, CHUNK)
         with pytest.raises(Refused):
             await store.write(files.finish, begun, File(begun.id, "a.png", "image/png", 1))
-        assert place.run("SELECT COUNT(*) FROM file") == [(0,)]
+        assert db.run("SELECT COUNT(*) FROM file") == [(0,)]
         whole = await upload(store, "u1")
         found = await store.read(files.find, "u1", whole.id)
         assert found is not None
@@ -85,12 +85,12 @@ async def test_incomplete_upload_cannot_be_read_or_sent(place: Place) -> None:
         assert await store.read(files.find, "u1", whole.id) is not None
 
 
-async def test_deleted_file_is_not_confused_with_newer_one(place: Place) -> None:
+async def test_deleted_file_is_not_confused_with_newer_one(db: TempDatabase) -> None:
     """SQLite reuses row ids."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         old = await store.read(files.find, "u1", (await upload(store, "u1")).id)
         assert old is not None
-        erase(place, "u1")
+        erase(db, "u1")
         dropped = await store.write(files.begin, "u2", "u2")
         await store.add_chunk(dropped, 0, CHUNK)
         assert await store.read(files.read_chunk, old, 0) is None
@@ -100,15 +100,15 @@ async def test_deleted_file_is_not_confused_with_newer_one(place: Place) -> None
             await store.add_chunk(dropped, 0, CHUNK)
 
 
-async def test_every_read_of_a_message_includes_its_file(place: Place) -> None:
-    async with opened(place) as store:
+async def test_every_read_of_a_message_includes_its_file(db: TempDatabase) -> None:
+    async with opened(db) as store:
         first, second = await upload(store, "u1"), await upload(store, "u1", "Ann")
-        stored = (await store_it(store, with_file(draft("u1", ""), first))).message
+        stored = (await store_draft(store, with_file(draft("u1", ""), first))).message
         assert (stored.kind, stored.msg, stored.file) == ("file", "图.png", first)
         answer = with_file(draft("u1", "look", agent="Ann"), second)
-        spoken = (await store_it(store, answer)).message
+        spoken = (await store_draft(store, answer)).message
         assert (spoken.kind, spoken.msg, spoken.file) == ("file", "look", second)
-        plain = (await store_it(store, draft("u1", "text"))).message
+        plain = (await store_draft(store, draft("u1", "text"))).message
         assert (plain.kind, plain.file) == ("text", None)
         assert (await store.read(conversations.page, "u1")).messages == [stored, spoken, plain]
         assert await store.read(conversations.between, "u1", 2, 2) == [spoken]
@@ -116,12 +116,12 @@ async def test_every_read_of_a_message_includes_its_file(place: Place) -> None:
         assert found.message == spoken
 
 
-async def test_resent_message_must_have_same_file(place: Place) -> None:
-    async with opened(place) as store:
+async def test_resent_message_must_have_same_file(db: TempDatabase) -> None:
+    async with opened(db) as store:
         file, other = await upload(store, "u1"), await upload(store, "u1")
         message = with_file(draft("u1", "", client_id="c1"), file)
-        first = await store_it(store, message)
-        again = await store_it(store, message)
+        first = await store_draft(store, message)
+        again = await store_draft(store, message)
         assert (again.message, again.duplicate) == (first.message, True)
         for changed in (
             with_file(message, other),
@@ -133,10 +133,10 @@ async def test_resent_message_must_have_same_file(place: Place) -> None:
         assert code_of(elsewhere) is ErrorCode.NO_FILE
 
 
-async def test_file_is_sent_once_by_its_uploader_in_its_conversation(place: Place) -> None:
-    async with opened(place) as store:
+async def test_file_is_sent_once_by_its_uploader_in_its_conversation(db: TempDatabase) -> None:
+    async with opened(db) as store:
         file = await upload(store, "u1", "Ann")
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             waiting = [
                 send(store, with_file(one, file))
                 for one in (
@@ -157,9 +157,9 @@ async def test_file_is_sent_once_by_its_uploader_in_its_conversation(place: Plac
 
 
 async def test_lost_commit_response_stores_file_once(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with opened(place) as store:
+    async with opened(db) as store:
         file = await upload(store, "u1")
         database = store._writer.database
         commit, tries = database.commit, itertools.count()
@@ -167,18 +167,18 @@ async def test_lost_commit_response_stores_file_once(
         def commit_and_fail() -> None:
             commit()
             if next(tries) == 0:
-                raise place.lost_answer()
+                raise db.lost_answer()
 
         monkeypatch.setattr(database, "commit", commit_and_fail)
-        stored = await store_it(store, with_file(draft("u1", ""), file))
+        stored = await store_draft(store, with_file(draft("u1", ""), file))
         assert (stored.message.file, stored.duplicate) == (file, False)
         assert len((await store.read(conversations.page, "u1")).messages) == 1
 
 
-async def test_attachments_cost_two_statements_per_batch(place: Place) -> None:
-    async with opened(place) as store:
+async def test_attachments_cost_two_statements_per_batch(db: TempDatabase) -> None:
+    async with opened(db) as store:
         keys = [(await upload(store, "u1")).id for _ in range(20)]
-        dialect = dialect_of(place.url)
+        dialect = dialect_of(db.url)
         database = dialect.database(for_writing=True)
         numbers = []
         with database.connection_context():
@@ -204,13 +204,13 @@ async def test_attachments_cost_two_statements_per_batch(place: Place) -> None:
         assert numbers == [numbers[0], numbers[0] + 2, numbers[0] + 2]
 
 
-async def test_unattached_uploads_are_deleted_after_an_hour(place: Place) -> None:
+async def test_unattached_uploads_are_deleted_after_an_hour(db: TempDatabase) -> None:
     now_ms = 10 * HOUR_MS
-    async with opened(place, clock=lambda: now_ms) as store:
+    async with opened(db, clock=lambda: now_ms) as store:
         sent, unsent = await upload(store, "u1"), await upload(store, "u1")
         begun = await store.write(files.begin, "u1", "u1")
         await store.add_chunk(begun, 0, CHUNK)
-        await store_it(store, with_file(draft("u1", "look"), sent))
+        await store_draft(store, with_file(draft("u1", "look"), sent))
         now_ms += HOUR_MS
         assert await store.write(files.delete_unsent) == 0
         now_ms += 1
@@ -219,61 +219,61 @@ async def test_unattached_uploads_are_deleted_after_an_hour(place: Place) -> Non
         assert await store.read(files.find, "u1", unsent.id) is None
         assert await store.read(files.find, "u1", sent.id) is not None
         assert await store.read(files.find, "u2", young.id) is not None
-        assert place.run("SELECT COUNT(*) FROM file_chunk") == [(2,)]
-    with open_database(place.url) as transactions:
+        assert db.run("SELECT COUNT(*) FROM file_chunk") == [(2,)]
+    with open_database(db.url) as transactions:
         assert purge.purge(transactions, days=10**5, dry_run=True)["unattached uploads"] == 1
         assert purge.purge(transactions, days=10**5)["unattached uploads"] == 1
-    assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
+    assert db.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-async def test_purge_deletes_files_of_old_messages(place: Place) -> None:
-    async with opened(place, clock=lambda: HOUR_MS) as store:
+async def test_purge_deletes_files_of_old_messages(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: HOUR_MS) as store:
         old = await upload(store, "u1")
-        await store_it(store, with_file(draft("u1", "old"), old))
-    async with opened(place) as store:
+        await store_draft(store, with_file(draft("u1", "old"), old))
+    async with opened(db) as store:
         new = await upload(store, "u1")
-        await store_it(store, with_file(draft("u1", "new"), new))
-        with open_database(place.url) as transactions:
+        await store_draft(store, with_file(draft("u1", "new"), new))
+        with open_database(db.url) as transactions:
             purge.purge(transactions, days=100)
         assert await store.read(files.find, "u1", old.id) is None
         assert await store.read(files.find, "u1", new.id) is not None
-        assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
+        assert db.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-async def test_erasure_deletes_customer_files_and_anonymizes_agent_files(place: Place) -> None:
-    async with opened(place) as store:
-        with open_database(place.url) as transactions:
+async def test_erasure_deletes_customer_files_and_anonymizes_agent_files(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        with open_database(db.url) as transactions:
             accounts.add_user(
                 transactions, "Ann", role=Role.AGENT, display_name="A.", password=None
             )
         for uploader in ("u1", "Ann"):
             file = await upload(store, "u1", uploader)
             agent = uploader if uploader == "Ann" else None
-            await store_it(store, with_file(draft("u1", "look", agent=agent), file))
+            await store_draft(store, with_file(draft("u1", "look", agent=agent), file))
         elsewhere = await upload(store, "u2", "Ann")
-        await store_it(store, with_file(draft("u2", "look", agent="Ann"), elsewhere))
+        await store_draft(store, with_file(draft("u2", "look", agent="Ann"), elsewhere))
         await upload(store, "u2", "Ann")
         late = await store.write(files.begin, "u1", "u1")
-        of_u1 = [one for one in exported(place, "u1") if one["kind"] == "file"]
+        of_u1 = [one for one in exported(db, "u1") if one["kind"] == "file"]
         assert [one["name"] for one in of_u1] == ["图.png", "图.png"]
         assert {"Ann"} & {value for one in of_u1 for value in one.values()} == set()
-        assert erase(place, "u1")["file"] == 3
-        assert left(place, "u1") == {}
+        assert erase(db, "u1")["file"] == 3
+        assert left(db, "u1") == {}
         with pytest.raises(Refused):
             await store.add_chunk(late, 0, CHUNK)
         with pytest.raises(Refused) as refused:
             await store.write(files.begin, "u1", "u1")
         assert refused.value.code is ErrorCode.ERASED
         assert await store.read(files.find, "u2", elsewhere.id) is not None
-        assert erase(place, "Ann")["file"] == 2
-        assert left(place, "Ann") == {}
+        assert erase(db, "Ann")["file"] == 2
+        assert left(db, "Ann") == {}
         assert await store.read(files.find, "u2", elsewhere.id) is not None
-        assert place.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
+        assert db.run("SELECT COUNT(*) FROM file_chunk") == [(1,)]
 
 
-async def test_conversation_quota_covers_all_uploads(place: Place) -> None:
+async def test_conversation_quota_covers_all_uploads(db: TempDatabase) -> None:
     room = 4 * len(CHUNK)
-    async with opened(place, file_room=room) as one, opened(place, file_room=room) as other:
+    async with opened(db, file_quota=room) as one, opened(db, file_quota=room) as other:
         await upload(one, "u1", chunks=2)
         coming = await other.write(files.begin, "u1", "Ann")
         await other.add_chunk(coming, 0, CHUNK)
@@ -291,21 +291,21 @@ async def test_conversation_quota_covers_all_uploads(place: Place) -> None:
         await one.add_chunk(late, 1, CHUNK)
 
 
-async def test_uploads_leave_disk_space_for_messages(place: Place) -> None:
+async def test_uploads_leave_disk_space_for_messages(db: TempDatabase) -> None:
     """Only with SQLite: the free space of a server is unknown."""
-    async with opened(place, left_free=10**15) as store:
-        if dialect_of(place.url).free_bytes(store._writer.database) is None:
+    async with opened(db, reserved=10**15) as store:
+        if dialect_of(db.url).free_bytes(store._writer.database) is None:
             await upload(store, "u1")
             return
         with pytest.raises(Refused, match=r"\d+ bytes are free on the disk") as refused:
             await upload(store, "u1")
         assert refused.value.code is ErrorCode.DISK_FULL
-        await store_it(store, draft("u1", "text"))
+        await store_draft(store, draft("u1", "text"))
 
 
-async def test_small_files_count_with_minimum_size(place: Place) -> None:
+async def test_small_files_count_with_minimum_size(db: TempDatabase) -> None:
     """This limits their number, so that summing their sizes stays fast."""
-    async with opened(place, file_room=3 * MIN_BYTES) as store:
+    async with opened(db, file_quota=3 * MIN_BYTES) as store:
         for _ in range(3):
             begun = await store.write(files.begin, "u1", "u1")
             await store.add_chunk(begun, 0, b"1")
@@ -315,8 +315,8 @@ async def test_small_files_count_with_minimum_size(place: Place) -> None:
             await store.add_chunk(begun, 0, b"1")
 
 
-async def test_quota_check_uses_indexes(place: Place) -> None:
-    async with opened(place, file_room=10**9) as store:
+async def test_quota_check_uses_indexes(db: TempDatabase) -> None:
+    async with opened(db, file_quota=10**9) as store:
         database = store._transactions.database
         row = {"uploader": "u", "name": "a", "type": "text/plain", "created_at": 1}
         with database.connection_context(), database.atomic():
@@ -335,23 +335,23 @@ async def test_quota_check_uses_indexes(place: Place) -> None:
         await store.add_chunk(begun, 0, CHUNK)
         questions = [one for one in asked if one[0].startswith("SELECT") and "file" in one[0]]
         assert len(questions) == 3
-        scans = [place.scans(*one, may_walk=False) for one in questions]
+        scans = [db.scans(*one, may_walk=False) for one in questions]
         assert not any(scans), scans
 
 
-async def test_disabled_user_cannot_upload(place: Place) -> None:
-    async with opened(place) as store:
+async def test_disabled_user_cannot_upload(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await store.write(accounts.save_customer, "v-1", "Zoe")
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             accounts.disable_user(transactions, "v-1")
         with pytest.raises(Refused) as refused:
             await store.write(files.begin, "v-1", "v-1")
         assert refused.value.code is ErrorCode.DISABLED
 
 
-async def test_sending_and_deleting_a_file_do_not_race(place: Place) -> None:
+async def test_sending_and_deleting_a_file_do_not_race(db: TempDatabase) -> None:
     now_ms = HOUR_MS
-    async with opened(place, clock=lambda: now_ms) as store:
+    async with opened(db, clock=lambda: now_ms) as store:
         uploaded = [await upload(store, "u1") for _ in range(30)]
         now_ms = 3 * HOUR_MS
         sent = [send(store, with_file(draft("u1", f"{n}"), f)) for n, f in enumerate(uploaded)]

@@ -7,17 +7,17 @@ import itertools
 
 import pytest
 
-from tests.store.stores import Place, draft, log_in, one_batch, opened, send, store_it
+from tests.store.stores import TempDatabase, draft, log_in, one_batch, opened, send, store_draft
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.store import conversations, logins, nodes
 from zmqchat.store.records import Login, Stored
 
 
-async def test_each_login_takes_the_next_epoch_of_its_user(place: Place) -> None:
+async def test_each_login_takes_the_next_epoch_of_its_user(db: TempDatabase) -> None:
     """Epochs are 1, 2, 3 for each user, also when several log in in one batch."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         assert await log_in(store, "Ann", "s1") == Login("Ann", 1, "s1", 7)
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             users = ("Ann", "Bob", "Ann", "ann", "Ann")
             tasks = [
                 asyncio.ensure_future(log_in(store, user, f"t{number}"))
@@ -39,8 +39,8 @@ async def test_each_login_takes_the_next_epoch_of_its_user(place: Place) -> None
         ]
 
 
-async def test_login_cannot_be_resumed_after_newer_login(place: Place) -> None:
-    async with opened(place) as store:
+async def test_login_cannot_be_resumed_after_newer_login(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await log_in(store, "Ann", "s1")
         for epoch in (2, 3):
             assert await log_in(store, "Ann", "s1", continues=True) == Login("Ann", epoch, "s1", 7)
@@ -50,10 +50,10 @@ async def test_login_cannot_be_resumed_after_newer_login(place: Place) -> None:
         assert await store.read(logins.newest, ["Ann"]) == [other]
 
 
-async def test_logins_in_one_batch_apply_in_order(place: Place) -> None:
-    async with opened(place) as store:
+async def test_logins_in_one_batch_apply_in_order(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await log_in(store, "Ann", "s1")
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             tasks = [
                 asyncio.ensure_future(log_in(store, "Ann", session, continues=continues))
                 for session, continues in [("s1", True), ("s2", False), ("s1", True), ("s2", True)]
@@ -68,17 +68,17 @@ async def test_logins_in_one_batch_apply_in_order(place: Place) -> None:
         ]
 
 
-async def test_resuming_unknown_login_logs_in(place: Place) -> None:
+async def test_resuming_unknown_login_logs_in(db: TempDatabase) -> None:
     """This happens after a restore."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         assert await log_in(store, "Ann", "s1", continues=True) == Login("Ann", 1, "s1", 7)
 
 
-async def test_drafts_from_superseded_login_are_refused(place: Place) -> None:
-    async with opened(place) as store:
+async def test_drafts_from_superseded_login_are_refused(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for number in range(2):
             await log_in(store, "Ann", f"s{number}")
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             sent = [
                 send(store, draft("u1", "ghost", client_id="c1", agent="Ann", login_epoch=1)),
                 send(store, draft("u1", "alive", client_id="c1", agent="Ann", login_epoch=2)),
@@ -102,10 +102,10 @@ async def test_drafts_from_superseded_login_are_refused(place: Place) -> None:
     assert store.counts.refused == 2
 
 
-async def test_draft_in_same_batch_as_next_login_is_stored(place: Place) -> None:
-    async with opened(place) as store:
+async def test_draft_in_same_batch_as_next_login_is_stored(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await log_in(store, "Ann", "s1")
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             login = asyncio.ensure_future(log_in(store, "Ann", "s2"))
             await asyncio.sleep(0)
             sent = send(store, draft("u1", "just in time", agent="Ann", login_epoch=1))
@@ -116,9 +116,9 @@ async def test_draft_in_same_batch_as_next_login_is_stored(place: Place) -> None
 
 
 async def test_retried_batch_is_not_superseded_by_its_own_login(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with opened(place) as store:
+    async with opened(db) as store:
         await log_in(store, "Ann", "s1")
         database = store._writer.database
         commit = database.commit
@@ -127,9 +127,9 @@ async def test_retried_batch_is_not_superseded_by_its_own_login(
         def commit_and_lose_the_answer() -> None:
             commit()
             if next(commits) == 2:  # the first commit is that of the job that stalls the writer
-                raise place.lost_answer()
+                raise db.lost_answer()
 
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             sent = send(store, draft("u1", "once", client_id="c", agent="Ann", login_epoch=1))
             login = asyncio.ensure_future(log_in(store, "Ann", "s2"))
             await asyncio.sleep(0)
@@ -141,17 +141,17 @@ async def test_retried_batch_is_not_superseded_by_its_own_login(
         assert await store.read(conversations.last_seq, "u1") == 1
 
 
-async def test_draft_without_epoch_ignores_logins(place: Place) -> None:
-    async with opened(place) as store:
+async def test_draft_without_epoch_ignores_logins(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await log_in(store, "Ann", "s1")
-        await store_it(store, draft("u1", "hi", agent="Ann"))
-        await store_it(store, draft("u1", "hi"))
-    assert place.run("SELECT user FROM login") == [("Ann",)]
+        await store_draft(store, draft("u1", "hi", agent="Ann"))
+        await store_draft(store, draft("u1", "hi"))
+    assert db.run("SELECT user FROM login") == [("Ann",)]
 
 
-async def test_login_fails_when_queue_is_full_or_store_closes(place: Place) -> None:
-    async with opened(place, max_queued_jobs=2) as store:
-        with place.held():
+async def test_login_fails_when_queue_is_full_or_store_closes(db: TempDatabase) -> None:
+    async with opened(db, max_queued_jobs=2) as store:
+        with db.held():
             tasks = [asyncio.ensure_future(log_in(store, "Ann", f"s{n}")) for n in range(3)]
             await asyncio.sleep(0)
             await store.close(deadline_s=0.1)
@@ -160,12 +160,12 @@ async def test_login_fails_when_queue_is_full_or_store_closes(place: Place) -> N
                 await task
 
 
-async def test_cluster_secret_is_shared_and_persistent(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
+async def test_cluster_secret_is_shared_and_persistent(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
         secrets = await asyncio.gather(
             *(store.write(nodes.cluster_secret) for store in (one, two, one))
         )
-    async with opened(place) as later:
+    async with opened(db) as later:
         secrets.append(await later.write(nodes.cluster_secret))
     assert len(set(secrets)) == 1
     assert len(secrets[0]) == 32

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.store.stores import Place
+from tests.store.stores import TempDatabase
 from zmqchat.store import migrate
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.models import tables
@@ -14,8 +14,8 @@ NOT_OF_MODELS = {
 }
 
 
-def test_models_match_migrated_columns_keys_and_indexes(place: Place) -> None:
-    dialect = dialect_of(place.url)
+def test_models_match_migrated_columns_keys_and_indexes(db: TempDatabase) -> None:
+    dialect = dialect_of(db.url)
     migrate.migrate(dialect)
     database = dialect.database(for_writing=False)
     with database.connection_context():

@@ -18,13 +18,13 @@ import pytest
 
 import zmqchat.store.database
 from tests.store.stores import (
-    ServerPlace,
+    TempMysql,
     draft,
     log_in,
     mark,
     opened,
     send,
-    store_it,
+    store_draft,
 )
 from tests.support.certificates import make_certificates
 from tests.support.client import until
@@ -48,16 +48,16 @@ _GALERA = {"wsrep_on": "ON", "wsrep_node_name": "db1"}
 
 
 @pytest.fixture
-def place(server: Server) -> ServerPlace:
+def db(server: Server) -> TempMysql:
     """An empty database on the server that tests share."""
-    return ServerPlace(server)
+    return TempMysql(server)
 
 
 # -- connections --------------------------------------------------------------------------------
 
 
-def test_session_settings_override_server_defaults(place: ServerPlace) -> None:
-    database = dialect_of(place.url).database(for_writing=True)
+def test_session_settings_override_server_defaults(db: TempMysql) -> None:
+    database = dialect_of(db.url).database(for_writing=True)
     with database.connection_context():
         asked = (
             "SELECT @@collation_connection, @@character_set_client, @@time_zone,"
@@ -85,13 +85,13 @@ def test_connects_through_unix_socket(server: Server) -> None:
 
 
 def test_unusable_database_gives_one_line_error_without_password(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(PASSWORD_VARIABLE, "geheim")
-    port = place.server.port
+    port = db.server.port
     for url, message in [
-        (place.url, r"Access denied for user 'zmqchat'@'127.0.0.1' \(using password: YES\)"),
-        (place.url.replace(f":{port}/", ":1/"), r"Can't connect to MySQL server .*refused"),
+        (db.url, r"Access denied for user 'zmqchat'@'127.0.0.1' \(using password: YES\)"),
+        (db.url.replace(f":{port}/", ":1/"), r"Can't connect to MySQL server .*refused"),
         ("mysql://me@localhost/chat?tls=1", "unknown option tls; expected one of socket, ssl_ca"),
     ]:
         with pytest.raises(StartError, match=message) as caught:
@@ -101,14 +101,14 @@ def test_unusable_database_gives_one_line_error_without_password(
         assert "\n" not in str(caught.value)
     monkeypatch.delenv(PASSWORD_VARIABLE)
     with pytest.raises(StartError, match=r"/chat_none: Unknown database 'chat_none' \(1049\)"):
-        migrate(dialect_of(place.server.url("chat_none")))
+        migrate(dialect_of(db.server.url("chat_none")))
 
 
 def test_unsuitable_server_is_refused(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """An old version or a small packet limit is an error; weak durability is only a warning."""
-    dialect = dialect_of(place.url)
+    dialect = dialect_of(db.url)
     with monkeypatch.context() as patch:
         patch.setattr(mysql, "MIN_VERSIONS", dict.fromkeys(mysql.MIN_VERSIONS, (99, 1)))
         with pytest.raises(StartError, match=r"(MariaDB|MySQL) \d\S+; expected 99\.1 or later"):
@@ -119,9 +119,9 @@ def test_unsuitable_server_is_refused(
             migrate(dialect)
     dialect.prepare()
     assert caplog.messages == []
-    with _global(place.server, "innodb_flush_log_at_trx_commit", 2, otherwise=1):
+    with _global(db.server, "innodb_flush_log_at_trx_commit", 2, otherwise=1):
         dialect.prepare()
-        assert inspect_database(place.url).warnings == [
+        assert inspect_database(db.url).warnings == [
             "innodb_flush_log_at_trx_commit is 2; set it to 1, or a power failure may lose"
             " acknowledged messages"
         ]
@@ -158,17 +158,17 @@ def _global(server: Server, name: str, value: int, *, otherwise: int) -> Iterato
 
 
 async def test_migrated_database_needs_no_ddl_privileges(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    migrate(dialect_of(place.url))
+    migrate(dialect_of(db.url))
     user = "'clerk'@'127.0.0.1'"
-    place.run(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'")
-    place.run(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {place.name}.* TO {user}")
+    db.run(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'")
+    db.run(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {db.name}.* TO {user}")
     monkeypatch.setenv(PASSWORD_VARIABLE, PASSWORD)
-    monkeypatch.setattr(place, "url", place.url.replace(USER, "clerk"))
-    async with opened(place) as store:
+    monkeypatch.setattr(db, "url", db.url.replace(USER, "clerk"))
+    async with opened(db) as store:
         await log_in(store, "Ann", "s1")
-        await store_it(store, draft("u1", "hi", agent="Ann", login_epoch=1))
+        await store_draft(store, draft("u1", "hi", agent="Ann", login_epoch=1))
         assert await mark(store, "u1", Side.CUSTOMER, 1) == 1
         assert len(await store.write(nodes.cluster_secret)) == 32
         assert set((await store.problems()).values()) == {None}
@@ -212,8 +212,8 @@ _SERVER_FILES = (("cert", "pem"), ("key", "key"))
 # -- errors -------------------------------------------------------------------------------------
 
 
-def test_errors_are_classified(place: ServerPlace) -> None:
-    dialect = dialect_of(place.url)
+def test_errors_are_classified(db: TempMysql) -> None:
+    dialect = dialect_of(db.url)
     migrate(dialect)
     database = dialect.database(for_writing=True)
     add = "INSERT INTO node VALUES (1, 'n1', 1, '', '', '')"
@@ -233,17 +233,17 @@ def test_errors_are_classified(place: ServerPlace) -> None:
         assert error_kind("INSERT INTO node VALUES (2, NULL, 1, '', '', '')") == _REFUSED
         assert error_kind(f"INSERT INTO node VALUES (2, '{65 * 'n'}', 1, '', '', '')") == _REFUSED
         assert error_kind("SELECT nonsense") == _REFUSED
-        with place.server.connection(place.name) as other:
+        with db.server.connection(db.name) as other:
             other.begin()
             other.cursor().execute("SELECT * FROM node FOR UPDATE")
             assert error_kind("SELECT * FROM node FOR UPDATE NOWAIT") == (
                 ErrorKind.TRANSIENT,
                 False,
             )
-        with _global(place.server, "read_only", 1, otherwise=0):
+        with _global(db.server, "read_only", 1, otherwise=0):
             assert error_kind("UPDATE node SET name = 'n2'") == (ErrorKind.TRANSIENT, True)
         (number,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
-        place.server.run(f"KILL {number}")
+        db.server.run(f"KILL {number}")
         for _ in range(2):  # reported by the server, then by the driver
             assert error_kind("SELECT 1") == (ErrorKind.TRANSIENT, True)
     assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.PERMANENT
@@ -271,13 +271,13 @@ def test_failover_errors_are_transient(code: int, lost: bool) -> None:
     assert (dialect.error_kind(error), dialect.lost(error)) == (ErrorKind.TRANSIENT, lost)
 
 
-async def test_reconnects_after_server_closes_connections(place: ServerPlace) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "one"))
+async def test_reconnects_after_server_closes_connections(db: TempMysql) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "one"))
         assert await store.read(conversations.last_seq, "u1") == 1
-        place.cut_off()
+        db.cut_off()
         assert await store.read(conversations.last_seq, "u1") == 1
-        assert (await store_it(store, draft("u1", "two"))).message.seq == 2
+        assert (await store_draft(store, draft("u1", "two"))).message.seq == 2
         assert store.counts.retries == 1
         assert set((await store.problems()).values()) == {None}
 
@@ -286,10 +286,10 @@ async def test_unresponsive_server_counts_as_lost(
     tmp_path: Path, server_type: type[Server], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Reads fail; writes wait, and are stored exactly once when the server recovers."""
-    monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.3)
+    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.3)
     with server_type(tmp_path / "server") as server:
-        async with opened(ServerPlace(server)) as store:
-            await store_it(store, draft("u1", "one"))
+        async with opened(TempMysql(server)) as store:
+            await store_draft(store, draft("u1", "one"))
             server.send(signal.SIGSTOP)
             try:
                 waiting = send(store, draft("u1", "two", client_id="c"))
@@ -307,11 +307,11 @@ async def test_unresponsive_server_counts_as_lost(
 
 
 def test_long_statement_is_aborted_only_if_server_hangs(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(mysql, "ANSWER_PATIENCE_S", 0.3)
+    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.3)
     monkeypatch.setattr(mysql_connections, "PROBE_INTERVAL_S", 0.05)
-    database = dialect_of(place.url).database(for_writing=False, patient=True)
+    database = dialect_of(db.url).database(for_writing=False, patient=True)
 
     def sleep(seconds: float) -> object:
         with database.connection_context():
@@ -321,17 +321,17 @@ def test_long_statement_is_aborted_only_if_server_hangs(
     sleeping = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP(600%'"
     with ThreadPoolExecutor(1) as pool:
         waiting = pool.submit(sleep, 600)
-        wait_until(lambda: bool(place.run(sleeping)), "the statement", state=lambda: waiting)
-        place.server.send(signal.SIGSTOP)
+        wait_until(lambda: bool(db.run(sleeping)), "the statement", state=lambda: waiting)
+        db.server.send(signal.SIGSTOP)
         try:
             with pytest.raises(peewee.OperationalError, match="Lost connection"):
                 waiting.result(timeout=PATIENCE_S)
         finally:
-            place.server.send(signal.SIGCONT)
+            db.server.send(signal.SIGCONT)
 
 
 async def test_slow_query_is_cancelled_and_not_retried(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(mysql, "QUERY_TIMEOUT_S", 0.2)
     calls: list[str] = []
@@ -342,7 +342,7 @@ async def test_slow_query_is_cancelled_and_not_retried(
         sql = f"SELECT COUNT(*) FROM {columns} a, {columns} b, {columns} c, {columns} d"
         return database.execute_sql(sql).fetchone()
 
-    async with opened(place) as store:
+    async with opened(db) as store:
         assert await store.read(conversations.last_seq, "u1") == 0  # so the connection is not new
         with pytest.raises(QueryTimeout):
             await store.read(slow)
@@ -354,16 +354,16 @@ async def test_slow_query_is_cancelled_and_not_retried(
         assert caught.value.code is ErrorCode.TOO_COMMON
         assert len(calls) == 3
         running = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT COUNT%'"
-        assert place.run(running) == []
+        assert db.run(running) == []
 
 
 async def test_writes_and_registration_wait_for_writable_server(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with opened(place) as store:
-        with _global(place.server, "read_only", 1, otherwise=0):
+    async with opened(db) as store:
+        with _global(db.server, "read_only", 1, otherwise=0):
             with monkeypatch.context() as patch:
-                patch.setattr(zmqchat.store.database, "WRITE_PATIENCE_S", 0.05)
+                patch.setattr(zmqchat.store.database, "WRITE_TIMEOUT_S", 0.05)
                 with pytest.raises(StoreUnavailable, match="read-only"):
                     await store.write(accounts.save_customer, "u1", "Zoe")
             registering = asyncio.ensure_future(store.register("n2", http="", url="", mesh=""))
@@ -382,15 +382,13 @@ def test_missing_driver_error_names_the_extra(monkeypatch: pytest.MonkeyPatch) -
 # -- the clock ----------------------------------------------------------------------------------
 
 
-async def test_timestamps_use_server_clock(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async with opened(place) as store:
+async def test_timestamps_use_server_clock(db: TempMysql, monkeypatch: pytest.MonkeyPatch) -> None:
+    async with opened(db) as store:
         first = await store.register("n1", http="", url="", mesh="")
         now = "SET timestamp = UNIX_TIMESTAMP('2033-05-18 03:33:20.123')"
         monkeypatch.setattr(mysql_connections, "_SETTINGS", (*mysql_connections._SETTINGS, now))
-        place.cut_off()
-        stored = await store_it(store, draft("u1", "hi"))
+        db.cut_off()
+        stored = await store_draft(store, draft("u1", "hi"))
         assert stored.message.create_time == "2033-05-18T03:33:20.123Z"
         assert await store.time_ms() == 2_000_000_000_123
         (state,) = await store.read(conversations.changed, 2_000_000_000_123, 10)
@@ -419,10 +417,10 @@ class RendezvousCursor:
         return getattr(self._cursor, name)
 
 
-async def test_concurrent_batches_do_not_deadlock(place: ServerPlace) -> None:
+async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
     """Each batch writes to the conversation that the other marks as read."""
     meeting = threading.Barrier(2)
-    dialect = dialect_of(place.url)
+    dialect = dialect_of(db.url)
 
     def write(number: int, written: str, read: str) -> None:
         database = dialect.database(for_writing=True)
@@ -435,9 +433,9 @@ async def test_concurrent_batches_do_not_deadlock(place: ServerPlace) -> None:
             cursor = RendezvousCursor(database.cursor(), meeting)
             Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
 
-    async with opened(place) as store:
+    async with opened(db) as store:
         for name in ("a", "b"):
-            await store_it(store, draft(name, "hi"))
+            await store_draft(store, draft(name, "hi"))
         await asyncio.gather(
             asyncio.to_thread(write, 1, "a", "b"), asyncio.to_thread(write, 2, "b", "a")
         )
@@ -446,32 +444,32 @@ async def test_concurrent_batches_do_not_deadlock(place: ServerPlace) -> None:
     assert all(head.desk_read_seq >= 1 for head in heads)
 
 
-async def test_erasure_waits_for_running_batch(place: ServerPlace) -> None:
-    async with opened(place) as store:
+async def test_erasure_waits_for_running_batch(db: TempMysql) -> None:
+    async with opened(db) as store:
         await store.write(accounts.save_customer, "u1", "Zoe")
-        dialect = dialect_of(place.url)
+        dialect = dialect_of(db.url)
         database = dialect.database(for_writing=True)
         with database.connection_context(), database.atomic():
             jobs: list[Job] = [Append(draft("u1", "hi"), print, 0, id=2**40)]
             batch = Batch(jobs, store.name_hash)
             batch.write(database.cursor(), dialect.statements, 1, is_retry=False)
-            erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, place, "u1"))
+            erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, db, "u1"))
             await asyncio.wait([erasing_it], timeout=0.2)
             assert not erasing_it.done()
         assert await erasing_it == {}
 
 
-def _erase(place: ServerPlace, name: str) -> dict[str, int]:
+def _erase(db: TempMysql, name: str) -> dict[str, int]:
     """Erase a person; return the tables that still contain the name."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         privacy.erase(transactions, name, desk="super_admin")
-        return {table: n for table, n in privacy.left_of(transactions, name).items() if n}
+        return {table: n for table, n in privacy.count_remaining(transactions, name).items() if n}
 
 
-async def test_batch_waits_for_running_erasure(place: ServerPlace) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "hi"))
-        with open_database(place.url) as transactions:
+async def test_batch_waits_for_running_erasure(db: TempMysql) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "hi"))
+        with open_database(db.url) as transactions:
             with transactions.exclusive():
                 tombstone = {"name_hash": store.name_hash("u1"), "erased_at": 1}
                 ErasureTable.insert(tombstone).execute(transactions.database)
@@ -479,7 +477,7 @@ async def test_batch_waits_for_running_erasure(place: ServerPlace) -> None:
                     transactions.database.execute_sql(f"DELETE FROM {table}")
                 waiting = send(store, draft("u1", "again"))
                 noting = asyncio.ensure_future(
-                    store.write(audit_log.note, AuditEntry("sign_in", "u1"))
+                    store.write(audit_log.record, AuditEntry("sign_in", "u1"))
                 )
                 both: list[asyncio.Future[Any]] = [waiting, noting]
                 done, _ = await asyncio.wait(both, timeout=0.2)
@@ -488,13 +486,13 @@ async def test_batch_waits_for_running_erasure(place: ServerPlace) -> None:
             await noting
             assert isinstance(outcome, Refused)
             assert outcome.code is ErrorCode.ERASED
-            assert not any(privacy.left_of(transactions, "u1").values())
+            assert not any(privacy.count_remaining(transactions, "u1").values())
 
 
 async def test_concurrent_registrations_get_distinct_incarnations(
-    place: ServerPlace,
+    db: TempMysql,
 ) -> None:
-    async with opened(place, "n1") as store:
+    async with opened(db, "n1") as store:
         records = await asyncio.gather(
             *(store.register(f"n{n % 3}", http="", url="", mesh="") for n in range(12))
         )
@@ -507,9 +505,9 @@ async def test_concurrent_registrations_get_distinct_incarnations(
 # -- migrations ---------------------------------------------------------------------------------
 
 
-def test_interrupted_migration_is_resumed(place: ServerPlace) -> None:
+def test_interrupted_migration_is_resumed(db: TempMysql) -> None:
     """The server commits each table and index separately."""
-    whole, half = place, ServerPlace(place.server)
+    whole, half = db, TempMysql(db.server)
     for each in (whole, half):
         migrate(dialect_of(each.url))
     half.run("DROP INDEX message_client_id_conversation_id_author ON message")
@@ -521,15 +519,15 @@ def test_interrupted_migration_is_resumed(place: ServerPlace) -> None:
         assert _shape(half, table) == _shape(whole, table)
 
 
-def _shape(place: ServerPlace, table: str) -> set[str]:
-    (row,) = place.run(f"SHOW CREATE TABLE {table}")
+def _shape(db: TempMysql, table: str) -> set[str]:
+    (row,) = db.run(f"SHOW CREATE TABLE {table}")
     return {line.rstrip(",") for line in row[1].splitlines()}
 
 
 def test_migration_waits_for_lock_until_timeout(
-    place: ServerPlace, monkeypatch: pytest.MonkeyPatch
+    db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    dialect: Dialect = dialect_of(place.url)
+    dialect: Dialect = dialect_of(db.url)
     with dialect.migration_lock():
         with monkeypatch.context() as patch:
             patch.setattr(mysql, "MIGRATION_LOCK_TIMEOUT_S", 0)

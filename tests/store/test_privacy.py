@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, log_in, mark, opened, send, store_it
+from tests.store.stores import TempDatabase, draft, log_in, mark, opened, send, store_draft
 from tests.support.client import until
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.protocol.client_events import Role
@@ -32,54 +32,54 @@ DESK = "super_admin"
 DAY_MS = 24 * 3600 * 1000
 
 
-def exported(place: Place, name: str) -> list[dict[str, Any]]:
+def exported(db: TempDatabase, name: str) -> list[dict[str, Any]]:
     """Export a person, as it would be written."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         return [json.loads(json.dumps(one)) for one in privacy.export(transactions, name)]
 
 
-def erase(place: Place, name: str) -> dict[str, int]:
+def erase(db: TempDatabase, name: str) -> dict[str, int]:
     """Erase a person as a command does."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         return privacy.erase(transactions, name, desk=DESK)
 
 
-def left(place: Place, name: str) -> dict[str, int]:
+def left(db: TempDatabase, name: str) -> dict[str, int]:
     """Count the rows that contain a name, by table."""
-    with open_database(place.url) as transactions:
-        found = privacy.left_of(transactions, name)
+    with open_database(db.url) as transactions:
+        found = privacy.count_remaining(transactions, name)
     return {table: count for table, count in found.items() if count}
 
 
-def refusal(place: Place, name: str) -> ErrorCode:
+def refusal(db: TempDatabase, name: str) -> ErrorCode:
     """Return the reason why an erasure is refused."""
     with pytest.raises(Refused) as refused:
-        erase(place, name)
+        erase(db, name)
     return refused.value.code
 
 
-async def store_personal_data(store: Store, place: Place) -> None:
+async def store_personal_data(store: Store, db: TempDatabase) -> None:
     """Store every kind of data about the customer ``u1`` and the agent ``Ann``."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         accounts.add_user(transactions, "Ann", role=Role.AGENT, display_name="A.", password=None)
     await store.write(accounts.save_customer, "u1", "Zoe")
-    await store.write(customer_profile.keep, "u1", {"email": "zoe@example.com"})
-    await store.write(audit_log.note, AuditEntry("sign_in", "Ann", address="10.0.0.1"))
+    await store.write(customer_profile.update, "u1", {"email": "zoe@example.com"})
+    await store.write(audit_log.record, AuditEntry("sign_in", "Ann", address="10.0.0.1"))
     await log_in(store, "Ann", "s1")
     await log_in(store, "u1", "s1")
     for name in ("u1", "u2"):
-        await store_it(store, draft(name, f"I am {name}", client_id="c1"))
-        await store_it(store, draft(name, "hello", agent="Ann", client_id="c1"))
+        await store_draft(store, draft(name, f"I am {name}", client_id="c1"))
+        await store_draft(store, draft(name, "hello", agent="Ann", client_id="c1"))
     await store.write(cases.note, "u1", ("Ann", "A."), "a regular", None)
 
 
 # -- export -------------------------------------------------------------------------------------
 
 
-async def test_export_contains_all_personal_data(place: Place) -> None:
-    async with opened(place) as store:
-        await store_personal_data(store, place)
-    records = exported(place, "u1")
+async def test_export_contains_all_personal_data(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_personal_data(store, db)
+    records = exported(db, "u1")
     assert [one["kind"] for one in records] == [
         "account",
         "details",
@@ -96,7 +96,7 @@ async def test_export_contains_all_personal_data(place: Place) -> None:
     assert records[1]["email"] == "zoe@example.com"
     assert [one["msg"] for one in records if one["kind"] == "message"] == ["I am u1", "hello"]
     assert "Ann" not in {value for one in records for key, value in one.items() if key != "agent"}
-    anns = exported(place, "Ann")
+    anns = exported(db, "Ann")
     assert [one["kind"] for one in anns] == [
         "account",
         "case entry",
@@ -107,46 +107,46 @@ async def test_export_contains_all_personal_data(place: Place) -> None:
     ]
     assert [one["conversation"] for one in anns if one["kind"] == "message"] == ["u1", "u2"]
     assert [one["action"] for one in anns[-3:]] == ["export", "sign_in", "user_added"]
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         newest = audit_log.read(transactions.database, limit=1)[0]
     assert (newest.action, newest.actor, newest.subject) == ("export", "operator", "Ann")
 
 
-async def test_large_export_is_complete_and_ordered(place: Place) -> None:
-    async with opened(place) as store:
+async def test_large_export_is_complete_and_ordered(db: TempDatabase) -> None:
+    async with opened(db) as store:
         sent = [send(store, draft("u1", f"text {n}")) for n in range(1203)]
         await asyncio.gather(*sent)
-    records = exported(place, "u1")
+    records = exported(db, "u1")
     texts = [one["msg"] for one in records if one["kind"] == "message"]
     assert texts == [f"text {n}" for n in range(1203)]
 
 
-async def test_export_of_unknown_person_is_refused_and_not_audited(place: Place) -> None:
-    async with opened(place):
+async def test_export_of_unknown_person_is_refused_and_not_audited(db: TempDatabase) -> None:
+    async with opened(db):
         with pytest.raises(Refused, match="no data is stored about 'u1'"):
-            exported(place, "u1")
-    assert place.run("SELECT * FROM audit") == []
+            exported(db, "u1")
+    assert db.run("SELECT * FROM audit") == []
 
 
 # -- erase --------------------------------------------------------------------------------------
 
 
-async def test_erasure_removes_all_customer_data(place: Place) -> None:
-    async with opened(place) as store:
-        await store_personal_data(store, place)
+async def test_erasure_removes_all_customer_data(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_personal_data(store, db)
         others = (await store.read(conversations.page, "u2")).messages
-        assert left(place, "u1").keys() == {
+        assert left(db, "u1").keys() == {
             "conversation",
             "customer_details",
             "message",
             "login",
             "user",
         }
-        rows = erase(place, "u1")
+        rows = erase(db, "u1")
         expected = {"login": 1, "message": 2, "conversation": 1, "account": 1}
         expected |= {"case entry": 1, "wait": 1, "details": 1}
         assert rows == expected | {"audit": 0, "scheduled message": 0, "file": 0, "event": 0}
-        assert left(place, "u1") == {}
+        assert left(db, "u1") == {}
         assert await store.read(conversations.last_seq, "u1") == 0
         assert (await store.read(conversations.page, "u2")).messages == others
         with pytest.raises(Refused, match=r"was erased.*'u1'"):
@@ -156,46 +156,48 @@ async def test_erasure_removes_all_customer_data(place: Place) -> None:
         assert outcome.code is ErrorCode.ERASED
         (found,) = await store.read(erased_names.erased_since, 0)
         assert found.name_hash == store.name_hash("u1")
-        assert (await store_it(store, draft("u2", "still here"))).message.seq == 3
-    assert refusal(place, "u1") is ErrorCode.ERASED
-    assert left(place, "u1") == {}
-    with open_database(place.url) as transactions:
+        assert (await store_draft(store, draft("u2", "still here"))).message.seq == 3
+    assert refusal(db, "u1") is ErrorCode.ERASED
+    assert left(db, "u1") == {}
+    with open_database(db.url) as transactions:
         (entry,) = audit_log.read(transactions.database, limit=1)
     assert (entry.action, entry.subject) == ("erase", f"erased-{found.name_hash[:8]}")
 
 
-async def test_erased_agent_is_anonymized_in_all_conversations(place: Place) -> None:
-    async with opened(place) as store:
-        await store_personal_data(store, place)
-        erase(place, "Ann")
-        assert left(place, "Ann") == {}
+async def test_erased_agent_is_anonymized_in_all_conversations(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_personal_data(store, db)
+        erase(db, "Ann")
+        assert left(db, "Ann") == {}
         for name in ("u1", "u2"):
             own, answer = (await store.read(conversations.page, name)).messages
             assert (own.msg, answer.msg) == (f"I am {name}", "hello")
             assert (answer.seq, answer.sender, answer.agent) == (2, DESK, None)
         pseudonym = f"erased-{store.name_hash('Ann')[:8]}"
-    authors = place.run("SELECT DISTINCT author FROM message ORDER BY author")
+    authors = db.run("SELECT DISTINCT author FROM message ORDER BY author")
     assert authors == [(pseudonym,), ("u1",), ("u2",)]
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         entries = {one.action: one for one in audit_log.read(transactions.database)}
     assert entries["sign_in"].actor == pseudonym
     assert entries["sign_in"].address is None
     assert entries["user_added"].subject == pseudonym
 
 
-async def test_desk_and_unknown_person_cannot_be_erased(place: Place) -> None:
-    async with opened(place) as store:
+async def test_desk_and_unknown_person_cannot_be_erased(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await store.write(accounts.make_desk, DESK, "Support")
-        assert refusal(place, DESK) is ErrorCode.FORBIDDEN
-        assert refusal(place, "nobody") is ErrorCode.NOT_FOUND
+        assert refusal(db, DESK) is ErrorCode.FORBIDDEN
+        assert refusal(db, "nobody") is ErrorCode.NOT_FOUND
         assert await store.read(erased_names.erased_since, 0) == []
 
 
-async def test_failed_erasure_can_be_retried(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_failed_erasure_can_be_retried(
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """It is one transaction, except for an agent's messages, which may be too many."""
-    async with opened(place) as store:
-        await store_personal_data(store, place)
-        before = left(place, "u1")
+    async with opened(db) as store:
+        await store_personal_data(store, db)
+        before = left(db, "u1")
         add = audit_log.add
 
         def fail_at_the_end(transactions: Any, now_ms: int, entry: AuditEntry) -> None:
@@ -207,17 +209,17 @@ async def test_failed_erasure_can_be_retried(place: Place, monkeypatch: pytest.M
             patch.setattr(audit_log, "add", fail_at_the_end)
             for name in ("u1", "Ann"):
                 with pytest.raises(LookupError):
-                    erase(place, name)
-        assert left(place, "u1") == before
-        assert {"message", "user"} & left(place, "Ann").keys() == {"user"}
+                    erase(db, name)
+        assert left(db, "u1") == before
+        assert {"message", "user"} & left(db, "Ann").keys() == {"user"}
         assert await store.read(erased_names.erased_since, 0) == []
         for name in ("u1", "Ann"):
-            erase(place, name)
-            assert left(place, name) == {}
+            erase(db, name)
+            assert left(db, name) == {}
 
 
-async def test_customer_erased_during_writes_leaves_no_rows(place: Place) -> None:
-    async with opened(place) as one, opened(place, "n2") as two:
+async def test_customer_erased_during_writes_leaves_no_rows(db: TempDatabase) -> None:
+    async with opened(db) as one, opened(db, "n2") as two:
         stop = asyncio.Event()
         outcomes: dict[str, list[Outcome]] = {"u1": [], "u2": []}
 
@@ -233,15 +235,15 @@ async def test_customer_erased_during_writes_leaves_no_rows(place: Place) -> Non
             for name, agent in (("u1", None), ("u1", "Ann"), ("u2", None))
         ]
         await until("messages", lambda: min(map(len, outcomes.values())) >= 200, lambda: outcomes)
-        await asyncio.to_thread(erase, place, "u1")
+        await asyncio.to_thread(erase, db, "u1")
         erased_at = {name: len(some) for name, some in outcomes.items()}
-        assert left(place, "u1") == {}
+        assert left(db, "u1") == {}
         await until(
             "messages", lambda: len(outcomes["u2"]) >= erased_at["u2"] + 200, lambda: outcomes
         )
         stop.set()
         await asyncio.gather(*streams)
-        assert left(place, "u1") == {}
+        assert left(db, "u1") == {}
         stored = [isinstance(outcome, Stored) for outcome in outcomes["u1"]]
         assert stored[0]
         assert not stored[-1]
@@ -249,9 +251,9 @@ async def test_customer_erased_during_writes_leaves_no_rows(place: Place) -> Non
         assert await one.read(conversations.last_seq, "u2") == len(outcomes["u2"])
 
 
-async def test_agent_erased_during_writes_leaves_no_name(place: Place) -> None:
-    async with opened(place) as store:
-        with open_database(place.url) as transactions:
+async def test_agent_erased_during_writes_leaves_no_name(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        with open_database(db.url) as transactions:
             accounts.add_user(transactions, "Ann", role=Role.AGENT, password=None)
         stop = asyncio.Event()
         outcomes: list[Outcome] = []
@@ -266,17 +268,17 @@ async def test_agent_erased_during_writes_leaves_no_name(place: Place) -> None:
 
         streaming = asyncio.ensure_future(stream())
         await until("messages", lambda: len(outcomes) >= 200, lambda: outcomes)
-        await asyncio.to_thread(erase, place, "Ann")
+        await asyncio.to_thread(erase, db, "Ann")
         erased_at = len(outcomes)
         await until("messages", lambda: len(outcomes) >= erased_at + 100, lambda: outcomes)
         stop.set()
         await streaming
-        assert left(place, "Ann") == {}
+        assert left(db, "Ann") == {}
         codes = {one.code for one in outcomes if isinstance(one, Refused)}
         assert codes <= {ErrorCode.DISABLED, ErrorCode.ERASED}
         assert isinstance(outcomes[-1], Refused)
         kept = sum(isinstance(one, Stored) for one in outcomes)
-        assert place.run("SELECT COUNT(*) FROM message") == [(kept,)]
+        assert db.run("SELECT COUNT(*) FROM message") == [(kept,)]
 
 
 # -- verify -------------------------------------------------------------------------------------
@@ -307,23 +309,23 @@ PLANTED = {
 }
 
 
-async def test_leftover_row_is_detected_in_every_table(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u2", "u1"))  # other people's messages belong to them
+async def test_leftover_row_is_detected_in_every_table(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u2", "u1"))  # other people's messages belong to them
         await store.write(accounts.save_customer, "u2", "u1")
-        assert left(place, "u1") == {}
+        assert left(db, "u1") == {}
         for table, planting in PLANTED.items():
-            place.run(planting)
-            assert left(place, "u1").pop(table) == 1
-        assert left(place, "u1") == dict.fromkeys(PLANTED, 1)
+            db.run(planting)
+            assert left(db, "u1").pop(table) == 1
+        assert left(db, "u1") == dict.fromkeys(PLANTED, 1)
     looked_into = {str(one._meta.table_name) for one in tables() if columns_with_names(one)}
     assert looked_into == PLANTED.keys(), "a table with names needs a planted row here"
 
 
-def test_read_only_command_does_not_create_database(place: Place) -> None:
+def test_read_only_command_does_not_create_database(db: TempDatabase) -> None:
     with (
         pytest.raises(StartError, match=r"does not exist yet|its schema is pending"),
-        open_database(place.url),
+        open_database(db.url),
     ):
         pass
 
@@ -331,32 +333,32 @@ def test_read_only_command_does_not_create_database(place: Place) -> None:
 # -- purge --------------------------------------------------------------------------------------
 
 
-def purged(place: Place, days: int = 30, *, dry_run: bool = False) -> dict[str, int]:
+def purged(db: TempDatabase, days: int = 30, *, dry_run: bool = False) -> dict[str, int]:
     """Purge as a command does."""
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         return purge.purge(transactions, days=days, dry_run=dry_run)
 
 
-async def old_and_new(place: Place) -> None:
+async def old_and_new(db: TempDatabase) -> None:
     """Store messages, audit entries and customers, some 40 days old and some new."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         today_ms = await store.time_ms()
-    async with opened(place, clock=lambda: today_ms - 40 * DAY_MS) as store:
+    async with opened(db, clock=lambda: today_ms - 40 * DAY_MS) as store:
         await asyncio.gather(*(send(store, draft("u1", f"old {n}")) for n in range(2500)))
         await asyncio.gather(*(send(store, draft("u2", f"old {n}")) for n in range(3)))
-        await store.write(audit_log.note, AuditEntry("sign_in", "Ann"))
+        await store.write(audit_log.record, AuditEntry("sign_in", "Ann"))
         for name in ("u1", "v-1", "v-2", "v-3"):
             await store.write(accounts.save_customer, name, "Zoe")
         for name in ("u1", "u2"):  # u2 writes again today
-            await store.write(customer_profile.keep, name, {"email": f"{name}@example.com"})
-    place.run("UPDATE user SET disabled_at = 1 WHERE name = 'v-3'")
-    async with opened(place) as store:
+            await store.write(customer_profile.update, name, {"email": f"{name}@example.com"})
+    db.run("UPDATE user SET disabled_at = 1 WHERE name = 'v-3'")
+    async with opened(db) as store:
         await store.write(accounts.save_customer, "v-2", "Zoé")
-        await store_it(store, draft("u2", "new"))
+        await store_draft(store, draft("u2", "new"))
 
 
-async def test_purge_deletes_old_data_and_dry_run_only_counts(place: Place) -> None:
-    await old_and_new(place)
+async def test_purge_deletes_old_data_and_dry_run_only_counts(db: TempDatabase) -> None:
+    await old_and_new(db)
     rows = {
         "messages": 2503,
         "scheduled messages": 0,
@@ -369,22 +371,22 @@ async def test_purge_deletes_old_data_and_dry_run_only_counts(place: Place) -> N
         "accounts": 1,
         "unattached uploads": 0,
     }
-    assert purged(place, dry_run=True) == rows
-    assert purged(place, 41, dry_run=True) == dict.fromkeys(rows, 0)
-    assert place.run("SELECT COUNT(*) FROM message") == [(2504,)]
-    assert purged(place) == rows
-    assert purged(place) == dict.fromkeys(rows, 0)
-    assert place.run("SELECT msg FROM message") == [("new",)]
-    assert place.run("SELECT customer FROM customer_details") == [("u2",)]
-    assert place.run("SELECT name FROM user ORDER BY name") == [("u1",), ("v-2",), ("v-3",)]
-    notes = [detail for (detail,) in place.run("SELECT detail FROM audit ORDER BY id")]
+    assert purged(db, dry_run=True) == rows
+    assert purged(db, 41, dry_run=True) == dict.fromkeys(rows, 0)
+    assert db.run("SELECT COUNT(*) FROM message") == [(2504,)]
+    assert purged(db) == rows
+    assert purged(db) == dict.fromkeys(rows, 0)
+    assert db.run("SELECT msg FROM message") == [("new",)]
+    assert db.run("SELECT customer FROM customer_details") == [("u2",)]
+    assert db.run("SELECT name FROM user ORDER BY name") == [("u1",), ("v-2",), ("v-3",)]
+    notes = [detail for (detail,) in db.run("SELECT detail FROM audit ORDER BY id")]
     counts = ", ".join(f"{count} {kind}" for kind, count in rows.items())
     assert notes[0] == f"older than 30 days: {counts}"
 
 
-async def test_seqs_continue_after_purge(place: Place) -> None:
-    await old_and_new(place)
-    async with opened(place) as store:
+async def test_seqs_continue_after_purge(db: TempDatabase) -> None:
+    await old_and_new(db)
+    async with opened(db) as store:
         now_ms = await store.time_ms()
         assert (
             await store.read(conversations.last_seq, "u1", now_ms + 1),
@@ -393,46 +395,46 @@ async def test_seqs_continue_after_purge(place: Place) -> None:
             2500,
             3,
         )
-        purged(place)
+        purged(db)
         assert (
             await store.read(conversations.last_seq, "u1"),
             await store.read(conversations.last_seq, "u2"),
         ) == (2500, 4)
         assert await store.read(conversations.last_seq, "u1", now_ms + 1) == 2500
         assert await store.read(conversations.last_seq, "u2", now_ms - 60_000) == 3
-        assert (await store_it(store, draft("u1", "next"))).message.seq == 2501
+        assert (await store_draft(store, draft("u1", "next"))).message.seq == 2501
         assert await mark(store, "u1", Side.DESK, 2501) == 2501
         assert [one.seq for one in (await store.read(conversations.page, "u1")).messages] == [2501]
 
 
-async def test_nodes_can_write_during_purge(place: Place) -> None:
-    await old_and_new(place)
+async def test_nodes_can_write_during_purge(db: TempDatabase) -> None:
+    await old_and_new(db)
     left_over = [2503]
-    async with opened(place) as store:
+    async with opened(db) as store:
         loop = asyncio.get_running_loop()
 
         def pause(_: float) -> None:
-            left_over.append(place.run(_OLD_MESSAGES)[0][0])
-            writing = asyncio.run_coroutine_threadsafe(store_it(store, draft("u3", "hi")), loop)
+            left_over.append(db.run(_OLD_MESSAGES)[0][0])
+            writing = asyncio.run_coroutine_threadsafe(store_draft(store, draft("u3", "hi")), loop)
             writing.result(10)
 
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             await asyncio.to_thread(purge.purge, transactions, days=30, pause=pause)
         assert await store.read(conversations.last_seq, "u3") == len(left_over) - 1
     assert left_over == [2503, 1503, 503, 0, 0, 0, 0]
 
 
-async def test_long_messages_are_purged_one_by_one(place: Place) -> None:
+async def test_long_messages_are_purged_one_by_one(db: TempDatabase) -> None:
     """Deleting their search tokens is slow, and blocks all other SQLite writers."""
-    async with opened(place, clock=lambda: DAY_MS) as store:
+    async with opened(db, clock=lambda: DAY_MS) as store:
         for _ in range(5):
-            await store_it(store, draft("u1", "x" * 19_000))
+            await store_draft(store, draft("u1", "x" * 19_000))
     left_over: list[int] = []
-    with open_database(place.url) as transactions:
+    with open_database(db.url) as transactions:
         purge.purge(
             transactions,
             days=30,
-            pause=lambda _: left_over.append(place.run("SELECT COUNT(*) FROM message")[0][0]),
+            pause=lambda _: left_over.append(db.run("SELECT COUNT(*) FROM message")[0][0]),
         )
     assert left_over == [4, 3, 2, 1, 0]
 

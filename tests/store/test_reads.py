@@ -8,13 +8,13 @@ import msgspec
 import pytest
 
 from tests.store.stores import (
-    Place,
+    TempDatabase,
     draft,
     mark,
     one_batch,
     opened,
     send,
-    store_it,
+    store_draft,
 )
 from zmqchat.errors import Refused, StartError, StoreUnavailable
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
@@ -62,8 +62,8 @@ PAGES: list[tuple[dict[str, int], list[int], bool]] = [
 ]
 
 
-async def test_page_is_adjacent_to_bound_and_has_more_is_exact(place: Place) -> None:
-    async with opened(place) as store:
+async def test_page_is_adjacent_to_bound_and_has_more_is_exact(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await write(store, "u1", 9)
         await write(store, "u2", 5)
         for bounds, seqs, has_more in PAGES:
@@ -73,8 +73,8 @@ async def test_page_is_adjacent_to_bound_and_has_more_is_exact(place: Place) -> 
             ), bounds
 
 
-async def test_page_size_is_independent_of_batch_size(place: Place) -> None:
-    async with opened(place) as store:
+async def test_page_size_is_independent_of_batch_size(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await write(store, "u1", 120)
         assert shown(await store.read(conversations.page, "u1", limit=110)) == (
             [*range(11, 121)],
@@ -94,11 +94,11 @@ async def test_page_size_is_independent_of_batch_size(place: Place) -> None:
         )
 
 
-async def test_long_messages_shorten_the_page(place: Place) -> None:
+async def test_long_messages_shorten_the_page(db: TempDatabase) -> None:
     lengths = [MAX_MESSAGE_BYTES, 1, *[PAGE_BYTES // 24] * 9]  # a control character is 6 bytes
-    async with opened(place) as store:
+    async with opened(db) as store:
         for length in lengths:
-            await store_it(store, draft("u1", "\x01" * length))
+            await store_draft(store, draft("u1", "\x01" * length))
         assert shown(await store.read(conversations.page, "u1")) == ([9, 10, 11], True)
         assert shown(await store.read(conversations.page, "u1", before=9)) == ([6, 7, 8], True)
         assert shown(await store.read(conversations.page, "u1", before=6)) == ([2, 3, 4, 5], True)
@@ -108,15 +108,15 @@ async def test_long_messages_shorten_the_page(place: Place) -> None:
         assert shown(await store.read(conversations.page, "u1", after=8)) == ([9, 10, 11], False)
 
 
-async def test_zero_limit_is_refused_and_unknown_conversation_is_empty(place: Place) -> None:
-    async with opened(place) as store:
+async def test_zero_limit_is_refused_and_unknown_conversation_is_empty(db: TempDatabase) -> None:
+    async with opened(db) as store:
         assert shown(await store.read(conversations.page, "nobody")) == ([], False)
         with pytest.raises(ValueError, match="limit 0; expected at least 1"):
             await store.read(conversations.page, "nobody", limit=0)
 
 
-async def test_range_is_inclusive_and_skips_missing_messages(place: Place) -> None:
-    async with opened(place) as store:
+async def test_range_is_inclusive_and_skips_missing_messages(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await write(store, "u1", 5)
         assert [m.seq for m in await store.read(conversations.between, "u1", 2, 4)] == [2, 3, 4]
         assert [m.seq for m in await store.read(conversations.between, "u1", 4, FAR)] == [4, 5]
@@ -124,11 +124,11 @@ async def test_range_is_inclusive_and_skips_missing_messages(place: Place) -> No
         assert await store.read(conversations.between, "nobody", 1, 9) == []
 
 
-async def test_last_seq_at_earlier_time(place: Place) -> None:
+async def test_last_seq_at_earlier_time(db: TempDatabase) -> None:
     now = [1_000_000_000_000]
-    async with opened(place, clock=lambda: now[0]) as store:
+    async with opened(db, clock=lambda: now[0]) as store:
         for _ in range(3):
-            await store_it(store, draft("u1", "hi"))
+            await store_draft(store, draft("u1", "hi"))
             now[0] += 1000
         assert await store.read(conversations.last_seq, "u1") == 3
         heads = [
@@ -141,9 +141,9 @@ async def test_last_seq_at_earlier_time(place: Place) -> None:
 
 
 async def test_changed_conversations_are_listed_oldest_first(
-    place: Place,
+    db: TempDatabase,
 ) -> None:
-    async with opened(place) as store:
+    async with opened(db) as store:
         before = await store.time_ms()
         await write(store, "u1", 2)
         await pass_a_moment(store)
@@ -165,8 +165,8 @@ async def test_changed_conversations_are_listed_oldest_first(
         assert await store.read(conversations.changed, FAR, 10) == []
 
 
-async def test_states_returns_only_requested_conversations(place: Place) -> None:
-    async with opened(place) as store:
+async def test_states_returns_only_requested_conversations(db: TempDatabase) -> None:
+    async with opened(db) as store:
         names = [f"u{n}" for n in range(1, 1201)]
         await asyncio.gather(*(send(store, draft(name, "text")) for name in names))
         found = await store.read(conversations.states, [*names, "nobody"])
@@ -175,8 +175,8 @@ async def test_states_returns_only_requested_conversations(place: Place) -> None
         assert await store.read(conversations.states, []) == []
 
 
-async def test_read_marks_only_advance_and_never_pass_head(place: Place) -> None:
-    async with opened(place) as store:
+async def test_read_marks_only_advance_and_never_pass_head(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await write(store, "u1", 5)
         answers = [
             await mark(store, "u1", Side.DESK, seq) for seq in (2, 2, 1, 4, 99, 5, -FAR, FAR)
@@ -187,11 +187,11 @@ async def test_read_marks_only_advance_and_never_pass_head(place: Place) -> None
         assert (row.customer_read_seq, row.desk_read_seq, row.unread) == (5, 5, 0)
 
 
-async def test_read_marks_in_one_batch_apply_in_order(place: Place) -> None:
-    async with opened(place) as store:
+async def test_read_marks_in_one_batch_apply_in_order(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await write(store, "u1", 4, agent="Ann")
         await write(store, "u2", 4)
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             asked = [
                 mark(store, "u1", Side.CUSTOMER, 2),
                 mark(store, "u2", Side.DESK, 3),
@@ -208,29 +208,29 @@ async def test_read_marks_in_one_batch_apply_in_order(place: Place) -> None:
         assert (rows["u2"].customer_read_seq, rows["u2"].desk_read_seq) == (4, 3)
 
 
-async def test_own_message_is_not_unread(place: Place) -> None:
+async def test_own_message_is_not_unread(db: TempDatabase) -> None:
     async def marks() -> tuple[int, int, int]:
         (row,) = await store.read(conversations.heads, before=None, limit=1)
         return row.customer_read_seq, row.desk_read_seq, row.unread
 
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "one"))
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "one"))
         assert await marks() == (1, 0, 1)
-        await store_it(store, draft("u1", "two", agent="Ann"))
+        await store_draft(store, draft("u1", "two", agent="Ann"))
         assert await marks() == (1, 0, 2), "the desk has not read the first one"
-        await store_it(store, draft("u1", "three"))
+        await store_draft(store, draft("u1", "three"))
         assert await marks() == (1, 0, 3), "nor has the customer read the second"
         await mark(store, "u1", Side.DESK, 3)
-        await store_it(store, draft("u1", "four", agent="Ann"))
+        await store_draft(store, draft("u1", "four", agent="Ann"))
         assert await marks() == (1, 4, 0)
 
 
-async def test_a_mixed_batch_marks_nothing_unseen_as_read(place: Place) -> None:
+async def test_a_mixed_batch_marks_nothing_unseen_as_read(db: TempDatabase) -> None:
     """Where both sides write at once, no mark moves by itself."""
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "one"))
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "one"))
         await mark(store, "u1", Side.DESK, 1)
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             asked = [send(store, draft("u1", "two")), send(store, draft("u1", "3", agent="Ann"))]
             far = mark(store, "u1", Side.DESK, 99)
         await asyncio.gather(*asked)
@@ -239,11 +239,11 @@ async def test_a_mixed_batch_marks_nothing_unseen_as_read(place: Place) -> None:
         assert [row.desk_read_seq for row in rows if row.conversation == "u1"] == [1]
 
 
-async def test_reading_and_answering_at_once_leaves_nothing_unread(place: Place) -> None:
+async def test_reading_and_answering_at_once_leaves_nothing_unread(db: TempDatabase) -> None:
     """A mark and the reader's own answer in one batch count as one after the other."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         await write(store, "u1", 3)
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             read = mark(store, "u1", Side.DESK, 3)
             answer = send(store, draft("u1", "an answer", agent="Ann"))
         await answer
@@ -252,13 +252,13 @@ async def test_reading_and_answering_at_once_leaves_nothing_unread(place: Place)
         assert [row.unread for row in rows if row.conversation == "u1"] == [0]
 
 
-async def test_conversations_are_paged_newest_first(place: Place) -> None:
+async def test_conversations_are_paged_newest_first(db: TempDatabase) -> None:
     now = [1_000_000_000_000]
-    async with opened(place, clock=lambda: now[0]) as store:
+    async with opened(db, clock=lambda: now[0]) as store:
         for n in range(10):
-            await store_it(store, draft(f"u{n}", f"first of u{n}"))
+            await store_draft(store, draft(f"u{n}", f"first of u{n}"))
             now[0] += n % 2  # two per millisecond
-        await store_it(store, draft("u3", "the newest", agent="Ann"))
+        await store_draft(store, draft("u3", "the newest", agent="Ann"))
         found, cursor = [], None
         for expected in (4, 4, 2, 0):
             page = await store.read(conversations.heads, before=cursor, limit=4)
@@ -279,34 +279,34 @@ async def test_conversations_are_paged_newest_first(place: Place) -> None:
         assert found[0].last_message.msg == "the newest"
 
 
-async def test_invalid_cursor_is_refused(place: Place) -> None:
-    async with opened(place) as store:
+async def test_invalid_cursor_is_refused(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for cursor in ("", "-", "1", "1-", "-1", "1-x", "1-2-3", "²-1", "9" * 30 + "-1"):
             with pytest.raises(Refused, match="invalid cursor"):
                 await store.read(conversations.heads, before=cursor, limit=4)
 
 
-async def test_customers_are_those_who_wrote_newest_first(place: Place) -> None:
+async def test_customers_are_those_who_wrote_newest_first(db: TempDatabase) -> None:
     """A customer whom only the desk has written to is not among them."""
     now = [1_000_000_000_000]
-    async with opened(place, clock=lambda: now[0]) as store:
+    async with opened(db, clock=lambda: now[0]) as store:
         for name, agent in [("u1", None), ("u2", "Ann"), ("u3", None), ("u1", "Ann")]:
             now[0] += 1
-            await store_it(store, draft(name, "hi", agent=agent))
+            await store_draft(store, draft(name, "hi", agent=agent))
         assert await store.read(conversations.customers) == ["u1", "u3"]
         assert await store.read(conversations.customers, limit=1) == ["u1"]
         assert await store.read(conversations.customers, limit=0) == ["u1", "u3"]
 
 
-async def test_restarted_node_keeps_number_and_gets_higher_incarnation(place: Place) -> None:
+async def test_restarted_node_keeps_number_and_gets_higher_incarnation(db: TempDatabase) -> None:
     now = 2_000_000_000_000
-    async with opened(place, clock=lambda: now) as store:
+    async with opened(db, clock=lambda: now) as store:
         two = await store.register("n2", http="h:2", url="http://h:2", mesh="tcp://h:7")
         assert (two.number, two.incarnation) == (2, now)
         await store.write(
             nodes.announce, two.number, two.incarnation, http=two.http, mesh="tcp://h:9"
         )
-    async with opened(place, clock=lambda: now - 5000) as store:
+    async with opened(db, clock=lambda: now - 5000) as store:
         again = await store.register("n1", http="h:1", url="http://h:1", mesh="")
         assert (again.number, again.incarnation) == (1, now + 2), "the third life of n1"
         assert await store.read(nodes.registered) == [
@@ -315,8 +315,8 @@ async def test_restarted_node_keeps_number_and_gets_higher_incarnation(place: Pl
         ]
 
 
-async def test_leave_affects_only_its_own_incarnation(place: Place) -> None:
-    async with opened(place) as store:
+async def test_leave_affects_only_its_own_incarnation(db: TempDatabase) -> None:
+    async with opened(db) as store:
         first = await store.register("n2", http="h:2", url="http://h:2", mesh="")
         second = await store.register("n2", http="h:2", url="http://h:2", mesh="")
         await store.write(nodes.leave, first.number, first.incarnation)
@@ -329,13 +329,13 @@ async def test_leave_affects_only_its_own_incarnation(place: Place) -> None:
         assert third in await store.read(nodes.registered)
 
 
-async def test_a_replaced_instance_of_any_name_is_remembered(place: Place) -> None:
+async def test_a_replaced_instance_of_any_name_is_remembered(db: TempDatabase) -> None:
     """Names may be as long as the column for keys, and differ in their last character only."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         for number in "12":
             name = "n" * 63 + number
             own = await store.register(name, http=f"h:{number}", url=f"http://h:{number}", mesh="")
-            await store.write(nodes.note_replaced, own, "machine")
+            await store.write(nodes.record_replaced, own, "machine")
         for number in "12":
             found = await store.read(nodes.last_replaced, "n" * 63 + number)
             assert found is not None
@@ -343,11 +343,11 @@ async def test_a_replaced_instance_of_any_name_is_remembered(place: Place) -> No
 
 
 async def test_oldest_stopped_node_number_is_reused_when_none_is_free(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(nodes, "MAX_NODE", 4)
     now = [2_000_000_000_000]
-    async with opened(place, clock=lambda: now[0]) as store:
+    async with opened(db, clock=lambda: now[0]) as store:
         lives = []
         for name in ("n2", "n3", "n4"):
             now[0] += 1
@@ -367,14 +367,14 @@ async def test_oldest_stopped_node_number_is_reused_when_none_is_free(
         ]
 
 
-async def test_reads_fail_during_outage_and_recover(place: Place) -> None:
-    async with opened(place) as store:
+async def test_reads_fail_during_outage_and_recover(db: TempDatabase) -> None:
+    async with opened(db) as store:
         assert set((await store.problems()).values()) == {None}
-        place.run("ALTER TABLE node RENAME TO gone")
+        db.run("ALTER TABLE node RENAME TO gone")
         with pytest.raises(StoreUnavailable, match="the database does not answer"):
             await store.read(nodes.registered)
-        place.run("ALTER TABLE gone RENAME TO node")
+        db.run("ALTER TABLE gone RENAME TO node")
         assert [node.name for node in await store.read(nodes.registered)] == ["n1"]
-        place.run("ALTER TABLE schema_migration RENAME TO gone")
+        db.run("ALTER TABLE schema_migration RENAME TO gone")
         assert (await store.problems())["schema"] == "migrations are pending"
-        place.run("ALTER TABLE gone RENAME TO schema_migration")
+        db.run("ALTER TABLE gone RENAME TO schema_migration")

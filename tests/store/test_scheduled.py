@@ -7,7 +7,7 @@ import asyncio
 import msgspec
 import pytest
 
-from tests.store.stores import Place, draft, opened, store_it
+from tests.store.stores import TempDatabase, draft, opened, store_draft
 from tests.store.test_files import upload, with_file
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_frames import Receipt
@@ -26,7 +26,9 @@ async def add(
     store: Store, message: Draft = LATER, *, is_held: bool = False, node: int = 1, most: int = 99
 ) -> Receipt | None:
     """Schedule a message."""
-    return await store.write(scheduled.add, message, DUE_MS, is_held=is_held, node=node, most=most)
+    return await store.write(
+        scheduled.add, message, DUE_MS, is_held=is_held, node=node, max_scheduled=most
+    )
 
 
 async def refusal(store: Store, message: Draft, *, most: int = 99) -> ErrorCode:
@@ -41,9 +43,9 @@ def take_due(found: list[Due]) -> list[Draft]:
     return [due.draft for due in found]
 
 
-async def test_other_nodes_take_over_late_message(place: Place) -> None:
+async def test_other_nodes_take_over_late_message(db: TempDatabase) -> None:
     now_ms = DUE_MS - 2000
-    async with opened(place, clock=lambda: now_ms) as store:
+    async with opened(db, clock=lambda: now_ms) as store:
         assert await store.scheduled_in_s(1) == float("inf")
         await add(store)
         await add(store, ANSWER, node=2)
@@ -61,22 +63,24 @@ async def test_other_nodes_take_over_late_message(place: Place) -> None:
         assert await store.write(scheduled.take, 2, []) == []
         now_ms += TAKEOVER_DELAY_MS
         assert await store.write(scheduled.take, 2, both) == []
-    assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
+    assert db.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
-async def test_overdue_messages_are_ordered_by_due_time(place: Place) -> None:
-    async with opened(place, clock=lambda: DUE_MS) as store:
+async def test_overdue_messages_are_ordered_by_due_time(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: DUE_MS) as store:
         for text, due_at in (("2", 20), ("3", 20), ("1", 10)):
             message = draft("u1", text, client_id=f"c{text}")
-            await store.write(scheduled.add, message, due_at, is_held=False, node=1, most=9)
+            await store.write(
+                scheduled.add, message, due_at, is_held=False, node=1, max_scheduled=9
+            )
         found = await store.write(scheduled.take, 1, [])
         assert [one.msg for one in take_due(found)] == ["1", "2", "3"]
 
 
-async def test_deleting_delivered_rows_spares_new_ones(place: Place) -> None:
+async def test_deleting_delivered_rows_spares_new_ones(db: TempDatabase) -> None:
     """Another node may have deleted the row already, and SQLite reuses its id."""
     now_ms = DUE_MS
-    async with opened(place, clock=lambda: now_ms) as store:
+    async with opened(db, clock=lambda: now_ms) as store:
         await add(store)
         (due,) = await store.write(scheduled.take, 1, [])
         assert await store.write(scheduled.take, 1, [due]) == []
@@ -89,11 +93,11 @@ async def test_deleting_delivered_rows_spares_new_ones(place: Place) -> None:
         assert take_due(await store.write(scheduled.take, 1, [])) == [ANSWER]
 
 
-async def test_each_due_message_is_taken_by_one_node(place: Place) -> None:
+async def test_each_due_message_is_taken_by_one_node(db: TempDatabase) -> None:
     now_ms = DUE_MS + TAKEOVER_DELAY_MS
     async with (
-        opened(place, clock=lambda: now_ms) as one,
-        opened(place, "n2", clock=lambda: now_ms) as two,
+        opened(db, clock=lambda: now_ms) as one,
+        opened(db, "n2", clock=lambda: now_ms) as two,
     ):
         sent = [draft("u1", f"text {n}", client_id=f"c{n}") for n in range(40)]
         for message in sent:
@@ -105,8 +109,8 @@ async def test_each_due_message_is_taken_by_one_node(place: Place) -> None:
         assert sorted(texts) == sorted(message.msg for message in sent)
 
 
-async def test_client_id_identifies_one_scheduled_or_delivered_message(place: Place) -> None:
-    async with opened(place, clock=lambda: 0) as store:
+async def test_client_id_identifies_one_scheduled_or_delivered_message(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: 0) as store:
         first = await add(store)
         assert first == Receipt("c1", due_at="1970-01-01T00:16:40.000Z")
         again = msgspec.structs.replace(first, duplicate=True)
@@ -114,43 +118,43 @@ async def test_client_id_identifies_one_scheduled_or_delivered_message(place: Pl
         other = msgspec.structs.replace(LATER, msg="another")
         assert await refusal(store, other) is ErrorCode.CLIENT_ID_REUSED
         assert await add(store, ANSWER) == first
-        await store_it(store, draft("u2", "now", client_id="c2"))
+        await store_draft(store, draft("u2", "now", client_id="c2"))
         assert await add(store, draft("u2", "now", client_id="c2")) is None
         assert await refusal(store, draft("u1", "x", client_id="c3"), most=1) is (
             ErrorCode.TOO_MANY_SCHEDULED
         )
-        assert [row.msg for row in await store.read(scheduled.of_author, "u1", "", 9)] == ["later"]
-        assert await store.read(scheduled.of_author, "u1", "c1", 9) == []
+        assert [row.msg for row in await store.read(scheduled.by_author, "u1", "", 9)] == ["later"]
+        assert await store.read(scheduled.by_author, "u1", "c1", 9) == []
 
 
-async def test_held_message_is_released_or_discarded(place: Place) -> None:
+async def test_held_message_is_released_or_discarded(db: TempDatabase) -> None:
     now_ms = 0
-    async with opened(place, clock=lambda: now_ms) as store:
+    async with opened(db, clock=lambda: now_ms) as store:
         for client_id in ("c1", "c2"):
             held = await add(store, draft("u1", "held", client_id=client_id), is_held=True)
             assert held == Receipt(client_id, held_until="1970-01-01T00:16:40.000Z")
         due = await store.write(scheduled.release, "u1", "c1")
         assert isinstance(due, Due)
         assert await store.write(scheduled.release, "u1", "c1") == due  # its node may have died
-        stored = await store_it(store, due.draft)
+        stored = await store_draft(store, due.draft)
         await store.write(scheduled.take, 1, [due])
         assert await store.write(scheduled.release, "u1", "c1") == stored.message
         now_ms = DUE_MS
         assert await store.write(scheduled.take, 1, []) == []
         with pytest.raises(Refused, match="'u1' has no scheduled message 'c2'"):
             await store.write(scheduled.release, "u1", "c2")
-    assert place.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
+    assert db.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
-async def test_message_cannot_be_cancelled_once_delivery_starts(place: Place) -> None:
-    async with opened(place, clock=lambda: DUE_MS) as store:
+async def test_message_cannot_be_cancelled_once_delivery_starts(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: DUE_MS) as store:
         await add(store)
         for _ in range(2):
             await store.write(scheduled.cancel, "u1", "c1")
         await add(store)
         (due,) = await store.write(scheduled.take, 1, [])
         assert await cancel_error(store) is ErrorCode.DELIVERED
-        await store_it(store, due.draft)
+        await store_draft(store, due.draft)
         await store.write(scheduled.take, 1, [due])
         assert await cancel_error(store) is ErrorCode.DELIVERED
 
@@ -162,9 +166,9 @@ async def cancel_error(store: Store) -> ErrorCode:
     return refused.value.code
 
 
-async def test_file_of_scheduled_message_is_retained(place: Place) -> None:
+async def test_file_of_scheduled_message_is_retained(db: TempDatabase) -> None:
     now_ms = 0
-    async with opened(place, clock=lambda: now_ms) as store:
+    async with opened(db, clock=lambda: now_ms) as store:
         sent = await upload(store, "u1")
         message = with_file(LATER, sent)
         assert await refusal(store, with_file(ANSWER, sent)) is ErrorCode.NO_FILE
@@ -174,18 +178,18 @@ async def test_file_of_scheduled_message_is_retained(place: Place) -> None:
         assert take_due(await store.write(scheduled.take, 1, [])) == [message]
 
 
-async def test_erasure_deletes_and_prevents_scheduled_messages(place: Place) -> None:
-    async with opened(place, clock=lambda: 0) as store:
+async def test_erasure_deletes_and_prevents_scheduled_messages(db: TempDatabase) -> None:
+    async with opened(db, clock=lambda: 0) as store:
         await add(store)
         await add(store, ANSWER)
         await add(store, draft("u2", "hi", agent="Ann", client_id="c2"))
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             records = list(privacy.export(transactions, "u1"))
             privacy.erase(transactions, "u1", desk="super_admin")
         assert [one["msg"] for one in records if one["kind"] == "scheduled message"] == [
             "later",
             "an answer",
         ]
-        assert place.run("SELECT receiver FROM scheduled_message") == [("u2",)]
+        assert db.run("SELECT receiver FROM scheduled_message") == [("u2",)]
         for message in (LATER, ANSWER):
             assert await refusal(store, message) is ErrorCode.ERASED

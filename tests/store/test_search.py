@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.store.stores import Place, draft, opened, store_it
+from tests.store.stores import TempDatabase, draft, opened, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import paging, privacy, purge, search, search_index
 from zmqchat.store.database import Store
@@ -96,10 +96,10 @@ FOUND = [
 
 
 @pytest.mark.parametrize("indexed", [False, True])
-async def test_matches_before_and_after_indexing(place: Place, indexed: bool) -> None:
-    async with opened(place) as store:
+async def test_matches_before_and_after_indexing(db: TempDatabase, indexed: bool) -> None:
+    async with opened(db) as store:
         for text in SAID:
-            await store_it(store, draft("u1", text))
+            await store_draft(store, draft("u1", text))
         if indexed:
             await index(store)
         for q, expected in FOUND:
@@ -111,11 +111,11 @@ async def test_matches_before_and_after_indexing(place: Place, indexed: bool) ->
 
 
 async def test_index_alone_gives_same_matches(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with opened(place) as store:
+    async with opened(db) as store:
         for text in SAID:
-            await store_it(store, draft("u1", text))
+            await store_draft(store, draft("u1", text))
         await index(store)
         monkeypatch.setattr(store._search._statements, "scans_first", 0)
         for q, expected in FOUND:
@@ -123,18 +123,18 @@ async def test_index_alone_gives_same_matches(
                 assert await texts(store, q) == expected, q
 
 
-async def test_hit_has_message_and_conversation(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "hello", client_id="c1"))
-        stored = await store_it(store, draft("张三", "hello 上海", agent="Ann"))
+async def test_hit_has_message_and_conversation(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "hello", client_id="c1"))
+        stored = await store_draft(store, draft("张三", "hello 上海", agent="Ann"))
         ((hit),) = (await store.search("上海", None, 1)).hits
         assert (hit.message, hit.conversation) == (stored.message, "张三")
 
 
-async def test_paging_is_stable_during_indexing_and_writes(place: Place) -> None:
-    async with opened(place) as store:
+async def test_paging_is_stable_during_indexing_and_writes(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for number in range(30):
-            await store_it(store, draft(f"u{number % 3}", f"hello {number}"))
+            await store_draft(store, draft(f"u{number % 3}", f"hello {number}"))
             if number == 20:
                 await index(store)
         seen: list[str] = []
@@ -145,39 +145,39 @@ async def test_paging_is_stable_during_indexing_and_writes(place: Place) -> None
             before = page.next
             if turn == 1:
                 await index(store)
-                await store_it(store, draft("u1", "hello again"))
+                await store_draft(store, draft("u1", "hello again"))
             if before is None:
                 break
         assert seen == [f"hello {number}" for number in reversed(range(30))]
 
 
-async def test_long_messages_shorten_the_page(place: Place) -> None:
-    async with opened(place) as store:
+async def test_long_messages_shorten_the_page(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for _ in range(5):
-            await store_it(store, draft("u1", "hello " + "x" * (PAGE_BYTES // 5)))
+            await store_draft(store, draft("u1", "hello " + "x" * (PAGE_BYTES // 5)))
         first = await store.search("hello", None, 100)
         assert [hit.message.seq for hit in first.hits] == [5, 4, 3, 2]
         rest = await store.search("hello", first.next, 100)
         assert ([hit.message.seq for hit in rest.hits], rest.next) == ([1], None)
 
 
-async def test_long_messages_are_indexed_one_by_one(place: Place) -> None:
+async def test_long_messages_are_indexed_one_by_one(db: TempDatabase) -> None:
     """Indexing blocks all other SQLite writers."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         for _ in range(5):
-            await store_it(store, draft("u1", "hello " + "x" * 19_000))
+            await store_draft(store, draft("u1", "hello " + "x" * 19_000))
         assert await index(store) >= 5
         assert len(await texts(store, "hello")) == 5
 
 
 async def test_unindexed_messages_are_scanned_in_batches(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """This bounds memory when long messages arrive faster than they are indexed."""
     monkeypatch.setattr(paging, "MAX_PARAMETERS", 4)
-    async with opened(place) as store:
+    async with opened(db) as store:
         for _ in range(40):
-            await store_it(store, draft("u1", "hello " + "x" * 60_000))
+            await store_draft(store, draft("u1", "hello " + "x" * 60_000))
         tracemalloc.start()
         try:
             assert await texts(store, "nothing") == []
@@ -187,16 +187,16 @@ async def test_unindexed_messages_are_scanned_in_batches(
 
 
 async def test_search_resumes_after_candidate_limit(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search, "MAX_CANDIDATES", 4)
     monkeypatch.setattr(search, "BATCH_CANDIDATES", 2)
-    async with opened(place) as store:
+    async with opened(db) as store:
         monkeypatch.setattr(store._search._statements, "scans_first", 0)
-        await store_it(store, draft("u1", "one hello"))
-        await store_it(store, draft("u1", "x hello"))
+        await store_draft(store, draft("u1", "one hello"))
+        await store_draft(store, draft("u1", "x hello"))
         for number in range(10):
-            await store_it(store, draft("u1", f"hello {number}"))
+            await store_draft(store, draft("u1", f"hello {number}"))
         await index(store)
         found: list[list[str]] = []
         before = None
@@ -213,21 +213,21 @@ async def test_search_resumes_after_candidate_limit(
 @pytest.mark.parametrize(
     "cursor", ["x", "0" * 15, "f" * 16, "0x00000000000000", "000000000000000_"]
 )
-async def test_invalid_cursor_is_refused(place: Place, cursor: str) -> None:
-    async with opened(place) as store:
+async def test_invalid_cursor_is_refused(db: TempDatabase, cursor: str) -> None:
+    async with opened(db) as store:
         with pytest.raises(Refused, match="invalid cursor") as refused:
             await store.search("hello", cursor, 5)
         assert refused.value.code is ErrorCode.BAD_ARGUMENT
 
 
 async def test_result_is_incomplete_beyond_scan_limit(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search, "MAX_UNINDEXED", 3)
-    async with opened(place) as store:
+    async with opened(db) as store:
         monkeypatch.setattr(store._search._statements, "scans_first", 0)
         for number in range(5):
-            await store_it(store, draft("u1", f"hello {number}"))
+            await store_draft(store, draft("u1", f"hello {number}"))
         page = await store.search("hello", None, 10)
         assert [hit.message.seq for hit in page.hits] == [5, 4, 3]
         assert not page.complete
@@ -235,148 +235,150 @@ async def test_result_is_incomplete_beyond_scan_limit(
         assert len(await texts(store, "hello")) == 5
 
 
-async def test_many_unindexed_conversations_are_scanned(place: Place) -> None:
-    async with opened(place) as store:
-        place.fill(500, 500)
+async def test_many_unindexed_conversations_are_scanned(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        db.fill(500, 500)
         assert len((await store.search("an old message", None, 100)).hits) == 100
 
 
 async def test_existing_messages_are_indexed_incrementally(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 7)
     monkeypatch.setattr(search_index, "SWEEP_CONVERSATIONS", 5)
-    async with opened(place) as one, opened(place, "n2") as two:
-        place.fill(10, 100)
+    async with opened(db) as one, opened(db, "n2") as two:
+        db.fill(10, 100)
         for _ in range(4):
             for store in (one, two):
                 await step(store)
-        assert place.run("SELECT COUNT(*) FROM search_text")[0][0] < 100
+        assert db.run("SELECT COUNT(*) FROM search_text")[0][0] < 100
         await index(one)
-        assert place.run("SELECT COUNT(*) FROM search_text") == [(100,)]
-        assert place.run("SELECT SUM(seq), COUNT(*) FROM search_mark") == [(100, 10)]
-        await store_it(two, draft("c3", "something new"))
+        assert db.run("SELECT COUNT(*) FROM search_text") == [(100,)]
+        assert db.run("SELECT SUM(seq), COUNT(*) FROM search_mark") == [(100, 10)]
+        await store_draft(two, draft("c3", "something new"))
         await index(two)
         await index(one)
-        assert place.run("SELECT COUNT(*) FROM search_text") == [(101,)]
+        assert db.run("SELECT COUNT(*) FROM search_text") == [(101,)]
         assert await index(one) == 1
 
 
-async def test_idle_indexer_writes_nothing(place: Place) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "hello"))
+async def test_idle_indexer_writes_nothing(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "hello"))
         await index(store)
-        with place.held():
+        with db.held():
             assert await index(store) == 1
-            assert await store.index_some() >= 1
+            assert await store.index_batch() >= 1
 
 
 async def test_indexing_pauses_under_load_for_limited_time(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search_index, "BUSY_MESSAGES", 5)
     monkeypatch.setattr(search_index, "BUSY_MS", 3_600_000)
     count = "SELECT COUNT(*) FROM search_text"
-    async with opened(place) as store:
+    async with opened(db) as store:
         for number in range(5):
-            await store_it(store, draft("u1", f"hello {number}"))
-        assert await store.index_some() >= 1
-        assert place.run(count) == [(0,)]
+            await store_draft(store, draft("u1", f"hello {number}"))
+        assert await store.index_batch() >= 1
+        assert db.run(count) == [(0,)]
         assert len(await texts(store, "hello")) == 5
         monkeypatch.setattr(search_index, "MAX_WAIT_S", 0)
-        while await store.index_some() < 1:
+        while await store.index_batch() < 1:
             pass
-        assert place.run(count) == [(5,)]
+        assert db.run(count) == [(5,)]
 
 
-async def test_db_status_counts_unindexed_messages(place: Place) -> None:
-    async with opened(place) as store:
-        place.fill(10, 100)
+async def test_db_status_counts_unindexed_messages(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        db.fill(10, 100)
         left = "messages to index for search"
-        assert inspect_database(place.url).rows[left] == 100
+        assert inspect_database(db.url).rows[left] == 100
         await index(store)
-        assert left not in inspect_database(place.url).rows
+        assert left not in inspect_database(db.url).rows
 
 
-async def test_indexing_is_faster_when_idle(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_indexing_is_faster_when_idle(
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(search_index, "IDLE_SHARE", 1)
     count = "SELECT COUNT(*) FROM search_text"
-    async with opened(place) as store:
-        place.fill(10, 1000)
-        assert await store.index_some() == 0
-        at_once = place.run(count)[0][0]
-        await store_it(store, draft("u1", "hello"))
-        assert await store.index_some() > 0
-        assert 0 < place.run(count)[0][0] - at_once < at_once
+    async with opened(db) as store:
+        db.fill(10, 1000)
+        assert await store.index_batch() == 0
+        at_once = db.run(count)[0][0]
+        await store_draft(store, draft("u1", "hello"))
+        assert await store.index_batch() > 0
+        assert 0 < db.run(count)[0][0] - at_once < at_once
 
 
-async def test_two_nodes_index_at_the_same_time(place: Place) -> None:
+async def test_two_nodes_index_at_the_same_time(db: TempDatabase) -> None:
     """Nothing is left out, and nothing fails."""
-    async with opened(place) as one, opened(place, "n2") as two:
-        place.fill(20, 2000)
+    async with opened(db) as one, opened(db, "n2") as two:
+        db.fill(20, 2000)
         await asyncio.gather(index(one), index(two))
-        assert place.run("SELECT COUNT(*) FROM search_text") == [(2000,)]
+        assert db.run("SELECT COUNT(*) FROM search_text") == [(2000,)]
 
 
-async def test_erased_and_purged_messages_leave_the_index(place: Place) -> None:
+async def test_erased_and_purged_messages_leave_the_index(db: TempDatabase) -> None:
     day_ms = 24 * 3600 * 1000
-    async with opened(place, clock=lambda: day_ms) as store:
-        await store_it(store, draft("u1", "hello old"))
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "hello new"))
-        await store_it(store, draft("u2", "hello u2"))
+    async with opened(db, clock=lambda: day_ms) as store:
+        await store_draft(store, draft("u1", "hello old"))
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "hello new"))
+        await store_draft(store, draft("u2", "hello u2"))
         await index(store)
-        with open_database(place.url) as transactions:
+        with open_database(db.url) as transactions:
             assert purge.purge(transactions, days=100)["messages"] == 1
         assert await texts(store, "hello") == ["hello u2", "hello new"]
-        assert place.run("SELECT COUNT(*) FROM search_text") == [(2,)]
-        with open_database(place.url) as transactions:
+        assert db.run("SELECT COUNT(*) FROM search_text") == [(2,)]
+        with open_database(db.url) as transactions:
             privacy.erase(transactions, "u2", desk="super_admin")
         assert await texts(store, "hello") == ["hello new"]
-        assert place.run("SELECT COUNT(*) FROM search_text") == [(1,)]
-        assert place.run("SELECT COUNT(*) FROM search_mark") == [(1,)]
-        with open_database(place.url) as transactions:
-            assert not any(privacy.strays(transactions).values())
-        await store_it(store, draft("u3", "hello u3"))
+        assert db.run("SELECT COUNT(*) FROM search_text") == [(1,)]
+        assert db.run("SELECT COUNT(*) FROM search_mark") == [(1,)]
+        with open_database(db.url) as transactions:
+            assert not any(privacy.count_orphans(transactions).values())
+        await store_draft(store, draft("u3", "hello u3"))
         assert await texts(store, "hello") == ["hello u3", "hello new"]
 
 
-async def test_deletion_by_previous_release_cleans_both_indexes(place: Place) -> None:
-    async with opened(place) as store:
+async def test_deletion_by_previous_release_cleans_both_indexes(db: TempDatabase) -> None:
+    async with opened(db) as store:
         for text in ("hello one", "hello two"):
-            await store_it(store, draft("u1", text))
+            await store_draft(store, draft("u1", text))
         await index(store)
-        place.run("INSERT INTO message_tokens (message, tokens) SELECT id, 'u61' FROM message")
-        place.run("INSERT INTO indexed (conversation, seq) SELECT id, 2 FROM conversation")
+        db.run("INSERT INTO message_tokens (message, tokens) SELECT id, 'u61' FROM message")
+        db.run("INSERT INTO indexed (conversation, seq) SELECT id, 2 FROM conversation")
         tables = ("message_tokens", "indexed", "search_text", "search_mark")
-        with open_database(place.url) as transactions, transactions.write():
+        with open_database(db.url) as transactions, transactions.write():
             MessageTable.delete().where(MessageTable.seq == 1).execute(transactions.database)
-        counts = [place.run(f"SELECT COUNT(*) FROM {table}") for table in tables]
+        counts = [db.run(f"SELECT COUNT(*) FROM {table}") for table in tables]
         assert counts == [[(1,)], [(1,)], [(1,)], [(1,)]]
         assert await texts(store, "hello") == ["hello two"]
-        with open_database(place.url) as transactions, transactions.write():
+        with open_database(db.url) as transactions, transactions.write():
             MessageTable.delete().execute(transactions.database)
             ConversationTable.delete().execute(transactions.database)
-        counts = [place.run(f"SELECT COUNT(*) FROM {table}") for table in tables]
+        counts = [db.run(f"SELECT COUNT(*) FROM {table}") for table in tables]
         assert counts == [[(0,)], [(0,)], [(0,)], [(0,)]]
 
 
 @pytest.mark.long
 async def test_search_is_fast_among_200_000_messages(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 5000)
-    async with opened(place) as store:
-        place.fill(500, MANY)
-        place.run("UPDATE message SET msg = '我在上海工作' WHERE id = 1234")
-        place.run("UPDATE message SET msg = '您的订单已发货' WHERE id % 50 = 7")
+    async with opened(db) as store:
+        db.fill(500, MANY)
+        db.run("UPDATE message SET msg = '我在上海工作' WHERE id = 1234")
+        db.run("UPDATE message SET msg = '您的订单已发货' WHERE id % 50 = 7")
         await index(store)
         for q, count in [("上海", 1), ("订单", 20), ("old message", 20), ("不在", 0)]:
             took: list[float] = []
             page: Any = None
             for _ in range(5):
-                started = place.cpu_s()  # ignore timing noise
+                started = db.cpu_s()  # ignore timing noise
                 page = await store.search(q, None, 20)
-                took.append(place.cpu_s() - started)
+                took.append(db.cpu_s() - started)
             assert len(page.hits) == count
             assert min(took) < 0.5, (q, took)

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.store.stores import Place, draft, one_batch, opened, send, store_it
+from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.client_events import Role
@@ -46,20 +46,20 @@ def ms(date: str) -> int:
     return int(datetime.datetime.fromisoformat(f"{date}T00:00:00+00:00").timestamp() * 1000)
 
 
-async def simulate(place: Place, rng: random.Random) -> list[Event]:
+async def simulate(db: TempDatabase, rng: random.Random) -> list[Event]:
     """Simulate random actions of customers and agents from September to November."""
     now = ms("2026-09-20")
     events = []
-    async with opened(place, clock=lambda: now) as store:
+    async with opened(db, clock=lambda: now) as store:
         for _ in range(500):
             now += rng.randrange(DAY_MS // 3)
             customer, agent = rng.choice(NAMES), rng.choice(AGENTS)
             what = rng.choice(["asks", "asks", "answers", "answers", "done", "good", "bad"])
             with contextlib.suppress(Refused):  # no message yet, or the case is still open
                 if what == "asks":
-                    await store_it(store, draft(customer, "?"))
+                    await store_draft(store, draft(customer, "?"))
                 elif what == "answers":
-                    await store_it(store, draft(customer, "!", agent=agent))
+                    await store_draft(store, draft(customer, "!", agent=agent))
                 elif what == "done":
                     await store.write(cases.act, customer, Act.DONE, (agent, agent))
                 else:
@@ -144,10 +144,12 @@ def actual_statistics(found: statistics.Numbers, now: int) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-async def test_statistics_match_history_in_any_range_and_time_zone(place: Place, seed: int) -> None:
-    events = await simulate(place, random.Random(seed))
+async def test_statistics_match_history_in_any_range_and_time_zone(
+    db: TempDatabase, seed: int
+) -> None:
+    events = await simulate(db, random.Random(seed))
     now = events[-1].at + 1000
-    async with opened(place) as store:
+    async with opened(db) as store:
         for first, last, zone in SPANS:
             dates = [datetime.date.fromisoformat(date) for date in (first, last)]
             days = statistics.days_between(dates[0], dates[1], zoneinfo.ZoneInfo(zone))
@@ -158,12 +160,12 @@ async def test_statistics_match_history_in_any_range_and_time_zone(place: Place,
             assert actual_statistics(found, now) == expected
 
 
-async def test_wait_ended_in_a_batch_is_credited_to_first_answer(place: Place) -> None:
+async def test_wait_ended_in_a_batch_is_credited_to_first_answer(db: TempDatabase) -> None:
     now = 1000
-    async with opened(place, clock=lambda: now) as store:
-        await store_it(store, draft("u1", "help"))
+    async with opened(db, clock=lambda: now) as store:
+        await store_draft(store, draft("u1", "help"))
         now = 5000
-        async with one_batch(store, place):
+        async with one_batch(store, db):
             sent = [
                 send(store, draft("u1", "here", agent="anna")),
                 send(store, draft("u1", "thanks")),
@@ -172,16 +174,16 @@ async def test_wait_ended_in_a_batch_is_credited_to_first_answer(place: Place) -
                 send(store, draft("u3", "nobody answers")),
             ]
         await asyncio.gather(*sent)
-        await store_it(store, draft("u2", "and more", agent="ben"))
-    rows = place.run("SELECT since, ended_at, agent FROM ended_wait")
+        await store_draft(store, draft("u2", "and more", agent="ben"))
+    rows = db.run("SELECT since, ended_at, agent FROM ended_wait")
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")]
 
 
-async def test_rating_can_be_changed_while_case_is_closed(place: Place) -> None:
-    async with opened(place) as store:
+async def test_rating_can_be_changed_while_case_is_closed(db: TempDatabase) -> None:
+    async with opened(db) as store:
         await store.write(accounts.save_customer, "u1", "Zoe")
-        await store_it(store, draft("u1", "help"))
-        await store_it(store, draft("u1", "here", agent="anna"))
+        await store_draft(store, draft("u1", "help"))
+        await store_draft(store, draft("u1", "here", agent="anna"))
         with pytest.raises(Refused, match="not done"):
             await store.write(cases.rate, "u1", Rating.GOOD, "")
         for _ in range(2):
@@ -193,28 +195,28 @@ async def test_rating_can_be_changed_while_case_is_closed(place: Place) -> None:
             assert after.version > before.version
             assert after.entries > before.entries  # so that pages read them again
             assert await store.read(cases.rating_of, "u1") == second
-            await store_it(store, draft("u1", "one more thing"))
+            await store_draft(store, draft("u1", "one more thing"))
         entries = await store.read(cases.entries, "u1")
         assert [(one.kind, one.msg) for one in entries] == [("done", ""), ("good", "sorry")] * 2
 
 
-async def test_resumed_wait_counts_once(place: Place) -> None:
+async def test_resumed_wait_counts_once(db: TempDatabase) -> None:
     now = 1000
-    async with opened(place, clock=lambda: now) as store:
+    async with opened(db, clock=lambda: now) as store:
         await store.write(
             accounts.add_user, "ben", role=Role.AGENT, display_name="Ben", password=None
         )
         for customer in ("u1", "u2"):
-            await store_it(store, draft(customer, "help"))
+            await store_draft(store, draft(customer, "help"))
         now = 2000
-        await store_it(store, draft("u1", "a moment", agent="anna"))
+        await store_draft(store, draft("u1", "a moment", agent="anna"))
         await store.write(cases.act, "u1", Act.WAIT, ("anna", "Anna"))
         await store.write(cases.act, "u2", Act.DONE, ("anna", "Anna"))
         await store.write(cases.act, "u2", Act.REOPEN, ("anna", "Anna"))
         now = 5000
         for customer in ("u1", "u2"):
-            await store_it(store, draft(customer, "here", agent="anna"))
+            await store_draft(store, draft(customer, "here", agent="anna"))
         await store.write(cases.act, "u1", Act.GIVE, ("anna", "Anna"), to="ben", seen="anna")
-        await store_it(store, draft("u1", "hello, I am Ben", agent="ben"))
-    rows = place.run("SELECT since, ended_at, agent FROM ended_wait")
+        await store_draft(store, draft("u1", "hello, I am Ben", agent="ben"))
+    rows = db.run("SELECT since, ended_at, agent FROM ended_wait")
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")] * 2

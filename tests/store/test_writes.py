@@ -9,14 +9,14 @@ import threading
 import pytest
 
 from tests.store.stores import (
-    Place,
+    TempDatabase,
     draft,
     log_in,
     mark,
     one_batch,
     opened,
     send,
-    store_it,
+    store_draft,
 )
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
@@ -27,10 +27,10 @@ from zmqchat.store.ids import EPOCH_MS, MessageIds
 from zmqchat.store.records import Side, Stored
 
 
-async def test_message_round_trip(place: Place) -> None:
+async def test_message_round_trip(db: TempDatabase) -> None:
     text = "你好 <b>hi</b>\n\0 👋"
-    async with opened(place, clock=lambda: 1_684_224_000_123) as store:
-        stored = await store_it(store, draft("u1", text, client_id="c1", agent="Ann"))
+    async with opened(db, clock=lambda: 1_684_224_000_123) as store:
+        stored = await store_draft(store, draft("u1", text, client_id="c1", agent="Ann"))
         assert stored.duplicate is False
         message = stored.message
         assert (message.seq, message.conversation, message.msg) == (1, "u1", text)
@@ -41,18 +41,18 @@ async def test_message_round_trip(place: Place) -> None:
         assert (await store.read(conversations.page, "u1")).messages == [message]
 
 
-async def test_largest_message_is_not_truncated(place: Place) -> None:
-    async with opened(place) as store:
+async def test_largest_message_is_not_truncated(db: TempDatabase) -> None:
+    async with opened(db) as store:
         texts = ["x" * 65_536, "👋" * 16_384]
         for text in texts:
-            await store_it(store, draft("u1", text))
+            await store_draft(store, draft("u1", text))
         assert [
             message.msg for message in (await store.read(conversations.page, "u1")).messages
         ] == texts
 
 
-async def test_seqs_are_per_conversation(place: Place) -> None:
-    async with opened(place) as store:
+async def test_seqs_are_per_conversation(db: TempDatabase) -> None:
+    async with opened(db) as store:
         sent = [draft(f"u{n % 3}", f"text {n}") for n in range(90)]
         outcomes = await asyncio.gather(*(send(store, message) for message in sent))
         for name in ("u0", "u1", "u2"):
@@ -67,9 +67,9 @@ async def test_seqs_are_per_conversation(place: Place) -> None:
     assert store.counts.stored == 90
 
 
-async def test_duplicate_in_same_batch_is_stored_once(place: Place) -> None:
-    async with opened(place) as store:
-        async with one_batch(store, place):
+async def test_duplicate_in_same_batch_is_stored_once(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        async with one_batch(store, db):
             pair = [send(store, draft("u1", "hi", client_id="c")) for _ in range(2)]
         first, copy = await asyncio.gather(*pair)
         assert isinstance(first, Stored)
@@ -80,18 +80,18 @@ async def test_duplicate_in_same_batch_is_stored_once(place: Place) -> None:
     assert (store.counts.batches, store.counts.stored, store.counts.duplicates) == (2, 2, 1)
 
 
-async def test_duplicate_is_detected_later_and_after_restart(place: Place) -> None:
-    async with opened(place) as store:
-        first = await store_it(store, draft("u1", "hi", client_id="c"))
-    async with opened(place) as store:
-        again = await store_it(store, draft("u1", "hi", client_id="c"))
+async def test_duplicate_is_detected_later_and_after_restart(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        first = await store_draft(store, draft("u1", "hi", client_id="c"))
+    async with opened(db) as store:
+        again = await store_draft(store, draft("u1", "hi", client_id="c"))
         assert again == Stored(first.message, duplicate=True)
         assert await store.read(conversations.last_seq, "u1") == 1
 
 
-async def test_reused_client_id_with_different_text_is_refused(place: Place) -> None:
-    async with opened(place) as store:
-        async with one_batch(store, place):
+async def test_reused_client_id_with_different_text_is_refused(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        async with one_batch(store, db):
             sent = [send(store, draft("u1", text, client_id="c")) for text in ("hi", "ho", "hi")]
         sent += [send(store, draft("u1", text, client_id="c")) for text in ("Hi", "hi ", "hi")]
         outcomes = await asyncio.gather(*sent)
@@ -103,22 +103,22 @@ async def test_reused_client_id_with_different_text_is_refused(place: Place) -> 
     assert store.counts.refused == 3
 
 
-async def test_duplicates_are_compared_with_stored_message(place: Place) -> None:
+async def test_duplicates_are_compared_with_stored_message(db: TempDatabase) -> None:
     """They are not compared with the first draft of their batch, whose text may differ."""
-    async with opened(place) as store:
-        first = await store_it(store, draft("u1", "hi", client_id="c"))
-        async with one_batch(store, place):
+    async with opened(db) as store:
+        first = await store_draft(store, draft("u1", "hi", client_id="c"))
+        async with one_batch(store, db):
             pair = [send(store, draft("u1", text, client_id="c")) for text in ("ho", "hi")]
         other, copy = await asyncio.gather(*pair)
         assert isinstance(other, Refused)
         assert copy == Stored(first.message, duplicate=True)
 
 
-async def test_a_client_id_belongs_to_its_author_and_conversation(place: Place) -> None:
+async def test_a_client_id_belongs_to_its_author_and_conversation(db: TempDatabase) -> None:
     """Two agents may use one client id, in two conversations and in the same one."""
-    async with opened(place) as store:
+    async with opened(db) as store:
         outcomes = [
-            await store_it(store, draft(name, "hi", client_id="c", agent=agent))
+            await store_draft(store, draft(name, "hi", client_id="c", agent=agent))
             for name, agent in [("u1", "Ann"), ("u2", "Bob"), ("u2", "Ann"), ("u1", None)]
         ]
         assert [o.duplicate for o in outcomes] == [False] * 4
@@ -130,12 +130,12 @@ async def test_a_client_id_belongs_to_its_author_and_conversation(place: Place) 
         ]
 
 
-async def test_names_and_client_ids_are_case_and_accent_sensitive(place: Place) -> None:
+async def test_names_and_client_ids_are_case_and_accent_sensitive(db: TempDatabase) -> None:
     names = ["Zoe", "zoe", "zoé"]
-    async with opened(place) as store:
+    async with opened(db) as store:
         for name in names:
             for client_id in ("aB3x", "Ab3X"):
-                stored = await store_it(store, draft(name, client_id, client_id=client_id))
+                stored = await store_draft(store, draft(name, client_id, client_id=client_id))
                 assert stored.duplicate is False
         assert sorted(await store.read(conversations.customers)) == sorted(names)
         for name in names:
@@ -144,10 +144,10 @@ async def test_names_and_client_ids_are_case_and_accent_sensitive(place: Place) 
 
 
 @pytest.mark.parametrize("bad", ["surrogate \ud800", "unwanted"])
-async def test_rejected_row_does_not_affect_its_batch(place: Place, bad: str) -> None:
-    async with opened(place) as store:
-        place.refuse_text("unwanted")
-        async with one_batch(store, place):
+async def test_rejected_row_does_not_affect_its_batch(db: TempDatabase, bad: str) -> None:
+    async with opened(db) as store:
+        db.refuse_text("unwanted")
+        async with one_batch(store, db):
             sent = [
                 send(store, draft("u1", bad if n == 7 else f"text {n}", client_id=f"c{n}"))
                 for n in range(20)
@@ -164,9 +164,9 @@ async def test_rejected_row_does_not_affect_its_batch(place: Place, bad: str) ->
 
 
 async def test_lost_commit_response_causes_no_duplicate(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with opened(place) as store:
+    async with opened(db) as store:
         database = store._writer.database
         commit = database.commit
         commits = itertools.count(1)
@@ -174,10 +174,10 @@ async def test_lost_commit_response_causes_no_duplicate(
         def commit_and_lose_the_answer() -> None:
             commit()
             if next(commits) == 2:  # the first commit is that of the job that stalls the writer
-                raise place.lost_answer()
+                raise db.lost_answer()
 
-        old = await store_it(store, draft("u1", "old", client_id="old"))
-        async with one_batch(store, place):
+        old = await store_draft(store, draft("u1", "old", client_id="old"))
+        async with one_batch(store, db):
             sent = [
                 send(store, draft("u1", text, client_id=client_id))
                 for text, client_id in [("a", "a"), ("a", "a"), ("b", None), ("old", "old")]
@@ -198,9 +198,9 @@ async def test_lost_commit_response_causes_no_duplicate(
 
 
 async def test_slow_commit_does_not_block_event_loop(
-    place: Place, monkeypatch: pytest.MonkeyPatch
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with opened(place) as store:
+    async with opened(db) as store:
         loop, database = asyncio.get_running_loop(), store._writer.database
         commit = database.commit
         went_on: list[bool] = []
@@ -218,7 +218,7 @@ async def test_slow_commit_does_not_block_event_loop(
             commit()
 
         monkeypatch.setattr(database, "commit", commit_slowly)
-        await store_it(store, draft("u1", "one"))
+        await store_draft(store, draft("u1", "one"))
         assert went_on == [True], "a message"
         await log_in(store, "u1", "s")
         assert went_on == [True] * 2, "a login"
@@ -226,28 +226,30 @@ async def test_slow_commit_does_not_block_event_loop(
         assert went_on == [True] * 3, "an account"
 
 
-async def test_broken_connection_is_reopened(place: Place, monkeypatch: pytest.MonkeyPatch) -> None:
-    async with opened(place) as store:
-        await store_it(store, draft("u1", "one"))
+async def test_broken_connection_is_reopened(
+    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "one"))
         database = store._writer.database
         begin, connect = database.begin, database._connect
         begins, connects = itertools.count(1), itertools.count(1)
 
         def begin_at_the_second_try() -> None:
             if next(begins) == 1:
-                raise place.lost_answer()
+                raise db.lost_answer()
             begin()
 
         monkeypatch.setattr(database, "begin", begin_at_the_second_try)
         monkeypatch.setattr(database, "_connect", lambda: (next(connects), connect())[1])
-        assert (await store_it(store, draft("u1", "two"))).message.seq == 2
+        assert (await store_draft(store, draft("u1", "two"))).message.seq == 2
         assert (next(begins), next(connects)) == (3, 2)
     assert store.counts.retries == 1
 
 
-async def test_writes_wait_for_busy_database(place: Place) -> None:
-    async with opened(place) as store:
-        with place.held():
+async def test_writes_wait_for_busy_database(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        with db.held():
             sent = [send(store, draft("u1", f"text {n}")) for n in range(50)]
             await until(
                 "the writer tries again",
@@ -259,36 +261,36 @@ async def test_writes_wait_for_busy_database(place: Place) -> None:
         assert [isinstance(o, Stored) and o.message.seq for o in outcomes] == list(range(1, 51))
 
 
-async def test_full_queue_rejects_jobs_until_drained(place: Place) -> None:
-    async with opened(place, max_queued_jobs=3, max_queued_bytes=10_000) as store:
-        with place.held():
+async def test_full_queue_rejects_jobs_until_drained(db: TempDatabase) -> None:
+    async with opened(db, max_queued_jobs=3, max_queued_bytes=10_000) as store:
+        with db.held():
             few = [send(store, draft("u1", "short")) for _ in range(3)]
             assert not store.append(draft("u1", "short"), print)
             assert not store.mark_read("u1", Side.DESK, 1, print)
             assert store.counts.queue_length == 3
         await asyncio.gather(*few)
         await until("it is empty", lambda: store.counts.queue_length == 0, lambda: store.counts)
-        with place.held():
+        with db.held():
             long = send(store, draft("u1", "x" * 9_000))
             assert not store.append(draft("u1", "x" * 9_000), print)
         await long
-        await store_it(store, draft("u1", "short"))
+        await store_draft(store, draft("u1", "short"))
     assert store.counts.stored == 5
 
 
-async def test_close_finishes_queued_writes(place: Place) -> None:
-    async with opened(place) as store:
+async def test_close_finishes_queued_writes(db: TempDatabase) -> None:
+    async with opened(db) as store:
         sent = [send(store, draft("u1", f"text {n}")) for n in range(1200)]
         await store.close()
         assert all(isinstance(outcome.result(), Stored) for outcome in sent)
         assert not store.append(draft("u1", "late"), print)
-    async with opened(place) as store:
+    async with opened(db) as store:
         assert await store.read(conversations.last_seq, "u1") == 1200
 
 
-async def test_writes_past_close_deadline_are_refused_as_busy(place: Place) -> None:
-    async with opened(place) as store:
-        with place.held():
+async def test_writes_past_close_deadline_are_refused_as_busy(db: TempDatabase) -> None:
+    async with opened(db) as store:
+        with db.held():
             sent = [send(store, draft("u1", f"text {n}", client_id=f"c{n}")) for n in range(600)]
             answer = mark(store, "u1", Side.DESK, 1)
             await store.close(deadline_s=0.1)
@@ -299,21 +301,21 @@ async def test_writes_past_close_deadline_are_refused_as_busy(place: Place) -> N
 
 
 async def test_failing_callback_does_not_affect_others(
-    place: Place, caplog: pytest.LogCaptureFixture
+    db: TempDatabase, caplog: pytest.LogCaptureFixture
 ) -> None:
     def fail(_: object) -> None:
         raise LookupError("a mistake")
 
-    async with opened(place) as store:
-        async with one_batch(store, place):
+    async with opened(db) as store:
+        async with one_batch(store, db):
             assert store.append(draft("u1", "first"), fail)
             second = send(store, draft("u1", "second"))
         assert isinstance(await second, Stored)
     assert "LookupError: a mistake" in caplog.text
 
 
-async def test_append_before_register_raises(place: Place) -> None:
-    store = Store.open(place.url, asyncio.get_running_loop())
+async def test_append_before_register_raises(db: TempDatabase) -> None:
+    store = Store.open(db.url, asyncio.get_running_loop())
     try:
         with pytest.raises(RuntimeError, match="append before register"):
             store.append(draft("u1", "hi"), print)
@@ -321,14 +323,14 @@ async def test_append_before_register_raises(place: Place) -> None:
         await store.close()
 
 
-async def test_ids_and_times_increase_despite_clock_reset_and_restart(place: Place) -> None:
+async def test_ids_and_times_increase_despite_clock_reset_and_restart(db: TempDatabase) -> None:
     now = [2_000_000_000_000]
-    async with opened(place, clock=lambda: now[0]) as store:
-        one = await store_it(store, draft("u1", "one"))
+    async with opened(db, clock=lambda: now[0]) as store:
+        one = await store_draft(store, draft("u1", "one"))
         now[0] -= 60_000
-        two = await store_it(store, draft("u1", "two"))
-    async with opened(place, clock=lambda: 1_800_000_000_000) as store:
-        three = await store_it(store, draft("u1", "three"))
+        two = await store_draft(store, draft("u1", "two"))
+    async with opened(db, clock=lambda: 1_800_000_000_000) as store:
+        three = await store_draft(store, draft("u1", "three"))
     assert one.message.id < two.message.id < three.message.id
     assert one.message.create_time == two.message.create_time
 
@@ -340,13 +342,13 @@ class StoppedClock(MessageIds):
         return super().take(EPOCH_MS + 1, count)
 
 
-async def test_colliding_message_id_is_replaced(place: Place) -> None:
+async def test_colliding_message_id_is_replaced(db: TempDatabase) -> None:
     """Two instances of one node may generate the same ids until the older one stops."""
-    async with opened(place) as one, opened(place) as two:
+    async with opened(db) as one, opened(db) as two:
         for store in (one, two):
             store._writer.ids = StoppedClock(1)
         stored = [
-            (await store_it(store, draft(user, text))).message
+            (await store_draft(store, draft(user, text))).message
             for user in ("u1", "u2")
             for store, text in ((one, "hello"), (two, "anybody there?"))
         ]

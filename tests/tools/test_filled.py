@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import SqlitePlace, draft, opened, store_it
+from tests.store.stores import TempSqlite, draft, opened, store_draft
 from tests.tools.bench.filled import TEXT, fill
 from zmqchat.store import conversations
 
@@ -15,17 +15,17 @@ from zmqchat.store import conversations
 async def test_store_can_read_search_and_extend_a_filled_database(
     tmp_path: Path, random_ids: bool
 ) -> None:
-    place = SqlitePlace(tmp_path)
+    place = TempSqlite(tmp_path)
     fill(place.path, 1000, 20, random_ids=random_ids)
     async with opened(place) as store:
         page = await store.read(conversations.page, "old20", limit=100)
         assert [message.seq for message in page.messages] == list(range(1, 51))
-        while await store.index_some() < 1:
+        while await store.index_batch() < 1:
             pass
         assert place.run("SELECT count(*) FROM search_text") == [(1000,)]
         found = await store.search(TEXT, None, 10)
         assert found.complete
         assert len(found.hits) == 10
-        stored = await store_it(store, draft("old20", "again", client_id="c"))
+        stored = await store_draft(store, draft("old20", "again", client_id="c"))
         assert stored.message.seq == 51
         assert stored.message.id > page.messages[-1].id

@@ -14,7 +14,7 @@ import pytest
 from tornado.httpclient import HTTPClientError, HTTPRequest
 from tornado.websocket import websocket_connect
 
-from tests.store.stores import SqlitePlace
+from tests.store.stores import TempSqlite
 from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import config_of, one_node
@@ -307,8 +307,8 @@ async def test_logins_are_rejected_while_the_database_is_down(
         url = node.record.url
         desk = await V1Client(DESK).start(url)
         with monkeypatch.context() as patch:
-            patch.setattr(database, "WRITE_PATIENCE_S", 0.05)
-            with SqlitePlace(tmp_path).held(), pytest.raises(Unreachable, match="503"):
+            patch.setattr(database, "WRITE_TIMEOUT_S", 0.05)
+            with TempSqlite(tmp_path).held(), pytest.raises(Unreachable, match="503"):
                 await V1Client(DESK).start(url)
         await desk.send({"key": 13})
         await desk.wait_for(13)
@@ -321,7 +321,7 @@ async def test_a_client_that_leaves_during_its_login_leaves_nothing(
     """The database is slow and the client gives up: no session remains and no error is logged."""
     async with one_node(tmp_path) as node:
         queue = node.services.store.counts
-        with SqlitePlace(tmp_path).held():
+        with TempSqlite(tmp_path).held():
             _, writer = await _raw_connection(node.record.url, DESK)
             await until("it logs in", lambda: queue.queue_length == 1, lambda: queue)
             writer.close()

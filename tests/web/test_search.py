@@ -42,7 +42,7 @@ async def test_agents_find_customers(tmp_path: Path) -> None:
     async with one_node(tmp_path) as node:
         store = node.services.store
         await store.write(accounts.save_customer, "u1", "Zoe")
-        await store.write(customer_profile.keep, "u1", {"email": "zoe@example.com"})
+        await store.write(customer_profile.update, "u1", {"email": "zoe@example.com"})
         client = await V1Client("u1").start(node.record.url)
         await client.say("hi")
         await client.wait_for(3)

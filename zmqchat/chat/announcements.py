@@ -49,7 +49,7 @@ class Announcements:
         new = await self._store.read(announcements.unknown, self._known)
         for announcement, to in new:
             known = [announcement.id, *self._known]
-            self._known = sorted(known, reverse=True)[: announcements.REMEMBERED]
+            self._known = sorted(known, reverse=True)[: announcements.TRACKED_IDS]
             await self._broadcast(announcement, to)
 
     async def _broadcast(self, announcement: Announcement, to: To) -> None:

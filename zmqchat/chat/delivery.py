@@ -25,7 +25,7 @@ from zmqchat.protocol.client_frames import (
     text_frame,
 )
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
-from zmqchat.store.database import WRITE_PATIENCE_S, Store
+from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 
 OBSERVE_EVERY = 16  # an observation costs a tenth of delivering a message ...
@@ -94,7 +94,7 @@ class Delivery:
 
         self._append(draft, done)
         try:
-            async with asyncio.timeout(WRITE_PATIENCE_S):
+            async with asyncio.timeout(WRITE_TIMEOUT_S):
                 outcome = await result
         except TimeoutError:
             raise StoreUnavailable("timeout while storing a message") from None

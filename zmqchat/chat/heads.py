@@ -12,7 +12,7 @@ from typing import TypeVar
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.log import RateLimitedLog
-from zmqchat.store import accounts, conversations
+from zmqchat.store import access_checks, conversations
 from zmqchat.store.database import Store
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.records import Access, ConversationState
@@ -59,7 +59,7 @@ class HeadReader:
         def read(database: Database) -> _Batch:
             states = conversations.states(database, names)
             by_name = {state.conversation: state for state in states}
-            return by_name, accounts.customer_access(database, hashes)
+            return by_name, access_checks.customer_access(database, hashes)
 
         return await self._store.read(read)
 

@@ -23,9 +23,9 @@ from zmqchat.errors import CloseCode, ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import erased_frame
 from zmqchat.protocol.tokens import TICKET_S
-from zmqchat.store import accounts, audit_log, erased_names
+from zmqchat.store import access_checks, accounts, audit_log, erased_names
 from zmqchat.store.database import Store
-from zmqchat.store.records import Access, Account, AuditEntry
+from zmqchat.store.records import Access, AccountRecord, AuditEntry
 from zmqchat.tasks import Repeating, Tasks
 
 log = logging.getLogger(__name__)
@@ -75,7 +75,7 @@ class Revocation:
         since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
         changed = await self._store.read(accounts.changed_since, since_ms)
         erased = await self._store.read(erased_names.erased_since, since_ms)
-        signed_out = await self._store.read(accounts.signed_out_since, since_ms)
+        signed_out = await self._store.read(access_checks.signed_out_since, since_ms)
         for account in changed:
             self._check_account(account)
         self._end_sign_ins(signed_out)
@@ -96,7 +96,7 @@ class Revocation:
         if access.display_name is not None:
             session.identity = identity._replace(display_name=access.display_name)
 
-    def _check_account(self, account: Account) -> None:
+    def _check_account(self, account: AccountRecord) -> None:
         sessions = self._hub.of_user(account.name)
         if account.disabled:
             self._end(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
@@ -129,7 +129,7 @@ class Revocation:
 
     async def _audit(self, entry: AuditEntry) -> None:
         try:
-            await self._store.write(audit_log.note, entry)
+            await self._store.write(audit_log.record, entry)
         except StoreUnavailable as error:
             log.warning("cannot write %s to the audit log: %s", entry.action, error)
 

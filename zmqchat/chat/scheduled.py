@@ -66,7 +66,7 @@ class Scheduled:
             limits = self._limits.agent if identity.agent else self._limits.customer
             most = limits.scheduled_messages
             pending = await self._store.write(
-                scheduled.add, draft, due_at, is_held=is_held, node=self._node, most=most
+                scheduled.add, draft, due_at, is_held=is_held, node=self._node, max_scheduled=most
             )
             self.recheck.soon()
         elif send.client_id is not None:

@@ -176,13 +176,13 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
 
 
 def check_clock(machine: str, behind_ms: int) -> Finding:
-    from zmqchat.store.maintenance import WRONG_MS, off_by
+    from zmqchat.store.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
 
-    text = f"{machine}: {off_by(behind_ms)}"
+    text = f"{machine}: {describe_skew(behind_ms)}"
     advice = "synchronize the clocks of all machines with NTP"
     if abs(behind_ms) > MAX_CLOCK_ERROR_MS:
         return wrong("clock", text, advice)
-    if abs(behind_ms) > WRONG_MS:
+    if abs(behind_ms) > MAX_CLOCK_SKEW_MS:
         return doubtful("clock", text, advice)
     return fine("clock", f"{machine}: synchronized with the database")
 

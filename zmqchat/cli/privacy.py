@@ -110,8 +110,10 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
                 return ERROR
             rows = privacy.erase(transactions, name, desk=settings.support.account)
             click.echo(f"erased {name}: {_format_counts(rows)}")
-        remaining = {table: n for table, n in privacy.left_of(transactions, name).items() if n}
-        orphans = {table: n for table, n in privacy.strays(transactions).items() if n}
+        remaining = {
+            table: n for table, n in privacy.count_remaining(transactions, name).items() if n
+        }
+        orphans = {table: n for table, n in privacy.count_orphans(transactions).items() if n}
     for table, count in remaining.items():
         click.echo(f"{table}: rows that contain {name}: {count}")
     for table, count in orphans.items():

@@ -13,7 +13,7 @@ from zmqchat.config import Config, text_file
 from zmqchat.protocol.client_events import Role
 
 if TYPE_CHECKING:
-    from zmqchat.store.records import Account
+    from zmqchat.store.records import AccountRecord
 
 LINK_PATH = "/sign-in#link="
 
@@ -123,7 +123,7 @@ def _new_password(*, from_stdin: bool) -> str:
     return text.removesuffix("\n").removesuffix("\r")
 
 
-def _row(account: Account) -> tuple[str, ...]:
+def _row(account: AccountRecord) -> tuple[str, ...]:
     return (
         account.name,
         account.role,

@@ -94,7 +94,7 @@ class Peers:
             if self.replaced_by is None:
                 self.replaced_by = found
                 self.replaced.set()
-                await self._store.write(nodes.note_replaced, self.own, socket.gethostname())
+                await self._store.write(nodes.record_replaced, self.own, socket.gethostname())
         elif found.incarnation == self.own.incarnation and not found.http:
             # Other nodes marked this one as gone, but it is alive.
             await self._store.write(

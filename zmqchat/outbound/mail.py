@@ -26,7 +26,7 @@ from zmqchat.protocol.tokens import Identified, Purpose, Tokens
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store import conversations, customer_profile
 from zmqchat.store.database import Store
-from zmqchat.store.event_queue import PATIENCE_MS, QueuedEvent
+from zmqchat.store.event_queue import MAX_AGE_MS, QueuedEvent
 from zmqchat.store.events import Receiver
 
 log = logging.getLogger(__name__)
@@ -96,7 +96,7 @@ class Mailer:
         customer = payloads[0].conversation
         is_online = customer in self._cluster.online.users or self._cluster.problem() is not None
         if is_online:  # the customer may still read it there, for up to half a day
-            return sum(now_ms - event.at_ms > PATIENCE_MS // 2 for event in events) or NOT_YET
+            return sum(now_ms - event.at_ms > MAX_AGE_MS // 2 for event in events) or NOT_YET
         if now_ms - events[0].at_ms < self._settings.after_s * 1000:
             return NOT_YET
         mail = await self._build(payloads[0], answers)

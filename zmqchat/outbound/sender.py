@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store import event_queue
 from zmqchat.store.database import Store
-from zmqchat.store.event_queue import LEASE_MS, Failure, QueuedEvent
+from zmqchat.store.event_queue import LEASE_MS, DeliveryFailure, QueuedEvent
 from zmqchat.tasks import Repeating, Tasks
 
 log = logging.getLogger(__name__)
@@ -60,7 +60,7 @@ class Sender:
         self._busy: set[int] = set()  # conversations, until their result is stored
         self._finished: list[int] = []  # conversations whose result is not stored yet
         self._delivered: list[int] = []  # rows of delivered events
-        self._failures: list[Failure] = []
+        self._failures: list[DeliveryFailure] = []
         # By time.monotonic:
         self._lease_until = 0.0
         self._renew_at = 0.0
@@ -101,7 +101,7 @@ class Sender:
 
     async def _deliver(self, conversation: int) -> None:
         try:
-            events = await self._store.read(event_queue.first_of, self._receiver, conversation)
+            events = await self._store.read(event_queue.oldest, self._receiver, conversation)
             while events and self._has_lease():
                 if (done := await self._try_to_send(events)) <= 0:
                     row, tries = events[0].row, events[0].tries + 1
@@ -110,7 +110,7 @@ class Sender:
                     else:
                         self.failed += 1
                         self._failing_since = self._failing_since or time.monotonic()
-                    self._failures.append(Failure(conversation, row, tries))
+                    self._failures.append(DeliveryFailure(conversation, row, tries))
                     return
                 self.sent += done
                 self._failing_since = None
@@ -156,7 +156,7 @@ class Sender:
             return
         self._renew_at = now + RENEW_AFTER_S
         had_lease = self._has_lease()
-        if await self._store.write(event_queue.hold, self._receiver, self._owner):
+        if await self._store.write(event_queue.acquire_lease, self._receiver, self._owner):
             self._lease_until = now + LEASE_MS / 1000
             if not had_lease:
                 log.info("this node sends the events for %s", self.shown)
@@ -165,7 +165,7 @@ class Sender:
 
     async def _discard_expired(self) -> None:
         self._discard_at = time.monotonic() + DISCARD_INTERVAL_S
-        rows = await self._store.write(event_queue.give_up, self._receiver, self.shown)
+        rows = await self._store.write(event_queue.discard_expired, self._receiver, self.shown)
         if rows:
             log.warning("discarded %d events that %s rejected for a day", rows, self.shown)
 
@@ -176,7 +176,7 @@ class Sender:
         try:
             await self._store_results()
             if had_lease:
-                await self._store.write(event_queue.release, self._receiver, self._owner)
+                await self._store.write(event_queue.release_lease, self._receiver, self._owner)
         except StoreUnavailable as error:
             log.warning(
                 "cannot store which events %s got, some may be sent twice: %s", self.shown, error

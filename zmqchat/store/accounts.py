@@ -16,12 +16,12 @@ from typing import Any
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, read_name
-from zmqchat.store import access_checks, audit_log
+from zmqchat.store import audit_log
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import UserTable, fetch_rows
 from zmqchat.store.paging import batched
 from zmqchat.store.passwords import check_password, hash_password
-from zmqchat.store.records import Account, AuditEntry
+from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.transactions import OPERATOR, Transactions
 
@@ -39,7 +39,7 @@ def add_user(
     display_name: str | None = None,
     password: str | None,
     by: str | None = None,
-) -> Account:
+) -> AccountRecord:
     """Create an account; raise `Refused` if it exists, or if the name was erased."""
     hashed = None if password is None else hash_password(check_password(password, name))
     display_name = read_name(display_name or name, "display name")
@@ -54,7 +54,7 @@ def add_user(
         return get(database, name)
 
 
-def set_password(transactions: Transactions, name: str, password: str) -> Account:
+def set_password(transactions: Transactions, name: str, password: str) -> AccountRecord:
     """Change the password of an account, which ends all its sign-ins."""
     hashed = hash_password(check_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
@@ -71,7 +71,7 @@ def set_password(transactions: Transactions, name: str, password: str) -> Accoun
 
 def set_first_password(
     transactions: Transactions, name: str, hashed: str, display_name: str
-) -> Account:
+) -> AccountRecord:
     """Store the hash of an account's first password, and its display name.
 
     Raise `Refused` if it already has a password: only an operator may replace that.
@@ -91,21 +91,21 @@ def set_first_password(
         )
 
 
-def disable_user(transactions: Transactions, name: str, *, by: str | None = None) -> Account:
+def disable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:
     """Disable an account; once this returns, no more of its messages are stored."""
     with audited(transactions, "user_disabled", name, by=by, exclusive=True) as now_ms:
         _check_no_lockout(transactions.database, name, by)
         return change(transactions.database, now_ms, name, disabled_at=now_ms, **_NO_LINK)
 
 
-def enable_user(transactions: Transactions, name: str, *, by: str | None = None) -> Account:
+def enable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:
     with audited(transactions, "user_enabled", name, by=by) as now_ms:
         return change(transactions.database, now_ms, name, disabled_at=None)
 
 
 def rename_user(
     transactions: Transactions, name: str, display_name: str, *, by: str | None = None
-) -> Account:
+) -> AccountRecord:
     display_name = read_name(display_name, "display name")
     with audited(transactions, "user_renamed", name, by=by) as now_ms:
         return change(transactions.database, now_ms, name, display_name=display_name)
@@ -113,7 +113,7 @@ def rename_user(
 
 def set_role(
     transactions: Transactions, name: str, role: Role, *, by: str | None = None
-) -> Account:
+) -> AccountRecord:
     with audited(transactions, "role_set", name, f"role {role}", by=by, exclusive=True) as now_ms:
         _get_person(transactions.database, name)
         if role is not Role.ADMIN:
@@ -151,7 +151,7 @@ def _new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
     return link
 
 
-def _get_person(database: Database, name: str) -> Account:
+def _get_person(database: Database, name: str) -> AccountRecord:
     """Return the account of a person; raise `Refused` if there is none, or for a bot."""
     account = get(database, name)
     if account.role is Role.BOT:
@@ -175,13 +175,13 @@ def _check_no_lockout(database: Database, name: str, by: str | None) -> None:
         raise Refused(ErrorCode.FORBIDDEN, "only another admin can do this")
 
 
-def list_users(transactions: Transactions, *, customers: bool = False) -> list[Account]:
+def list_users(transactions: Transactions, *, customers: bool = False) -> list[AccountRecord]:
     """List the accounts of agents and admins, with ``customers`` all accounts, by name."""
     where = None if customers else UserTable.role != Role.CUSTOMER
     return sorted(read(transactions.database, where), key=lambda user: user.name)
 
 
-def agents(database: Database, *, disabled: bool = False) -> list[Account]:
+def agents(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
     """List agents and admins by display name, with ``disabled`` also the disabled ones."""
     staff = _is_staff()
     found = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
@@ -235,12 +235,12 @@ def audited(
         audit_log.add(transactions, now_ms, entry)
 
 
-def find(database: Database, name: str) -> Account | None:
+def find(database: Database, name: str) -> AccountRecord | None:
     accounts = read(database, UserTable.name == name)
     return accounts[0] if accounts else None
 
 
-def find_to_sign_in(database: Database, name: str) -> Account | None:
+def find_to_sign_in(database: Database, name: str) -> AccountRecord | None:
     """Find an account by a name as typed; for agents, case and width don't matter.
 
     If several names differ only in that, the exact name is required. The time this takes does not
@@ -257,7 +257,7 @@ def check_name_available(database: Database, name: str) -> None:
         raise Refused(ErrorCode.NAME_IN_USE, f"account {taken.name!r} already exists")
 
 
-def _similar_staff(database: Database, name: str) -> list[Account]:
+def _similar_staff(database: Database, name: str) -> list[AccountRecord]:
     key = name_key(name)
     return [user for user in read(database, _is_staff()) if name_key(user.name) == key]
 
@@ -266,14 +266,14 @@ def _is_staff() -> Any:
     return UserTable.role.in_([role for role in Role if role.is_agent])  # found by the index
 
 
-def get(database: Database, name: str) -> Account:
+def get(database: Database, name: str) -> AccountRecord:
     account = find(database, name)
     if account is None:
         raise Refused(ErrorCode.NOT_FOUND, f"there is no account {name!r}")
     return account
 
 
-def read(database: Database, where: Any = None) -> list[Account]:
+def read(database: Database, where: Any = None) -> list[AccountRecord]:
     query = UserTable.select(*ACCOUNT_ROW).tuples()
     if where is not None:
         query = query.where(where)
@@ -283,7 +283,7 @@ def read(database: Database, where: Any = None) -> list[Account]:
 
 def get_or_create(
     transactions: Transactions, now_ms: int, name: str, role: Role, display_name: str
-) -> Account:
+) -> AccountRecord:
     """Create an account inside a transaction, unless it exists; raise `Refused` if erased."""
     database, names = transactions.database, transactions.names
     check_name(name)
@@ -296,7 +296,7 @@ def get_or_create(
     return get(database, name)
 
 
-def change(database: Database, now_ms: int, name: str, **values: Any) -> Account:
+def change(database: Database, now_ms: int, name: str, **values: Any) -> AccountRecord:
     changed_at = max(now_ms, get(database, name).changed_at_ms + 1)
     UserTable.update(values | {"changed_at": changed_at}).where(UserTable.name == name).execute(
         database
@@ -304,7 +304,7 @@ def change(database: Database, now_ms: int, name: str, **values: Any) -> Account
     return get(database, name)
 
 
-def save_customer(transactions: Transactions, name: str, display_name: str) -> Account:
+def save_customer(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
     """Create a customer's account, or update its display name.
 
     Raise `Refused` with ``erased`` or ``disabled``, and with ``forbidden`` if the account is an
@@ -325,7 +325,7 @@ def save_customer(transactions: Transactions, name: str, display_name: str) -> A
         return change(transactions.database, now_ms, name, display_name=display_name)
 
 
-def make_desk(transactions: Transactions, name: str, display_name: str) -> Account:
+def make_desk(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
     """Return the desk's own admin account; create it if it does not exist."""
     with transactions.write() as now_ms:
         account = get_or_create(transactions, now_ms, name, Role.ADMIN, display_name)
@@ -334,7 +334,7 @@ def make_desk(transactions: Transactions, name: str, display_name: str) -> Accou
         return change(transactions.database, now_ms, name, role=Role.ADMIN)
 
 
-def use_link(transactions: Transactions, link: str) -> Account | None:
+def use_link(transactions: Transactions, link: str) -> AccountRecord | None:
     """Use a one-time link; return its account, None if the link is used, expired or unknown."""
     hashed = link_hash(link)
     database = transactions.database
@@ -369,7 +369,7 @@ def display_names(database: Database, names: Collection[str]) -> dict[str, str]:
     return found
 
 
-def changed_since(database: Database, since_ms: int) -> list[Account]:
+def changed_since(database: Database, since_ms: int) -> list[AccountRecord]:
     """List accounts that were changed at ``since_ms`` or later, excluding new ones.
 
     Times are those of `Store.time_ms`. A change becomes visible some time after its timestamp, so
@@ -378,10 +378,3 @@ def changed_since(database: Database, since_ms: int) -> list[Account]:
     return read(
         database, (UserTable.changed_at >= since_ms) & (UserTable.changed_at > UserTable.created_at)
     )
-
-
-# Aliases for callers that have not moved yet.
-token_status = access_checks.token_status
-customer_access = access_checks.customer_access
-sign_out = access_checks.sign_out
-signed_out_since = access_checks.signed_out_since

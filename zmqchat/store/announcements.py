@@ -14,7 +14,7 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_BYTES = 2000
-REMEMBERED = 50  # ids: a transaction may commit after many that began later
+TRACKED_IDS = 50  # ids: a transaction may commit after many that began later
 
 
 def add(transactions: Transactions, text: str, to: To, *, by: str | None = None) -> Announcement:
@@ -32,11 +32,11 @@ def add(transactions: Transactions, text: str, to: To, *, by: str | None = None)
 
 
 def newest(database: Database) -> list[int]:
-    """Return the ids of the last `REMEMBERED` announcements, newest first."""
+    """Return the ids of the last `TRACKED_IDS` announcements, newest first."""
     query = (
         AnnouncementTable.select(AnnouncementTable.id)
         .order_by(AnnouncementTable.id.desc())
-        .limit(REMEMBERED)
+        .limit(TRACKED_IDS)
     )
     return [row_id for (row_id,) in fetch_rows(database, query)]
 
@@ -44,7 +44,7 @@ def newest(database: Database) -> list[int]:
 def unknown(database: Database, known: Collection[int]) -> list[tuple[Announcement, To]]:
     """Return announcements newer than the ``known`` ids or missing in them, with their audience."""
     new = AnnouncementTable.id.not_in(list(known))
-    if len(known) >= REMEMBERED:
+    if len(known) >= TRACKED_IDS:
         new &= AnnouncementTable.id > min(known)
     query = AnnouncementTable.select(
         AnnouncementTable.id,

@@ -13,7 +13,7 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import Transactions
 
 
-def note(transactions: Transactions, entry: AuditEntry) -> None:
+def record(transactions: Transactions, entry: AuditEntry) -> None:
     """Write an entry in a separate transaction."""
     with transactions.write() as now_ms:
         add(transactions, now_ms, entry)

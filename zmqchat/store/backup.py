@@ -104,7 +104,7 @@ def save(url: str, file: Path, report: Report = ignore_progress) -> Manifest:
             part.unlink(missing_ok=True)
             _lock_path(part).unlink(missing_ok=True)
         entry = AuditEntry("backup", OPERATOR, detail=str(manifest))
-        audit_log.note(transactions, entry)
+        audit_log.record(transactions, entry)
     return manifest
 
 
@@ -248,7 +248,7 @@ def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress
                 manifest = _renew_epoch(transactions)
                 erased = _repeat_erasures(transactions, revocations, desk)
                 entry = AuditEntry("restore", OPERATOR, detail=str(manifest))
-                audit_log.note(transactions, entry)
+                audit_log.record(transactions, entry)
             _replace_database(staged, dialect, report)
     except (OSError, sqlite3.Error) as error:
         raise StartError(

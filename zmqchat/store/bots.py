@@ -10,11 +10,11 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import read_name
 from zmqchat.store import accounts
-from zmqchat.store.records import Account
+from zmqchat.store.records import AccountRecord
 from zmqchat.store.transactions import Transactions
 
 
-def renew(transactions: Transactions, name: str, display_name: str | None) -> Account:
+def renew(transactions: Transactions, name: str, display_name: str | None) -> AccountRecord:
     """Create or enable a bot's account for a new token; its earlier tokens become invalid.
 
     Raise `Refused` if the account is not a bot's.
@@ -41,7 +41,7 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
         )
 
 
-def revoke(transactions: Transactions, name: str) -> Account:
+def revoke(transactions: Transactions, name: str) -> AccountRecord:
     """Disable a bot and its token; a new token enables it again."""
     with accounts.audited(transactions, "token_revoked", name, exclusive=True) as now_ms:
         account = accounts.get(transactions.database, name)

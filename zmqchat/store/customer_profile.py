@@ -24,7 +24,9 @@ def find(database: Database, customer: str) -> Details:
     return Details() if encoded is None else _decode(encoded)
 
 
-def keep(transactions: Transactions, customer: str, parts: dict[str, Any]) -> tuple[Details, bool]:
+def update(
+    transactions: Transactions, customer: str, parts: dict[str, Any]
+) -> tuple[Details, bool]:
     """Replace some details; return all of them, and whether anything changed.
 
     Raise `Refused` if the customer was erased.

@@ -30,7 +30,7 @@ from zmqchat.store.writer import Writer
 MAX_QUEUED_JOBS = 20_000
 MAX_QUEUED_BYTES = 32 * 1024 * 1024
 CLOSE_DEADLINE_S = 4.0  # supervisors kill a process after ten seconds
-WRITE_PATIENCE_S = 5.0  # how long a caller waits for the result of a write
+WRITE_TIMEOUT_S = 5.0  # how long a caller waits for the result of a write
 
 _Args = ParamSpec("_Args")
 _Result = TypeVar("_Result")
@@ -40,7 +40,7 @@ class Store:
     """One database, with the threads that use it.
 
     ``clock`` returns milliseconds since 1970 and replaces the clock of the database. The files of a
-    conversation may have ``file_room`` bytes; uploads keep ``left_free`` bytes of the disk free.
+    conversation may have ``file_quota`` bytes; uploads keep ``reserved`` bytes of the disk free.
     Events are queued for the ``receivers``.
     """
 
@@ -51,8 +51,8 @@ class Store:
         names: ErasedNames,
         *,
         clock: Callable[[], int] | None = None,
-        file_room: int = sys.maxsize,
-        left_free: int = 0,
+        file_quota: int = sys.maxsize,
+        reserved: int = 0,
         receivers: Sequence[Receiver] = (),
         max_queued_jobs: int = MAX_QUEUED_JOBS,
         max_queued_bytes: int = MAX_QUEUED_BYTES,
@@ -65,7 +65,7 @@ class Store:
         self._search = MessageSearch(self._database, dialect.search)
         self._searching = asyncio.Lock()  # concurrent searches would occupy all processors
         self._adding_chunk = asyncio.Lock()
-        self._file_limits = files.FileLimits(file_room, left_free, dialect.free_bytes)
+        self._file_limits = files.FileLimits(file_quota, reserved, dialect.free_bytes)
         events = Events(dialect.statements, receivers)
         self._writer = Writer(
             dialect,
@@ -124,11 +124,11 @@ class Store:
     ) -> _Result:
         """Run a function that writes; its first argument is `Transactions`. See also `read`.
 
-        It is retried for `WRITE_PATIENCE_S` while the database rejects writes, for example during a
+        It is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example during a
         failover.
         """
         return await self._threads.run(
-            lambda: function(self._transactions, *args, **kwargs), WRITE_PATIENCE_S
+            lambda: function(self._transactions, *args, **kwargs), WRITE_TIMEOUT_S
         )
 
     async def register(self, name: str, *, http: str, url: str, mesh: str) -> NodeRecord:
@@ -204,7 +204,7 @@ class Store:
         if not self._writer.put(LogIn(user, session, continues, node, incarnation, done)):
             raise StoreUnavailable("the write queue is full")
         try:
-            async with asyncio.timeout(WRITE_PATIENCE_S):
+            async with asyncio.timeout(WRITE_TIMEOUT_S):
                 login = await result
         except TimeoutError:
             raise StoreUnavailable("timeout while storing the login") from None
@@ -223,7 +223,7 @@ class Store:
             except QueryTimeout:
                 raise Refused(ErrorCode.TOO_COMMON) from None
 
-    async def index_some(self) -> float:
+    async def index_batch(self) -> float:
         """Index some messages and customers for search; return the seconds until the next call.
 
         Any number of nodes may do this at any time.

@@ -2,7 +2,7 @@
 
 One node at a time delivers to a receiver: the one that holds and renews its lease. The events of a
 conversation are delivered in order. After a failure all of them wait, longer each time; events that
-fail for `PATIENCE_MS` are discarded.
+fail for `MAX_AGE_MS` are discarded.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
 LEASE_MS = 10_000
-PATIENCE_MS = 24 * 3600 * 1000
+MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
 BATCH_EVENTS = 20  # events of a conversation: messages may be long
 _NO_HOLDER = "- 0"
@@ -50,7 +50,7 @@ class QueuedEvent(NamedTuple):
     event: webhooks.Event | None  # None if its message or rating was deleted since
 
 
-class Failure(NamedTuple):
+class DeliveryFailure(NamedTuple):
     """A failed delivery of an event."""
 
     conversation: int
@@ -84,7 +84,7 @@ def count(database: Database, receiver: str) -> int:
     return int(EventTable.select().where(EventTable.receiver == receiver).bind(database).count())
 
 
-def first_of(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
+def oldest(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
     """Return the oldest events of a conversation that wait for a receiver."""
     customer = UserTable.name == ConversationTable.customer
     query = EventTable.select(
@@ -138,7 +138,10 @@ def _ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
 
 
 def settle(
-    transactions: Transactions, receiver: str, delivered: Sequence[int], failures: Sequence[Failure]
+    transactions: Transactions,
+    receiver: str,
+    delivered: Sequence[int],
+    failures: Sequence[DeliveryFailure],
 ) -> None:
     """Delete delivered events, and pause conversations whose delivery failed."""
     with transactions.write() as now_ms:
@@ -147,12 +150,12 @@ def settle(
             EventTable.delete().where(EventTable.id.in_(batch)).execute(database)
         for conversation, row, tries in failures:
             failed = peewee.Case(None, [(EventTable.id == row, tries)], EventTable.tries)
-            update = EventTable.update(due_at=now_ms + pause_ms(tries), tries=failed)
+            update = EventTable.update(due_at=now_ms + backoff_ms(tries), tries=failed)
             affected = (EventTable.conversation == conversation) & (EventTable.receiver == receiver)
             update.where(affected).execute(database)
 
 
-def pause_ms(tries: int) -> int:
+def backoff_ms(tries: int) -> int:
     """Return how long to wait after a number of failures.
 
     >>> [pause_ms(tries) for tries in (1, 2, 3, 99)]
@@ -161,14 +164,14 @@ def pause_ms(tries: int) -> int:
     return min(500 << min(tries, 20), MAX_BACKOFF_MS)
 
 
-def give_up(transactions: Transactions, receiver: str, display_name: str) -> int:
+def discard_expired(transactions: Transactions, receiver: str, display_name: str) -> int:
     """Discard events that were not accepted in time, with an entry in the audit log; count them.
 
     ``display_name`` is the name of the receiver in that entry.
     """
-    old = transactions.now_ms() - PATIENCE_MS
+    old = transactions.now_ms() - MAX_AGE_MS
     # Each is tried at least once, unless it has waited for twice as long.
-    expired = (EventTable.tries > 0) | (EventTable.at < old - PATIENCE_MS)
+    expired = (EventTable.tries > 0) | (EventTable.at < old - MAX_AGE_MS)
     where = (EventTable.receiver == receiver) & (EventTable.at < old) & expired
     if not EventTable.select().where(where).bind(transactions.reading).exists():
         return 0
@@ -181,7 +184,7 @@ def give_up(transactions: Transactions, receiver: str, display_name: str) -> int
         return rows
 
 
-def hold(transactions: Transactions, receiver: str, owner: str) -> bool:
+def acquire_lease(transactions: Transactions, receiver: str, owner: str) -> bool:
     """Take or renew the lease of a receiver for `LEASE_MS`; False while another node holds it."""
     key = f"delivers_{receiver}"
     found = settings.get(transactions.reading, key)
@@ -196,7 +199,7 @@ def hold(transactions: Transactions, receiver: str, owner: str) -> bool:
         return bool(ours.execute(transactions.database))
 
 
-def release(transactions: Transactions, receiver: str, owner: str) -> None:
+def release_lease(transactions: Transactions, receiver: str, owner: str) -> None:
     """Release the lease, so that another node can continue immediately."""
     key = f"delivers_{receiver}"
     found = settings.get(transactions.reading, key)

@@ -34,13 +34,13 @@ class FileLimits(NamedTuple):
     """The storage limits of files; ``free_bytes`` returns the free disk space, if it is known."""
 
     per_conversation: int  # for all files of a conversation together
-    left_free: int  # reserved for messages and everything else
+    reserved: int  # reserved for messages and everything else
     free_bytes: Callable[[Database], int | None]
 
     def check(self, database: Database, conversation: str, size: int) -> None:
         free = self.free_bytes(database)
-        if free is not None and free - size < self.left_free:
-            text = f"{free} bytes are free on the disk; {self.left_free} are reserved for messages"
+        if free is not None and free - size < self.reserved:
+            text = f"{free} bytes are free on the disk; {self.reserved} are reserved for messages"
             raise Refused(ErrorCode.DISK_FULL, text)
         if _used_bytes(database, conversation) + size > self.per_conversation:
             text = f"the files of a conversation may have {self.per_conversation} bytes"

@@ -17,10 +17,10 @@ INDEX_RETRY_S = 5.0  # after an error
 UPLOAD_CLEANUP_INTERVAL_S = 600.0
 
 
-WRONG_MS = 1000  # a clock difference above this is reported
+MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
 
 
-def off_by(behind_ms: int) -> str:
+def describe_skew(behind_ms: int) -> str:
     """Describe how far a clock is off the database's.
 
     >>> off_by(2500), off_by(-60_000)
@@ -58,9 +58,9 @@ class StoreClock:
         started_ms = self._wall_ms()
         database_ms = await self._store.time_ms()
         self.ahead_ms = database_ms - (started_ms + self._wall_ms()) // 2
-        was_skewed, self._is_skewed = self._is_skewed, abs(self.ahead_ms) > WRONG_MS
+        was_skewed, self._is_skewed = self._is_skewed, abs(self.ahead_ms) > MAX_CLOCK_SKEW_MS
         if self._is_skewed and not was_skewed:
-            log.warning("the clock of this machine is %s: check NTP", off_by(self.ahead_ms))
+            log.warning("the clock of this machine is %s: check NTP", describe_skew(self.ahead_ms))
         elif was_skewed and not self._is_skewed:
             log.info("the clock of this machine is in sync with the database's again")
 
@@ -72,7 +72,7 @@ def maintenance_tasks(store: Store) -> tuple[Repeating, ...]:
     async def index() -> None:
         nonlocal pause_s
         pause_s = INDEX_RETRY_S
-        pause_s = await store.index_some()
+        pause_s = await store.index_batch()
 
     async def delete_unsent() -> None:
         if deleted := await store.write(files.delete_unsent):

@@ -96,7 +96,7 @@ class Replaced(msgspec.Struct, frozen=True):
     host: str  # the name of its machine
 
 
-def note_replaced(transactions: Transactions, record: NodeRecord, host: str) -> None:
+def record_replaced(transactions: Transactions, record: NodeRecord, host: str) -> None:
     """Record that this incarnation was replaced while it ran, for `last_replaced`."""
     value = msgspec.json.encode(Replaced(transactions.now_ms(), record.http, host)).decode()
     key = _replaced_key(record.name)

@@ -54,7 +54,7 @@ def export(transactions: Transactions, name: str) -> Iterator[Record]:
     first = next(records, None)
     if first is None:
         raise _not_found(transactions, name)
-    audit_log.note(transactions, AuditEntry("export", OPERATOR, subject=name))
+    audit_log.record(transactions, AuditEntry("export", OPERATOR, subject=name))
     return itertools.chain([first], records)
 
 
@@ -74,7 +74,7 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
         raise Refused(
             ErrorCode.FORBIDDEN, f"{name!r} is the account of the desk and cannot be erased"
         )
-    if not any(left_of(transactions, name).values()):
+    if not any(count_remaining(transactions, name).values()):
         raise _not_found(transactions, name)
     account = accounts.find(transactions.database, name)
     if account is not None and account.role.is_agent:
@@ -110,7 +110,7 @@ def _erase(transactions: Transactions, person: Person) -> dict[str, int]:
     return rows
 
 
-def left_of(transactions: Transactions, name: str) -> dict[str, int]:
+def count_remaining(transactions: Transactions, name: str) -> dict[str, int]:
     """Count the rows that contain a name, by table; scans the whole database."""
     counts = {}
     for model in tables():
@@ -121,7 +121,7 @@ def left_of(transactions: Transactions, name: str) -> dict[str, int]:
     return counts
 
 
-def strays(transactions: Transactions) -> dict[str, int]:
+def count_orphans(transactions: Transactions) -> dict[str, int]:
     """Count orphaned rows by table; there should be none.
 
     They contain no names, but texts of deleted messages. Scans the whole database.

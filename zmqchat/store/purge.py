@@ -127,7 +127,7 @@ def purge(
     rows[UNSENT] = files.delete_unsent(transactions)
     counts = ", ".join(f"{count} {kind}" for kind, count in rows.items())
     detail = f"older than {days} days: {counts}"
-    audit_log.note(transactions, AuditEntry("purge", OPERATOR, detail=detail))
+    audit_log.record(transactions, AuditEntry("purge", OPERATOR, detail=detail))
     return rows
 
 

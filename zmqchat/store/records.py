@@ -143,7 +143,7 @@ class NodeRecord(msgspec.Struct, frozen=True):
         return f"{self.name}-{self.incarnation:x}-{number}"
 
 
-class Account(msgspec.Struct, frozen=True):
+class AccountRecord(msgspec.Struct, frozen=True):
     """An account: a person or bot that signs in, or a customer with a display name."""
 
     name: str
@@ -168,7 +168,7 @@ class Account(msgspec.Struct, frozen=True):
 class TokenStatus(msgspec.Struct, frozen=True):
     """The data that determines whether a token is still valid."""
 
-    account: Account | None
+    account: AccountRecord | None
     is_erased: bool
     is_signed_out: bool  # the sign-in of the token was revoked
 

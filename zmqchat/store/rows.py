@@ -11,7 +11,7 @@ from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.ids import id_text
 from zmqchat.store.models import ConversationTable, FileTable, MessageTable, UserTable
-from zmqchat.store.records import Account
+from zmqchat.store.records import AccountRecord
 
 _encode_json = msgspec.json.Encoder().encode
 decode_file = msgspec.json.Decoder(client_events.File).decode
@@ -122,9 +122,9 @@ ACCOUNT_ROW = (
 )
 
 
-def account_from_row(row: tuple[Any, ...]) -> Account:
+def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
     name, role, display_name, password_hash, password_version, disabled_at, changed_at, is_bot = row
     disabled = disabled_at is not None
     password = (password_hash, password_version)
     role = Role.BOT if is_bot else Role(role)
-    return Account(name, role, display_name, *password, disabled, changed_at)
+    return AccountRecord(name, role, display_name, *password, disabled, changed_at)

@@ -39,12 +39,18 @@ class Due(NamedTuple):
 
 
 def add(
-    transactions: Transactions, draft: Draft, due_at: int, *, is_held: bool, node: int, most: int
+    transactions: Transactions,
+    draft: Draft,
+    due_at: int,
+    *,
+    is_held: bool,
+    node: int,
+    max_scheduled: int,
 ) -> Receipt | None:
     """Schedule a message; ``due_at`` is its delivery or, if it ``is_held``, when it is discarded.
 
     Repeating the call changes nothing; it returns None once delivery has begun. Raise `Refused` if
-    the client id belongs to another message, or if the author already has ``most`` scheduled.
+    the client id belongs to another message, or if the author has reached ``max_scheduled``.
     """
     database = transactions.database
     with transactions.write():
@@ -59,8 +65,8 @@ def add(
         if draft.file is not None:
             files.check_unsent(database, draft.file, draft.conversation, draft.author)
         own = ScheduledMessageTable.select().where(_author == draft.author)
-        if own.bind(database).count() >= most:
-            raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {most}")
+        if own.bind(database).count() >= max_scheduled:
+            raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {max_scheduled}")
         row = {field: getattr(draft, field.name) for field in _DRAFT}
         when = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
         ScheduledMessageTable.insert(row | when).execute(database)
@@ -80,7 +86,7 @@ def find(database: Database, draft: Draft) -> Receipt | None:
     return None
 
 
-def of_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
+def by_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
     """List scheduled messages of an author by client id, after a given one."""
     own = (_author == author) & (_client_id > after)
     query = ScheduledMessageTable.select(*_LISTED).where(own).order_by(_client_id).limit(limit)

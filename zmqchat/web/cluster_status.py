@@ -10,7 +10,7 @@ import msgspec
 
 from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.maintenance import WRONG_MS, off_by
+from zmqchat.store.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
 from zmqchat.store.records import NodeRecord
 from zmqchat.web.node_client import TIMEOUT_S, Answer, ask_all
 from zmqchat.web.node_status import NodeStatus
@@ -156,8 +156,8 @@ def judge(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
             yield Trouble.create(Kind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}")
         if status.certificate:
             yield Trouble.create(Kind.CERTIFICATE, name, status.certificate)
-        if abs(behind_ms := round(status.clock_behind * 1000)) > WRONG_MS:
-            yield Trouble.create(Kind.CLOCK, name, f"{off_by(behind_ms)}; check NTP")
+        if abs(behind_ms := round(status.clock_behind * 1000)) > MAX_CLOCK_SKEW_MS:
+            yield Trouble.create(Kind.CLOCK, name, f"{describe_skew(behind_ms)}; check NTP")
         elif status.clock_jump:
             yield Trouble.create(Kind.CLOCK, name, f"{status.clock_jump}; check NTP")
         for kind, seconds, threshold in (

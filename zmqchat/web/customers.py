@@ -86,7 +86,7 @@ class CustomerHandler(ApiHandler):
         changes, ignored = self._validate(name, self.body(ProfileUpdate))
         services = self.services
         services.limiter.requests.check_renewal(name)
-        profile, is_new = await services.store.write(customer_profile.keep, name, changes)
+        profile, is_new = await services.store.write(customer_profile.update, name, changes)
         if is_new:
             account = await services.store.read(accounts.find, name)
             services.chat.typing.tell_agents(name, account.display_name if account else name)

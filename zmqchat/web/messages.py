@@ -132,7 +132,7 @@ class ScheduledMessagesHandler(SenderHandler):
         identity = self.sender_identity(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
         found = await self.services.store.read(
-            scheduled.of_author, identity.user, after, PAGE_ROWS + 1
+            scheduled.by_author, identity.user, after, PAGE_ROWS + 1
         )
         rows, has_more = first_page(found, PAGE_ROWS)
         await self.respond_large(rows, hasMore=has_more)

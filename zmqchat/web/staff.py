@@ -11,7 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import read_name
 from zmqchat.store import accounts
-from zmqchat.store.records import Account
+from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.operations import operation
@@ -57,7 +57,7 @@ class StaffAccount(msgspec.Struct, rename="camel"):
 class StaffHandler(ApiHandler):
     """Reads and changes accounts on behalf of an admin."""
 
-    async def colleague(self, user: str) -> Account:
+    async def colleague(self, user: str) -> AccountRecord:
         account = await self.services.store.read(accounts.get, checked_user(user))
         if not account.role.is_agent:
             raise Refused(ErrorCode.NOT_FOUND, f"{user!r} is not a team member")
@@ -70,7 +70,7 @@ class StaffHandler(ApiHandler):
         self.services.chat.account_changed()
         self.respond(SignInLink(user, link, expires_at))
 
-    def as_row(self, account: Account) -> StaffAccount:
+    def as_row(self, account: AccountRecord) -> StaffAccount:
         return StaffAccount(
             account.name,
             account.display_name,

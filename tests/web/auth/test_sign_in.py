@@ -9,7 +9,7 @@ from tests.support.accounts import PASSWORD, ask, data_of, error_of, sign_in
 from tests.web.auth.test_rights import world
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts
-from zmqchat.store.models import User
+from zmqchat.store.models import UserTable
 from zmqchat.store.transactions import open_database
 
 
@@ -20,7 +20,9 @@ async def test_sign_in_name_is_case_insensitive(tmp_path: Path) -> None:
             for name in ("sales", "other"):
                 accounts.add_user(transactions, name, role=Role.AGENT, password=PASSWORD)
             with transactions.write():  # as an earlier version allowed it
-                User.update(name="Sales").where(User.name == "other").execute(transactions.database)
+                UserTable.update(name="Sales").where(UserTable.name == "other").execute(
+                    transactions.database
+                )
         for typed, user in [
             ("ANNA", "anna"),
             (" Ａnna ", "anna"),

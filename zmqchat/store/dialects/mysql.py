@@ -34,7 +34,7 @@ from zmqchat.store.dialects.mysql_sql import MysqlSearch, MysqlStatements
 log = logging.getLogger(__name__)
 
 CONNECT_TIMEOUT_S = 5
-ANSWER_PATIENCE_S = 5  # without an answer for longer, the connection is lost
+RESPONSE_TIMEOUT_S = 5  # without an answer for longer, the connection is lost
 QUERY_TIMEOUT_S = 3  # limit for queries of nodes; pages wait longer before they ask another node
 MIGRATION_LOCK_TIMEOUT_S = 60
 DISCONNECT_TIMEOUT_S = 10  # until the server has forgotten a connection that was closed
@@ -136,7 +136,7 @@ class MysqlDialect:
             charset="utf8mb4",
             collation="utf8mb4_bin",
             connect_timeout=CONNECT_TIMEOUT_S,
-            response_timeout_s=ANSWER_PATIENCE_S,
+            response_timeout_s=RESPONSE_TIMEOUT_S,
             patient=patient,
             query_timeout_s=None if patient or for_writing else QUERY_TIMEOUT_S,
             **_connection_options(self._url),

@@ -72,7 +72,3 @@ __all__ = [
     "fetch_rows",
     "tables",
 ]
-
-# Aliases for callers that have not moved yet.
-Event = EventTable
-User = UserTable

@@ -62,7 +62,7 @@ class AuditTrail:
 
     async def _write(self, entry: AuditEntry) -> None:
         try:
-            await self._store.write(audit_log.note, entry)
+            await self._store.write(audit_log.record, entry)
         except StoreUnavailable as error:
             log.warning(
                 "cannot write %s by %s to the audit log: %s", entry.action, entry.actor, error

@@ -28,10 +28,10 @@ from zmqchat.protocol.names import (
     read_name,
 )
 from zmqchat.protocol.tokens import BadToken, Identified, Purpose, SiteTokens
-from zmqchat.store import accounts, customer_profile
+from zmqchat.store import access_checks, accounts, customer_profile
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import check_password, hash_password, verify_password
-from zmqchat.store.records import Account
+from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.audit_trail import UNKNOWN, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
 from zmqchat.web.auth.token_authentication import TokenAuthenticator
@@ -122,14 +122,14 @@ class SignIns:
     async def sign_out(self, identity: Identity, request: HTTPServerRequest) -> None:
         """Revoke the sign-in and all tokens issued for it."""
         if identity.sign_in:
-            await self._store.write(accounts.sign_out, identity.sign_in)
+            await self._store.write(access_checks.sign_out, identity.sign_in)
             self.audit_trail.note("sign_out", identity.user, request)
 
     def _audit_failure(self, request: HTTPServerRequest, name: str, reason: str) -> None:
         self.audit_trail.refused("sign_in_failed", request, reason, user=name)
 
     def _complete_sign_in(
-        self, account: Account, action: str, request: HTTPServerRequest
+        self, account: AccountRecord, action: str, request: HTTPServerRequest
     ) -> Identity:
         if account.disabled:
             self._audit_failure(request, account.name, ErrorCode.DISABLED.text)
@@ -149,7 +149,7 @@ class SignIns:
         finally:
             self._waiting -= 1
 
-    async def _matches(self, account: Account | None, password: str) -> bool:
+    async def _matches(self, account: AccountRecord | None, password: str) -> bool:
         password_hash = None if account is None else account.password_hash
         return await asyncio.to_thread(verify_password, password_hash, password)
 

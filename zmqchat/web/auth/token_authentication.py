@@ -29,9 +29,9 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import TICKET_S, BadToken, Identified, Purpose, Ticket, Tokens
-from zmqchat.store import accounts
+from zmqchat.store import access_checks
 from zmqchat.store.database import Store
-from zmqchat.store.records import Account, NodeRecord
+from zmqchat.store.records import AccountRecord, NodeRecord
 from zmqchat.web.auth.authentication import (
     COOKIE_S,
     DEVICE_S,
@@ -110,7 +110,7 @@ class TokenAuthenticator:
             return self._read_cookie(Purpose.IDENTITY, request)
         return None
 
-    def known_device(self, request: HTTPServerRequest, account: Account | None) -> str | None:
+    def known_device(self, request: HTTPServerRequest, account: AccountRecord | None) -> str | None:
         """Return the id of the browser if the account has signed in with it before.
 
         None if the account is disabled, or its password has changed since.
@@ -159,7 +159,7 @@ class TokenAuthenticator:
     async def verify_account(self, token: Identified) -> Identity:
         """Check a token against the current state of its account."""
         name_hash = self._store.name_hash(token.sub)
-        status = await self._store.read(accounts.token_status, token.sub, name_hash, token.jti)
+        status = await self._store.read(access_checks.token_status, token.sub, name_hash, token.jti)
         account = status.account
         if account is None:
             return self._without_account(token, is_erased=status.is_erased)
@@ -187,7 +187,7 @@ class TokenAuthenticator:
         self._customers.check(token.sub)
         return Identity(token.sub, Role.CUSTOMER, self.desk, token.name)
 
-    def identity_of(self, account: Account) -> Identity:
+    def identity_of(self, account: AccountRecord) -> Identity:
         return Identity(
             account.name,
             account.role,
