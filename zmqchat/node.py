@@ -340,7 +340,7 @@ class RunningNode:
         services, cluster = self.services, self.services.cluster
         self._server.stop()
         cluster.drain()
-        await self._sockets.drain(cluster.peers.elsewhere, self._rng)
+        await self._sockets.drain(cluster.peers.random_peer, self._rng)
         await self._loops.cancel()
         await self._maintenance.cancel()
         await self._outbound.stop()
@@ -348,7 +348,7 @@ class RunningNode:
         await services.chat.stop()
         await cluster.peers.unregister()
         await services.store.close()
-        alone = cluster.peers.elsewhere() is None
+        alone = cluster.peers.random_peer() is None
         await self._sockets.close_all(CloseCode.SERVICE_RESTART if alone else CloseCode.DRAINING)
         cluster.leave()
         await self._server.close_all_connections()

@@ -30,10 +30,10 @@ async def test_audience_gets_announcement_once(
             node.repeat(node.announcements.recheck)
         customers = [await here.enter("u1"), await there.enter("u1"), await there.enter("u2")]
         original, desk = await there.enter("u3", v1=False), await there.enter(DESK)
-        await here.announcements.make("one", To.CUSTOMERS, by="root")
+        await here.announcements.send("one", To.CUSTOMERS, by="root")
         network.cut(1, 2)
-        await here.announcements.make("two", To.AGENTS, by="root")
-        await here.announcements.make("three", To.ALL, by="root")
+        await here.announcements.send("two", To.AGENTS, by="root")
+        await here.announcements.send("three", To.ALL, by="root")
         await until(
             "all to be told",
             lambda: (

@@ -336,7 +336,7 @@ def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
                 with pytest.raises(Refused) as refused:
                     await node.enter(user)
                 assert refused.value.code is code
-                assert not node.hub.of_user(user)
+                assert not node.hub.sessions_by_user(user)
         site.here.revocation.recheck.soon()
         await site.rechecked()
         assert erased(desk) == ["u1"]

@@ -18,7 +18,7 @@ from tests.support.memory_bus import MemoryNetwork
 from tests.support.processes import PATIENCE_S
 from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import Bus, BusCounts, Peer
-from zmqchat.mesh.forwarder import Forwarder
+from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_frames import (
@@ -291,9 +291,9 @@ def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
 @contextlib.contextmanager
 def running_forwarder(
     xsub: str = ANY_PORT, xpub: str = ANY_PORT, keys: Keys = NO_KEYS
-) -> Iterator[Forwarder]:
+) -> Iterator[ForwarderProxy]:
     """Run a forwarder in a thread; fail if it does not stop."""
-    forwarder = Forwarder(xsub, xpub, keys)
+    forwarder = ForwarderProxy(xsub, xpub, keys)
     forwarder.bind()
     thread = threading.Thread(target=forwarder.run)
     thread.start()

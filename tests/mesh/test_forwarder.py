@@ -16,14 +16,14 @@ from tests.mesh.strangers import HUGE, bind_anywhere, raw_socket, watching_losse
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S, of_threads, wait_until
 from zmqchat.errors import StartError
-from zmqchat.mesh.forwarder import Forwarder
+from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.zeromq import ForwardedBus
 
 _PROGRAM = """
 import signal
-from zmqchat.mesh.forwarder import Forwarder
-forwarder = Forwarder("tcp://127.0.0.1:0", "tcp://127.0.0.1:0")
+from zmqchat.mesh.forwarder import ForwarderProxy
+forwarder = ForwarderProxy("tcp://127.0.0.1:0", "tcp://127.0.0.1:0")
 forwarder.bind()
 for number in (signal.SIGTERM, signal.SIGINT):
     signal.signal(number, lambda *_: forwarder.stop())
@@ -71,7 +71,7 @@ def _await_threads(pid: int, states: str) -> None:
 
 
 def test_stop_before_run_is_not_lost() -> None:
-    forwarder = Forwarder(ANY_PORT, ANY_PORT)
+    forwarder = ForwarderProxy(ANY_PORT, ANY_PORT)
     forwarder.bind()
     forwarder.stop()
     thread = threading.Thread(target=forwarder.run)
@@ -85,7 +85,7 @@ def test_a_taken_endpoint_is_a_start_error_and_leaves_nothing_open(taken: str) -
     """The text names the endpoint, and the other endpoint is free again."""
     with raw_socket(zmq.PUB) as other:
         endpoints = {"xsub": ANY_PORT, "xpub": ANY_PORT, taken: bind_anywhere(other)}
-        refused = Forwarder(endpoints["xsub"], endpoints["xpub"], KEYS)
+        refused = ForwarderProxy(endpoints["xsub"], endpoints["xpub"], KEYS)
         with pytest.raises(
             StartError, match=f"cannot listen on {endpoints[taken]}: the port is in use"
         ):

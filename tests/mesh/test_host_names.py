@@ -13,7 +13,7 @@ import pytest
 from tests.mesh.buses import CLUSTER, Mesh, Node, Stranger, beat, running_forwarder
 from tests.support.client import until
 from zmqchat.mesh import host_names
-from zmqchat.mesh.forwarder import Forwarder
+from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_frames import Codec
 
@@ -26,7 +26,7 @@ def _short_intervals(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(host_names, "REFRESH_S", 0.1)
 
 
-def named(forwarder: Forwarder, host: str) -> tuple[str, str]:
+def named(forwarder: ForwarderProxy, host: str) -> tuple[str, str]:
     """Its endpoints, with a name instead of the address."""
     xsub, xpub = (end.rpartition(":")[2] for end in (forwarder.xsub, forwarder.xpub))
     return f"tcp://{host}:{xsub}", f"tcp://{host}:{xpub}"

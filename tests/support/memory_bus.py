@@ -15,7 +15,7 @@ import random
 from collections.abc import Callable, Iterable
 
 from zmqchat.mesh.bus import DRAIN_LIMIT, BusCounts, Peer, Sink
-from zmqchat.mesh.receiving import Receiver, chat_topics, control_topics
+from zmqchat.mesh.receiving import FrameDispatcher, chat_topics, control_topics
 from zmqchat.protocol.mesh_frames import TOPIC_CHAT, ChatFrame, Codec, Control, goes_with_chat
 
 Loses = Callable[[bytes], bool]  # whether a link loses this frame
@@ -174,8 +174,10 @@ class MemoryBus:
         self.node = codec.node
         self._network = network
         self._codec = codec
-        self._receiver = Receiver(codec, self.counts)
-        self._queues = {frame_class: _Queue(self._receiver.take) for frame_class in FrameClass}
+        self._dispatcher = FrameDispatcher(codec, self.counts)
+        self._queues = {
+            frame_class: _Queue(self._dispatcher.dispatch) for frame_class in FrameClass
+        }
         self._topics = (*chat_topics(codec.node), *control_topics(codec.node))
         self._followed: set[str] = set()
 
@@ -191,7 +193,7 @@ class MemoryBus:
 
     def start(self, sink: Sink) -> None:
         """Start receiving in the running loop."""
-        self._receiver.open(sink)
+        self._dispatcher.open(sink)
         for queue in self._queues.values():
             queue.start()
 

@@ -66,8 +66,8 @@ def test_only_some_nodes_of_a_large_cluster_report_a_killed_node() -> None:
     world.run(0.5)
     member = world.hosts[2].engine.members.get(1)
     assert member is not None
-    assert member.case is not None
-    assert 3 < len(member.case.reporters) < 50
+    assert member.suspicion is not None
+    assert 3 < len(member.suspicion.reporters) < 50
     world.run(1.0)
     expect_down(world, 1, *range(2, 101))
 

@@ -62,7 +62,7 @@ async def test_nodes_that_change_version_do_not_forward_in_a_loop(
         await asyncio.gather(first.join(), second.join())
         for node in (first, second):
             peers = node.services.cluster.peers
-            await until("both", lambda peers=peers: "alive" in peers.heard().values(), str)
+            await until("both", lambda peers=peers: "alive" in peers.health_by_name().values(), str)
             await fetch(f"{node.record.url}/pages/{new}/desk.js")
         monkeypatch.setattr(static, "version", lambda: new)
         asked.clear()

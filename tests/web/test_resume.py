@@ -282,7 +282,7 @@ async def test_without_paging_a_slow_reader_would_be_closed(
     async def no_waiting(_outbox: object) -> None:
         pass
 
-    monkeypatch.setattr(resume, "room_in", no_waiting)
+    monkeypatch.setattr(resume, "wait_for_room", no_waiting)
     async with one_node(tmp_path) as node:
         await store(node, TOO_MANY, LARGE)
         async with reading_slowly(node, TOO_MANY):

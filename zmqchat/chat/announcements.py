@@ -38,7 +38,7 @@ class Announcements:
         """Skip existing announcements."""
         self._known = await self._store.read(announcements.newest)
 
-    async def make(self, text: str, to: To, by: str) -> Announcement:
+    async def send(self, text: str, to: To, by: str) -> Announcement:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
         announcement = await self._store.write(announcements.add, text, to, by=by)
         self.recheck.soon()
@@ -56,7 +56,7 @@ class Announcements:
         event = announcement_frame(announcement)
 
         def push(user: str) -> None:
-            for session in self._hub.of_user(user):
+            for session in self._hub.sessions_by_user(user):
                 if to is To.ALL or session.agent == (to is To.AGENTS):
                     session.push(event if session.v1 else self._as_message(announcement, session))
 

@@ -91,7 +91,7 @@ class Cases:
 
     def on_chat(self, chat: ChatFrame) -> None:
         self._notify_agents(chat.conversation, chat.seq, chat.body)
-        if any(not session.agent for session in self._hub.of_user(chat.conversation)):
+        if any(not session.agent for session in self._hub.sessions_by_user(chat.conversation)):
             self._notify_customer(chat)
 
     def compare(self, states: Iterable[ConversationState]) -> None:

@@ -82,7 +82,7 @@ class Chat:
         self.resumes = Resumes(store, self.trace)
         self.typing = TypingRelay(self.hub, bus, cluster)
         self.presence = DeskPresence(store, self.hub, cluster)
-        self.availability = self.team = AgentAvailability(store, self.hub, rng)
+        self.availability = AgentAvailability(store, self.hub, rng)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
         self.single_session = SingleSession(store, bus, cluster, config.sessions, secret)
         self.revocation = Revocation(

@@ -38,7 +38,7 @@ class Feeds:
     def __init__(
         self, store: Store, hub: Hub, cluster: Cluster, trace: Trace, rng: random.Random
     ) -> None:
-        self.found = 0  # missed messages that were read from the store
+        self.recovered = 0  # missed messages that were read from the store
         self.on_recovered: Callable[[], None] = lambda: None
         self._store = store
         self._hub = hub
@@ -255,7 +255,7 @@ class Feeds:
         else:
             ready = self._buffers.fill(gap, events.items(), self._now(), head=head, last=last)
             if events:
-                self.found += len(events)
+                self.recovered += len(events)
                 self.on_recovered()
                 self._trace(
                     (self._now(), Step.READ, gap.conversation, min(events), max(events), ())

@@ -154,7 +154,7 @@ class Hub:
     def users(self) -> set[str]:
         return {*self._customers, *(session.user for session in self._agents)}
 
-    def of_user(self, user: str) -> list[Session]:
+    def sessions_by_user(self, user: str) -> list[Session]:
         as_agent = [session for session in self._agents if session.user == user]
         return [*as_agent, *self._customers.get(user, ())]
 

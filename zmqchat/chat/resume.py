@@ -121,7 +121,7 @@ class Resumes:
             time_ms, complete = now_ms, len(states) <= MAX_HEADS and not erased
             heads = [_make_head(state) for state in states] if complete else []
         answer = resumed_heads_frame(heads, time_ms, complete=complete)
-        await room_in(session.outbox)
+        await wait_for_room(session.outbox)
         self._answer(session, answer, complete=complete)
 
     def _answer(self, session: Session, answer: bytes, *, complete: bool) -> None:
@@ -181,13 +181,13 @@ class CatchUp:
             self._next_read = len(page)
         self._next_read = min(2 * self._next_read, PAGE_EVENTS)
         del messages
-        await room_in(self._session.outbox)
+        await wait_for_room(self._session.outbox)
         for event in page:
             self._session.push(event)
         self.up_to = last
 
 
-async def room_in(outbox: Outbox) -> None:
+async def wait_for_room(outbox: Outbox) -> None:
     """Wait until a page may be queued; only one task per outbox may wait."""
     while not outbox.has_room():
         taken = asyncio.Event()

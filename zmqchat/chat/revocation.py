@@ -97,7 +97,7 @@ class Revocation:
             session.identity = identity._replace(display_name=access.display_name)
 
     def _check_account(self, account: AccountRecord) -> None:
-        sessions = self._hub.of_user(account.name)
+        sessions = self._hub.sessions_by_user(account.name)
         if account.disabled:
             self._end(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
         elif self._check_passwords:
@@ -109,7 +109,7 @@ class Revocation:
 
     def kick(self, user: str, by: str) -> int:
         """Close a user's sessions on this node and return their number; the user may reconnect."""
-        sessions = self._hub.of_user(user)
+        sessions = self._hub.sessions_by_user(user)
         self._end(user, sessions, CloseCode.KICKED, f"ended by {by}")
         return len(sessions)
 
@@ -161,7 +161,7 @@ class Revocation:
         return found
 
     def _notify_agents(self, name: str | None) -> None:
-        is_agent = name is not None and any(one.agent for one in self._hub.of_user(name))
+        is_agent = name is not None and any(one.agent for one in self._hub.sessions_by_user(name))
         event = erased_frame(None if is_agent else name)
         for session in list(self._hub.agents):
             if session.v1:
@@ -169,7 +169,7 @@ class Revocation:
 
     def _forget(self, name: str) -> None:
         self._feeds.forget(name)
-        sessions = self._hub.of_user(name)
+        sessions = self._hub.sessions_by_user(name)
         for session in (*self._hub.agents, *sessions):
             if name in session.resuming:
                 session.resuming[name] = True  # a running resume reads again, and finds nothing

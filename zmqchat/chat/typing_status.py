@@ -121,7 +121,7 @@ class TypingRelay:
             self._newest[header.node] = number
             self._hub.broadcast_ephemeral(chat.conversation, text_frame(chat.body), chat.audience)
 
-    def tell_agents(self, customer: str, display_name: str) -> None:
+    def notify_customer_changed(self, customer: str, display_name: str) -> None:
         """Notify agents that the name or details of a customer have changed."""
         body = encode_customer(customer, display_name)
         self._send(None, customer, Audience.DESK, body)

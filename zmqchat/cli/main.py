@@ -233,11 +233,11 @@ def _set_up_logging(log: config.Log, name: str) -> None:
 
 
 def _run_forwarder(chosen: config.Forwarder, keys: Sequence[str]) -> None:
-    from zmqchat.mesh.forwarder import Forwarder
+    from zmqchat.mesh.forwarder import ForwarderProxy
     from zmqchat.mesh.keys import Keys
 
     raise_file_limit()
-    running = Forwarder(chosen.xsub, chosen.xpub, Keys(keys))
+    running = ForwarderProxy(chosen.xsub, chosen.xpub, Keys(keys))
     running.bind()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: running.stop())

@@ -86,7 +86,7 @@ class _SuspectState:
 class Member:
     """One incarnation of another node."""
 
-    __slots__ = ("beat", "case", "down_after_s", "health", "heard_at", "incarnation")
+    __slots__ = ("beat", "down_after_s", "health", "heard_at", "incarnation", "suspicion")
 
     def __init__(self, incarnation: int, heard_at: float) -> None:
         self.incarnation = incarnation
@@ -94,7 +94,7 @@ class Member:
         self.beat = FIRST_BEAT  # the newest it sent itself
         self.down_after_s = MIN_DOWN_S
         self.health = Health.ALIVE
-        self.case: _SuspectState | None = None
+        self.suspicion: _SuspectState | None = None
 
 
 class Members:
@@ -167,7 +167,7 @@ class Members:
         if beat.number > newest[node]:
             newest[node] = beat.number
             member.heard_at = now
-            if member.case is not None:
+            if member.suspicion is not None:
                 self._mark_seen(node, member, now, now)
         known = member.beat
         if beat.number >= known.number:
@@ -207,17 +207,19 @@ class Members:
         """Record that a node was alive at a time; it may have been suspect or down."""
         member.heard_at = max(member.heard_at, at)
         if member.health is Health.ALIVE:
-            if member.case is not None and at >= max(member.case.reporters.values(), default=0.0):
-                member.case = None
+            if member.suspicion is not None and at >= max(
+                member.suspicion.reporters.values(), default=0.0
+            ):
+                member.suspicion = None
             return
-        suspicion = member.case
+        suspicion = member.suspicion
         # A lost link outweighs a beat that was sent before.
         if node in self._broken_links and suspicion is not None and at < suspicion.since:
             return
         if now - member.heard_at >= SUSPECT_SHARE * member.down_after_s:
             return
         self.events.append(MemberEvent(Transition.RECOVERED, node, member.health))
-        member.health, member.case = Health.ALIVE, None
+        member.health, member.suspicion = Health.ALIVE, None
         self._deadlines.add(node, member.heard_at + SUSPECT_SHARE * member.down_after_s)
 
     def _apply_state(self, node: int, member: Member) -> None:
@@ -270,14 +272,14 @@ class Members:
             return
         if self._newest[node] > suspicion.number and member.health is Health.ALIVE:
             self._urgent[node] = None
-        if member.case is None:
-            member.case = _SuspectState()
-        member.case.reporters[reporter] = now
+        if member.suspicion is None:
+            member.suspicion = _SuspectState()
+        member.suspicion.reporters[reporter] = now
         if member.health is Health.SUSPECT:
             self._deadlines.add(node, now)
 
     def _suspect(self, node: int, member: Member, now: float) -> None:
-        suspicion = member.case = member.case or _SuspectState()
+        suspicion = member.suspicion = member.suspicion or _SuspectState()
         suspicion.since, suspicion.probes = now, 0
         member.health = Health.SUSPECT
         self.events.append(MemberEvent(Transition.SUSPECT, node, Health.ALIVE))
@@ -307,7 +309,7 @@ class Members:
                 self._deadlines.add(node, member.heard_at + FORGET_AFTER_S)
 
     def _check_suspect(self, node: int, member: Member, now: float) -> None:
-        suspicion = member.case
+        suspicion = member.suspicion
         assert suspicion is not None  # nosec B101 # noqa: S101 - a suspect has one
         at = self._down_at(node, member, suspicion)
         if now >= at:
@@ -344,7 +346,9 @@ class Members:
         unconfirmed = sum(
             1
             for member in self._members.values()
-            if member.health is Health.SUSPECT and member.case and not member.case.reporters
+            if member.health is Health.SUSPECT
+            and member.suspicion
+            and not member.suspicion.reporters
         )
         nodes = len(self.alive) + 1
         if nodes < ISOLATION_MIN_NODES or unconfirmed <= ISOLATION_SHARE * (nodes - 1):
@@ -360,8 +364,8 @@ class Members:
         """Shift all deadlines by a pause of this process; mark no node as down until a time."""
         for member in self._members.values():
             member.heard_at = min(now, member.heard_at + paused_s)
-            if member.health is Health.SUSPECT and member.case is not None:
-                member.case.since = min(now, member.case.since + paused_s)
+            if member.health is Health.SUSPECT and member.suspicion is not None:
+                member.suspicion.since = min(now, member.suspicion.since + paused_s)
         self._quiet_until = max(self._quiet_until, quiet_until)
 
     def freeze(self, now: float) -> None:
@@ -369,8 +373,8 @@ class Members:
         self._frozen = True
         for node, member in self._members.items():
             if member.health is Health.ALIVE:
-                member.case = member.case or _SuspectState()
-                member.case.since, member.case.probes = now, 0
+                member.suspicion = member.suspicion or _SuspectState()
+                member.suspicion.since, member.suspicion.probes = now, 0
                 member.health = Health.SUSPECT
                 self.events.append(MemberEvent(Transition.SUSPECT, node, Health.ALIVE))
 
@@ -381,7 +385,7 @@ class Members:
             if member.health is Health.DOWN:
                 continue
             member.heard_at = now
-            if member.case is not None:
-                member.case.since = now
-                member.case.reporters.clear()
+            if member.suspicion is not None:
+                member.suspicion.since = now
+                member.suspicion.reporters.clear()
             self._deadlines.add(node, now)

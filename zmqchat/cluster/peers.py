@@ -153,7 +153,7 @@ class Peers:
         record = self._records.get(number)
         return f"node {number}" if record is None else record.name
 
-    def heard(self) -> dict[str, str]:
+    def health_by_name(self) -> dict[str, str]:
         """Return the health of each registered peer: alive, suspect, down, or unheard."""
         found = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
         return {name: "unheard" if peer is None else peer.health.value for name, peer in found}
@@ -191,7 +191,7 @@ class Peers:
         record, _ = min(self._rng.sample(loads, min(2, len(loads))), key=lambda load: load[1])
         return record
 
-    def elsewhere(self) -> NodeRecord | None:
+    def random_peer(self) -> NodeRecord | None:
         """Pick another live node for a session of this one; None if there is none."""
         live = [record for record, _ in self._live()]
         return self._rng.choice(live) if live else None

@@ -27,7 +27,7 @@ from zmqchat.process import notify
 WAKE_S = 1.0  # maximum delay before a signal is noticed
 
 
-class Forwarder:
+class ForwarderProxy:
     """One XSUB and one XPUB: `bind`, `run` until `stop`. A forwarder runs once.
 
     ``xsub`` and ``xpub`` are ``tcp://host:port``. Port 0 chooses a free port; after `bind` the

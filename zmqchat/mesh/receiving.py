@@ -103,7 +103,7 @@ def control_topics(node: int) -> tuple[bytes, ...]:
     return (TOPIC_BEAT, TOPIC_PRESENCE, TOPIC_TAKEOVER, node_topic(node))
 
 
-class Receiver:
+class FrameDispatcher:
     """Decodes frames for a sink; drops this node's own, and drops and counts invalid ones."""
 
     def __init__(self, codec: Codec, counts: BusCounts) -> None:
@@ -114,7 +114,7 @@ class Receiver:
     def open(self, sink: Sink) -> None:
         self._sink = sink
 
-    def take(self, frame: bytes) -> None:
+    def dispatch(self, frame: bytes) -> None:
         try:
             decoded = self._decode(frame)
         except BadFrame as bad:

@@ -25,7 +25,7 @@ from zmqchat.mesh.host_names import HostNames, LookUp, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import Link, Links, Monitor
 from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
-from zmqchat.mesh.receiving import Receiver, SocketReader, chat_topics, control_topics
+from zmqchat.mesh.receiving import FrameDispatcher, SocketReader, chat_topics, control_topics
 from zmqchat.mesh.socket_options import LINGER_MS, bind, open_socket
 from zmqchat.protocol.mesh_frames import (
     MAX_NODE,
@@ -59,7 +59,7 @@ class _ZeroMqBus:
         self._codec = codec
         self._keys = keys
         self._context: zmq.SyncContext = zmq.Context()
-        self._receiver = Receiver(codec, self.counts)
+        self._dispatcher = FrameDispatcher(codec, self.counts)
         self._sink: Sink | None = None
         self._loop: asyncio.AbstractEventLoop | None = None  # None until it is started
         self._names = HostNames(look_up)
@@ -83,7 +83,7 @@ class _ZeroMqBus:
 
     def start(self, sink: Sink) -> None:
         self._loop = asyncio.get_running_loop()
-        self._receiver.open(sink)
+        self._dispatcher.open(sink)
         self._sink = sink
         self._names.start()
         for links in self._links:
@@ -140,7 +140,7 @@ class _ZeroMqBus:
         socket = open_socket(self._context, zmq.SUB)
         for topic in topics:
             socket.setsockopt(zmq.SUBSCRIBE, topic)
-        reader = SocketReader(socket, Unpacker(socket), self._receiver.take)
+        reader = SocketReader(socket, Unpacker(socket), self._dispatcher.dispatch)
         return _Subscriber(self._watch(socket, reader.schedule, on_change), reader)
 
     def _watch(

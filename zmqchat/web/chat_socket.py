@@ -197,7 +197,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             ping_interval_ms=PAGE_PING_MS,
             database_epoch=self._services.database_epoch,
             time=self._services.clock.now_ms(),
-            desk_here=bool(self._services.chat.team.here),
+            desk_here=bool(self._services.chat.availability.here),
             desk=session.identity.desk,
         )
         return welcome_frame(welcome)

@@ -89,7 +89,9 @@ class CustomerHandler(ApiHandler):
         profile, is_new = await services.store.write(customer_profile.update, name, changes)
         if is_new:
             account = await services.store.read(accounts.find, name)
-            services.chat.typing.tell_agents(name, account.display_name if account else name)
+            services.chat.typing.notify_customer_changed(
+                name, account.display_name if account else name
+            )
         self.respond(ProfileUpdateResult(profile.any_email, ignored))
 
     def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:

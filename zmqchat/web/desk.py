@@ -191,7 +191,7 @@ class TeamHandler(ApiHandler):
     @operation("/api/team", Right.AGENT, "List all agents and bots", response=list[Colleague])
     async def get(self) -> None:
         agents = await self.services.store.read(accounts.agents)
-        presence_of = self.services.chat.team.presence_of
+        presence_of = self.services.chat.availability.presence_of
         self.respond(
             [
                 Colleague(one.name, one.display_name, one.role, presence_of(one.name) == "here")
@@ -205,5 +205,5 @@ class TeamHandler(ApiHandler):
         body = self.body(Away)
         if self.caller.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot be away")
-        await self.services.chat.team.set_away(self.caller.user, away=body.away)
+        await self.services.chat.availability.set_away(self.caller.user, away=body.away)
         self.respond(body)

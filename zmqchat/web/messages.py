@@ -179,4 +179,4 @@ class AnnouncementsHandler(ApiHandler):
         They receive an [ANNOUNCEMENT](protocol.md#18-announcement) event.
         """
         body, announcements = self.body(NewAnnouncement), self.services.chat.announcements
-        self.respond(await announcements.make(body.text, body.to, by=self.caller.user))
+        self.respond(await announcements.send(body.text, body.to, by=self.caller.user))

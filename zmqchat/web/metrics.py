@@ -99,7 +99,7 @@ class NodeCollector(Collector):
             "zmqchat_gap_reads", "Gaps in conversations read from the store", chat.feeds.gap_reads
         )
         help_text = "Messages read from the store because no mesh frame delivered them"
-        yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.found)
+        yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.recovered)
         help_text = "Reads of the store for messages missed by the mesh"
         yield _counter("zmqchat_rechecks", help_text, chat.recovery.rechecks)
         help_text = "Resumed sessions; after an incomplete one the client loads the history"

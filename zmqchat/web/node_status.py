@@ -169,7 +169,7 @@ class Vitals:
             delivery_p95=_p95(chat.delivery.seconds, minute.deliveries, now.deliveries),
             messages_per_second=round((now.messages - recent.messages) / elapsed, 1),
             writes_waiting=counts.queue_length,
-            hears=cluster.peers.heard(),
+            hears=cluster.peers.health_by_name(),
             forwarders=self.forwarders,
             # A node whose database disk is full can still read, so it stays ready.
             database=database or self._store.full_disk() or None,

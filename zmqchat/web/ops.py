@@ -135,7 +135,7 @@ class NodeSessionsHandler(OpsHandler):
     )
     async def get(self) -> None:
         user, hub = self.get_query_argument("user", ""), self.services.chat.hub
-        sessions = hub.of_user(user) if user else hub.sessions
+        sessions = hub.sessions_by_user(user) if user else hub.sessions
         rows = [
             OpenSession(
                 session.user,

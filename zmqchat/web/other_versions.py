@@ -81,7 +81,7 @@ class OtherVersions:
 
     async def _peer_versions(self) -> list[tuple[str, NodeRecord]]:
         """Return the live peers with their versions; request those that are unknown."""
-        heard = self._peers.heard()
+        heard = self._peers.health_by_name()
         live = {
             (record.number, record.incarnation): record
             for record in self._peers.live_records()

@@ -77,7 +77,7 @@ class StaffHandler(ApiHandler):
             account.role,
             account.password_hash is not None,
             account.disabled,
-            self.services.chat.team.presence_of(account.name),
+            self.services.chat.availability.presence_of(account.name),
         )
 
 

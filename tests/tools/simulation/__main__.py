@@ -15,7 +15,7 @@ from tests.tools.simulation import plot
 from tests.tools.simulation.measure import Case, Row, convergence_time, crash, make_world, quiet
 from tests.tools.simulation.timeline import SimulationError
 from tests.tools.simulation.world import World
-from zmqchat.cluster.engine import beat_interval_s
+from zmqchat.cluster.heartbeats import beat_interval_s
 
 MAX_DIRECT_NODES = 50  # nodes in a direct mesh; above that forwarders are the better choice
 FAULTS_S = 30.0

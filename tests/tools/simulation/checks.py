@@ -12,7 +12,7 @@ import functools
 
 from tests.tools.simulation.timeline import Host, Watcher
 from tests.tools.simulation.world import World
-from zmqchat.cluster.engine import beat_interval_s
+from zmqchat.cluster.heartbeats import beat_interval_s
 from zmqchat.cluster.members import Health, MemberEvent, Transition
 from zmqchat.cluster.online import LINGER_S, OnlineChange, OnlineStatus
 from zmqchat.cluster.session_log import session_hash

@@ -14,7 +14,8 @@ from collections.abc import Iterable
 from tests.tools.simulation.network import RECONNECT_S, Pipe, Source
 from tests.tools.simulation.timeline import Host
 from tests.tools.simulation.transport import Transport
-from zmqchat.cluster.engine import Engine, beat_interval_s
+from zmqchat.cluster.engine import Engine
+from zmqchat.cluster.heartbeats import beat_interval_s
 from zmqchat.cluster.members import RELAYS
 from zmqchat.protocol.mesh_frames import (
     Beat,

@@ -206,7 +206,9 @@ class IdentitiesHandler(AuthHandler):
             granted = await self.sign_ins.renew(self.identity, body.display_name)
             if body.display_name is not None:
                 renamed = granted.identity
-                self.services.chat.typing.tell_agents(renamed.user, renamed.display_name)
+                self.services.chat.typing.notify_customer_changed(
+                    renamed.user, renamed.display_name
+                )
         elif body.display_name is not None:
             if body.site is not None:
                 self._check_site(body.site)
