@@ -35,11 +35,11 @@ from zmqchat.web.app import make_app
 from zmqchat.web.auth.access import Secrets, make_access
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.metrics import make_registry
-from zmqchat.web.node_status import Vitals
+from zmqchat.web.node_status import NodeMonitor
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.server.http import Server
 from zmqchat.web.server.proxies import Proxies
-from zmqchat.web.server.tls import Certificate, certificate_of
+from zmqchat.web.server.tls import Certificate, load_certificate
 from zmqchat.web.services import Services
 
 try:  # a fifth faster for small messages
@@ -92,7 +92,7 @@ async def _run(config: Config, node: Node, *, awaits_database: bool = False) -> 
         elif certificate is not None:
             certificate.reload()
 
-    certificate = certificate_of(config.tls)
+    certificate = load_certificate(config.tls)
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, on_signal)
     loop.add_signal_handler(signal.SIGHUP, on_sighup)
@@ -275,7 +275,7 @@ class RunningNode:
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
         tokens = Tokens(secrets.cluster, config.cluster)
         self._outbound = Outbound(config, passwords, store, cluster, tokens, clock.now_ms)
-        vitals = Vitals(config, store, clock, chat, bus, self._outbound, certificate)
+        monitor = NodeMonitor(config, store, clock, chat, bus, self._outbound, certificate)
         self.services = Services(
             config=config,
             store=store,
@@ -286,10 +286,10 @@ class RunningNode:
             access=make_access(config, store, cluster, proxies, limiter, secrets, tasks, clock),
             limiter=limiter,
             registry=make_registry(
-                bus, store, chat, self._sockets, limiter, vitals, self._outbound
+                bus, store, chat, self._sockets, limiter, monitor, self._outbound
             ),
             tasks=tasks,
-            vitals=vitals,
+            monitor=monitor,
             tokens=tokens,
             stopping=stopping,
         )
@@ -325,7 +325,7 @@ class RunningNode:
             self._sockets.pinging,
         ):
             self._loops.spawn(part.run())
-        self._loops.spawn(services.vitals.run())
+        self._loops.spawn(services.monitor.run())
         for part in (*maintenance_tasks(services.store), *self._outbound.repeating):
             self._maintenance.spawn(part.run())
         if self._certificate is not None:

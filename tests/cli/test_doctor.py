@@ -18,7 +18,7 @@ from tests.support.client import V1Client
 from tests.support.processes import ZMQCHAT, ClusterProcesses
 from zmqchat.config import new_key
 from zmqchat.protocol.client_events import Key
-from zmqchat.web.server.tls import validity_of
+from zmqchat.web.server.tls import parse_validity
 
 TEXT = "my number is 4711-0815"
 HOOK = "/services/T0ken-in-the-path"
@@ -163,6 +163,6 @@ def test_certificate_expiry_matches_openssl(tmp_path: Path) -> None:
     make_authority(tmp_path, "ca")
     asked = ["openssl", "x509", "-in", "ca.pem", "-noout", "-enddate", "-dateopt", "iso_8601"]
     told = subprocess.run(asked, cwd=tmp_path, capture_output=True, text=True, check=True).stdout
-    validity = validity_of((tmp_path / "ca.pem").read_text())
+    validity = parse_validity((tmp_path / "ca.pem").read_text())
     assert validity is not None
     assert f"notAfter={validity.until:%Y-%m-%d %H:%M:%S}Z" == told.strip()

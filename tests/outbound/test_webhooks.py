@@ -21,7 +21,7 @@ from zmqchat.outbound import webhooks
 from zmqchat.outbound.webhooks import CheckedResolver, is_public
 from zmqchat.store import event_queue
 from zmqchat.web import node_status
-from zmqchat.web.cluster_status import Kind, judge
+from zmqchat.web.cluster_status import ProblemKind, find_problems
 
 DOCS = Path(__file__).parents[2] / "docs" / "webhooks.md"
 
@@ -116,15 +116,15 @@ async def test_dead_receiver_is_reported_in_status_and_metrics(
             node._outbound,
         )
 
-        async def troubles() -> list[tuple[Kind, str]]:
-            found = judge({"n1": await watching.status()})
-            return [(one.kind, one.subject) for one in found if one.kind is Kind.RECEIVER]
+        async def troubles() -> list[tuple[ProblemKind, str]]:
+            found = find_problems({"n1": await watching.status()})
+            return [(one.kind, one.subject) for one in found if one.kind is ProblemKind.RECEIVER]
 
         assert await troubles() == []
         zoe = await V1Client("zoe").start(node.record.url)
         await zoe.say("help")
         await until("a failure", lambda: sender.failing_s > 0, lambda: hook.posts)
-        assert await troubles() == [(Kind.RECEIVER, sender.shown)]
+        assert await troubles() == [(ProblemKind.RECEIVER, sender.shown)]
         metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
         assert f'zmqchat_events_failing_seconds{{receiver="{sender.shown}"}} 0.0\n' not in metrics
         hook.answer = lambda _: 200

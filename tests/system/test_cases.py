@@ -24,7 +24,7 @@ from tests.support.processes import ClusterProcesses
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database
-from zmqchat.web.app import AUTH, REST
+from zmqchat.web.routes import ROUTES
 
 pytestmark = pytest.mark.cluster
 
@@ -79,7 +79,7 @@ async def test_assignment_reaches_colleagues_on_every_node(tmp_path: Path) -> No
         await zoe.wait_for(Key.RESUME)
         original = OriginalClient(user, first, prefix="")
         await original.open(await address_for(first, customer))
-        for path, *_ in (*REST, *AUTH):
+        for path in (route.pattern for route in ROUTES):
             address = re.sub(r"\(\?:.*?\)\?", "", path).replace("([^/]+)", user)
             for query in ("", f"?q={SECRET.rsplit(maxsplit=1)[-1]}"):
                 answer = await ask(f"{first}{address}{query}", customer)

@@ -12,7 +12,7 @@ import msgspec
 from tests.support.processes import NO_LIMITS
 from zmqchat.config import Auth, Config, Limits, Node
 from zmqchat.node import RunningNode, running
-from zmqchat.web.server.tls import certificate_of
+from zmqchat.web.server.tls import load_certificate
 
 GENEROUS = msgspec.convert(NO_LIMITS, Limits)
 
@@ -32,6 +32,6 @@ def config_of(folder: Path, **settings: Any) -> Config:
 async def one_node(folder: Path, **settings: Any) -> AsyncIterator[RunningNode]:
     """Run a node while the block runs."""
     config = config_of(folder, **settings)
-    async with running(config, config.nodes[0], certificate_of(config.tls)) as node:
+    async with running(config, config.nodes[0], load_certificate(config.tls)) as node:
         await node.join()
         yield node

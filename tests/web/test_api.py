@@ -20,7 +20,7 @@ from zmqchat.errors import QueryTimeout, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.store.paging import PAGE_BYTES
 from zmqchat.web import handler
-from zmqchat.web.handler import EVERY_ANSWER, EVERY_FILE
+from zmqchat.web.handler import ASSET_HEADERS, SECURITY_HEADERS
 
 
 async def test_the_three_calls_of_the_original_with_and_without_prefix(tmp_path: Path) -> None:
@@ -185,7 +185,7 @@ async def test_every_response_has_security_headers(tmp_path: Path) -> None:
         paths = ("/", "/pages/chat/chat.js", "/livez", "/api/none", "/pages/none", "/metrics")
         for path in (*paths, "/websocket/chat/u1"):
             headers = (await fetch(node.record.url + path)).headers
-            expected = EVERY_FILE if path.endswith(".js") else EVERY_ANSWER
+            expected = ASSET_HEADERS if path.endswith(".js") else SECURITY_HEADERS
             for name, value in expected.items():
                 own_policy = name == "Content-Security-Policy" and path == "/"
                 assert own_policy or headers[name] == value, (path, name)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from zmqchat.web.cluster_status import judge
+from zmqchat.web.cluster_status import find_problems
 from zmqchat.web.node_status import NodeStatus
 
 WELL = NodeStatus(
@@ -39,7 +39,7 @@ def test_external_problems_are_reported() -> None:
         clock_behind=-60,
     )
     jumped = msgspec.structs.replace(WELL, clock_jump="it jumped by +60 s, 1 min ago")
-    assert [one.text for one in judge({"n1": node, "n2": jumped, "n3": WELL})] == [
+    assert [one.text for one in find_problems({"n1": node, "n2": jumped, "n3": WELL})] == [
         "mail: every delivery has failed for 2 min; n1 got: 550 no",
         "certificate of n1: tls.pem expired",
         "clock of n1: 60.0 s ahead of the database's clock; check NTP",

@@ -15,7 +15,7 @@ from zmqchat.config import Node
 from zmqchat.node import running
 from zmqchat.web import static
 from zmqchat.web.other_versions import OtherVersions, PageFile
-from zmqchat.web.server.http import compressed
+from zmqchat.web.server.compression import compressed
 
 
 async def test_files_are_cached_until_the_version_changes(tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ import pytest
 from tests.support.certificates import make_certificates
 from zmqchat.config import Tls
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.node_client import Answer, ask_all
+from zmqchat.web.node_client import NodeResponse, ask_all
 
 pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
@@ -39,7 +39,7 @@ async def listening(folder: Path) -> AsyncIterator[int]:
         yield server.sockets[0].getsockname()[1]
 
 
-async def ask(url: str, tls: Tls) -> Answer:
+async def ask(url: str, tls: Tls) -> NodeResponse:
     """Query one node."""
     (answer,) = await ask_all([NodeRecord(1, "n1", 1, "h:1", url, "")], "/", "", tls=tls)
     return answer

@@ -15,7 +15,7 @@ from tornado.httpclient import HTTPResponse
 from tests.support.client import DESK, V1Client, answer, fetch
 from tests.web.one_node import one_node
 from zmqchat.config import Auth, Site
-from zmqchat.web.handler import EVERY_ANSWER, EVERY_FILE
+from zmqchat.web.handler import ASSET_HEADERS, SECURITY_HEADERS
 
 ACCOUNTS = Auth(
     mode="accounts",
@@ -77,7 +77,7 @@ def test_only_the_sites_own_origins_may_frame_its_chat(
         assert re.findall(r'<script type="module" src="/pages/\w+/(.+?)">', text) == [
             "page-framed.js"
         ]
-        for name, value in EVERY_ANSWER.items():
+        for name, value in SECURITY_HEADERS.items():
             assert name == "Content-Security-Policy" or page.headers[name] == value
 
     with_node(tmp_path, auth, test)
@@ -119,7 +119,7 @@ def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
     async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
         script = await get("/widget.js")
         assert script.code == 200
-        headers = {**EVERY_FILE, "Cross-Origin-Resource-Policy": "cross-origin"}
+        headers = {**ASSET_HEADERS, "Cross-Origin-Resource-Policy": "cross-origin"}
         for name, value in headers.items():
             assert script.headers[name] == value
         assert re.match(r"(text|application)/javascript", script.headers["Content-Type"])

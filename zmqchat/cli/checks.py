@@ -101,10 +101,10 @@ def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
 
 
 def check_certificate_file(settings: config.Config) -> Iterator[Finding]:
-    from zmqchat.web.server.tls import certificate_of
+    from zmqchat.web.server.tls import load_certificate
 
     try:
-        certificate_of(settings.tls)
+        load_certificate(settings.tls)
     except ConfigError as error:
         yield wrong("certificate", str(error), "see docs/https.md")
     else:
@@ -124,9 +124,9 @@ def check_served_certificate(url: str) -> Iterator[Finding]:
 
 
 def _check_validity(where: str, pem: str) -> Finding:
-    from zmqchat.web.server.tls import validity_of
+    from zmqchat.web.server.tls import parse_validity
 
-    validity = validity_of(pem)
+    validity = parse_validity(pem)
     if validity is None:
         return doubtful("certificate", f"{where}: no end date found", "inspect it with openssl")
     now = datetime.datetime.now(datetime.UTC)

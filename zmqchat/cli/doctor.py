@@ -65,19 +65,19 @@ def run_checks(file: Path | None) -> list[Finding]:
 
 def _check_nodes(settings: config.Config) -> Iterator[Finding]:
     """Report the problems that `zmqchat status` finds, with advice, and check each node."""
-    from zmqchat.web.cluster_status import Kind
+    from zmqchat.web.cluster_status import ProblemKind
 
     found = fetch_status(settings)
     names = {node.name for node in found.nodes}
     running = {node.name: node.status for node in found.nodes if node.status is not None}
     for problem in found.troubles:
-        if problem.kind is Kind.DATABASE and problem.subject not in names:
+        if problem.kind is ProblemKind.DATABASE and problem.subject not in names:
             continue  # checked from here already
-        if problem.kind is Kind.CERTIFICATE and problem.subject in running:
+        if problem.kind is ProblemKind.CERTIFICATE and problem.subject in running:
             continue  # its expiry is checked below
         report = wrong if problem.kind in _ERROR_KINDS else doubtful
         # The system still accepts connections to the port of a process that hangs.
-        hangs = problem.kind is Kind.SILENT and problem.detail.startswith("no answer within")
+        hangs = problem.kind is ProblemKind.SILENT and problem.detail.startswith("no answer within")
         advice = _HANG_ADVICE if hangs else _ADVICE[problem.kind]
         yield report("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():

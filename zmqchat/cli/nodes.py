@@ -19,7 +19,7 @@ from zmqchat.errors import ConfigError, StartError
 if TYPE_CHECKING:
     from zmqchat.store.records import NodeRecord
     from zmqchat.store.transactions import Transactions
-    from zmqchat.web.node_client import Answer
+    from zmqchat.web.node_client import NodeResponse
 
 
 def ask_nodes(
@@ -29,7 +29,7 @@ def ask_nodes(
     *,
     names: Collection[str] = (),
     within_s: float = 2.0,
-) -> list[Answer]:
+) -> list[NodeResponse]:
     """Request a path from all live nodes, and return each response or error.
 
     Crashed nodes count as live for ten minutes. A ``body`` makes it a POST; ``names`` selects

@@ -48,15 +48,15 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
     """Query the status of all nodes."""
     import asyncio
 
-    from zmqchat.web.cluster_status import Kind, Trouble, look
+    from zmqchat.web.cluster_status import ClusterProblem, ProblemKind, collect_status
 
     nodes, header, problem = find_targets(settings)
-    found = asyncio.run(look(settings, nodes, header))
+    found = asyncio.run(collect_status(settings, nodes, header))
     if not problem:
         return found
-    if any(one.kind is Kind.REFUSED for one in found.troubles):
+    if any(one.kind is ProblemKind.REFUSED for one in found.troubles):
         problem += secret_hint()
-    database_problem = Trouble(Kind.DATABASE, "status", problem, problem)
+    database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
     return msgspec.structs.replace(found, troubles=[database_problem, *found.troubles])
 
 

@@ -16,7 +16,7 @@ from zmqchat.errors import StartError
 
 if TYPE_CHECKING:
     from zmqchat.protocol.client_events import Message
-    from zmqchat.web.trace import Traced, TracedStep
+    from zmqchat.web.trace import MessageTrace, TracedStep
 
 _ID = re.compile("[0-9a-f]{16}")
 _CUSTOMER_AND_SEQ = re.compile("(.+)/([1-9][0-9]{0,17})", re.DOTALL)
@@ -41,11 +41,11 @@ def trace(settings: Config, message: str, json: bool) -> int:
     """
     import msgspec
 
-    from zmqchat.web.trace import Traced
+    from zmqchat.web.trace import MessageTrace
 
     stored = _find(settings, message)
     answers = ask_nodes(settings, f"/api/trace/{_quoted(stored.conversation)}/{stored.seq}")
-    nodes = [msgspec.convert(one.data, Traced) for one in answers if not one.problem]
+    nodes = [msgspec.convert(one.data, MessageTrace) for one in answers if not one.problem]
     if json:
         summary = {"id": stored.id, "conversation": stored.conversation, "seq": stored.seq}
         write_json({**summary, "createTime": stored.create_time, "nodes": nodes})
@@ -101,7 +101,7 @@ def _time(at_ms: int) -> str:
     return f"{moment:%Y-%m-%d %H:%M:%S}.{at_ms % 1000:03}"
 
 
-def _explain_missing(node: Traced, stored_ms: float) -> str | None:
+def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
     """Explain why a node has no steps of a message; None if it has some."""
     if node.steps:
         return None
@@ -112,7 +112,7 @@ def _explain_missing(node: Traced, stored_ms: float) -> str | None:
     return "has not received it since it started, and no session there follows the conversation"
 
 
-def _lines(node: Traced) -> Iterator[Line]:
+def _lines(node: MessageTrace) -> Iterator[Line]:
     for step in node.steps:
         yield Line(step.at_ms, node.node, _describe(step, node.steps))
 

@@ -28,7 +28,6 @@ PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
 
 PAGE_SCRIPT = _PAGES + r"page-([a-z-]+\.js)"
 
-REST, AUTH = [(route.pattern,) for route in ROUTES], ()
 PAGES = {"/desk": "desk.html", "/look": "look.html"}
 AUTH_PAGES = {
     "/sign-in": "sign-in.html",

@@ -27,7 +27,7 @@ from zmqchat.protocol.names import name_problem
 from zmqchat.protocol.tokens import offered_proof
 from zmqchat.tasks import retrieve_exception
 from zmqchat.web.auth.authentication import BadTicket
-from zmqchat.web.handler import EVERY_ANSWER, MethodHandler, set_security_headers
+from zmqchat.web.handler import SECURITY_HEADERS, MethodHandler, set_security_headers
 from zmqchat.web.limits.rates import Allowance
 from zmqchat.web.limits.slots import Slot
 from zmqchat.web.open_sockets import OpenSockets
@@ -63,7 +63,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     # The handshake.
 
     def set_default_headers(self) -> None:
-        self.set_header("Server", EVERY_ANSWER["Server"])
+        self.set_header("Server", SECURITY_HEADERS["Server"])
 
     def finish(self, chunk: str | bytes | dict[str, Any] | None = None) -> asyncio.Future[None]:
         if self.get_status() != HTTPStatus.SWITCHING_PROTOCOLS:  # a refusal, as text

@@ -12,7 +12,7 @@ from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.node_client import TIMEOUT_S, Answer, ask_all
+from zmqchat.web.node_client import TIMEOUT_S, NodeResponse, ask_all
 from zmqchat.web.node_status import NodeStatus
 
 PATH = "/api/node"
@@ -23,7 +23,7 @@ SLOW_COMMIT_S = 0.5
 SLOW_DELIVERY_S = 1.0
 
 
-class Kind(enum.StrEnum):
+class ProblemKind(enum.StrEnum):
     """Kinds of problems, the worst first."""
 
     DATABASE = "database"
@@ -43,33 +43,33 @@ class Kind(enum.StrEnum):
 
 
 MESSAGES = {
-    Kind.DATABASE: "{subject} has trouble with the database: {detail}",
-    Kind.SILENT: "{subject} is silent: {detail}",
-    Kind.REFUSED: "{subject} did not report its status: {detail}",
-    Kind.FORWARDER: "forwarder {subject} is not connected to {detail}",
-    Kind.UNHEARD: "{subject} does not hear {detail}",
-    Kind.TWICE: "{subject} runs twice: another instance was at {detail}",
-    Kind.RECEIVER: "{subject}: every delivery has failed for {detail}",
-    Kind.CERTIFICATE: "certificate of {subject}: {detail}",
-    Kind.CLOCK: "clock of {subject}: {detail}",
-    Kind.BUSY: "{subject} is slow: its event loop was busy for {detail}",
-    Kind.COMMITS: "{subject} is slow: commits take {detail}",
-    Kind.DELIVERIES: "{subject} is slow: messages take {detail}",
-    Kind.VERSION: "{subject} runs another version than the others: {detail}",
-    Kind.CONFIG: "{subject} runs with another configuration than the others: {detail}",
+    ProblemKind.DATABASE: "{subject} has trouble with the database: {detail}",
+    ProblemKind.SILENT: "{subject} is silent: {detail}",
+    ProblemKind.REFUSED: "{subject} did not report its status: {detail}",
+    ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
+    ProblemKind.UNHEARD: "{subject} does not hear {detail}",
+    ProblemKind.TWICE: "{subject} runs twice: another instance was at {detail}",
+    ProblemKind.RECEIVER: "{subject}: every delivery has failed for {detail}",
+    ProblemKind.CERTIFICATE: "certificate of {subject}: {detail}",
+    ProblemKind.CLOCK: "clock of {subject}: {detail}",
+    ProblemKind.BUSY: "{subject} is slow: its event loop was busy for {detail}",
+    ProblemKind.COMMITS: "{subject} is slow: commits take {detail}",
+    ProblemKind.DELIVERIES: "{subject} is slow: messages take {detail}",
+    ProblemKind.VERSION: "{subject} runs another version than the others: {detail}",
+    ProblemKind.CONFIG: "{subject} runs with another configuration than the others: {detail}",
 }
 
 
-class Trouble(msgspec.Struct, frozen=True):
+class ClusterProblem(msgspec.Struct, frozen=True):
     """A problem of a node or forwarder."""
 
-    kind: Kind
+    kind: ProblemKind
     subject: str  # the name of a node or forwarder
     detail: str
     text: str
 
     @classmethod
-    def create(cls, kind: Kind, subject: str, detail: str) -> Trouble:
+    def create(cls, kind: ProblemKind, subject: str, detail: str) -> ClusterProblem:
         return cls(kind, subject, detail, MESSAGES[kind].format(subject=subject, detail=detail))
 
 
@@ -88,11 +88,11 @@ class ClusterStatus(msgspec.Struct, frozen=True):
 
     cluster: str
     database: str
-    troubles: list[Trouble]
+    troubles: list[ClusterProblem]
     nodes: list[NodeReport]
 
 
-async def look(
+async def collect_status(
     config: Config,
     nodes: Iterable[NodeRecord],
     authorization: str,
@@ -107,35 +107,35 @@ async def look(
     reports = sorted(map(_report, answers), key=lambda report: report.name)
     problems = [_unanswered(answer) for answer in answers if answer.problem]
     missing = {one.name for one in config.nodes} - {one.name for one in reports}
-    problems += [Trouble.create(Kind.SILENT, name, "not running") for name in missing]
+    problems += [ClusterProblem.create(ProblemKind.SILENT, name, "not running") for name in missing]
     statuses = {one.name: one.status for one in reports if one.status is not None}
     # In a tie the newest node is right: the others have not been restarted yet.
     newest_first = sorted(statuses, key=lambda name: _incarnation(answers, name), reverse=True)
-    problems += judge({name: statuses[name] for name in newest_first})
-    order = list(Kind)
+    problems += find_problems({name: statuses[name] for name in newest_first})
+    order = list(ProblemKind)
     problems.sort(key=lambda one: (order.index(one.kind), one.subject))
     return ClusterStatus(config.cluster, config.database, problems, reports)
 
 
-def _incarnation(answers: Sequence[Answer], name: str) -> int:
+def _incarnation(answers: Sequence[NodeResponse], name: str) -> int:
     return next(one.node.incarnation for one in answers if one.node.name == name)
 
 
-def _report(answer: Answer) -> NodeReport:
+def _report(answer: NodeResponse) -> NodeReport:
     node = answer.node
     status = None if answer.problem else msgspec.convert(answer.data, NodeStatus)
     since = iso_time(node.incarnation) if node.incarnation else ""
     return NodeReport(node.name, node.url, since, status, answer.problem)
 
 
-def _unanswered(answer: Answer) -> Trouble:
-    kind = Kind.SILENT if answer.silent else Kind.REFUSED
+def _unanswered(answer: NodeResponse) -> ClusterProblem:
+    kind = ProblemKind.SILENT if answer.silent else ProblemKind.REFUSED
     if answer.bad_certificate:
-        kind = Kind.CERTIFICATE
-    return Trouble.create(kind, answer.node.name, answer.problem)
+        kind = ProblemKind.CERTIFICATE
+    return ClusterProblem.create(kind, answer.node.name, answer.problem)
 
 
-def judge(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
+def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     """Find the problems of nodes that answer.
 
     Versions and configurations are compared with the most common one, in a tie with the first.
@@ -143,45 +143,49 @@ def judge(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
     """
     for name, status in nodes.items():
         if status.database:
-            yield Trouble.create(Kind.DATABASE, name, status.database)
+            yield ClusterProblem.create(ProblemKind.DATABASE, name, status.database)
         if status.runs_twice:
-            yield Trouble.create(Kind.TWICE, name, status.runs_twice)
+            yield ClusterProblem.create(ProblemKind.TWICE, name, status.runs_twice)
         if unreachable := [
             other for other, health in status.hears.items() if health != "alive" and other in nodes
         ]:
-            yield Trouble.create(Kind.UNHEARD, name, ", ".join(sorted(unreachable)))
+            yield ClusterProblem.create(ProblemKind.UNHEARD, name, ", ".join(sorted(unreachable)))
         for receiver, failing_s in status.failing.items():
             answer = status.answers.get(receiver, "")
             last = f"; {name} got: {answer}" if answer else ""
-            yield Trouble.create(Kind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}")
+            yield ClusterProblem.create(
+                ProblemKind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}"
+            )
         if status.certificate:
-            yield Trouble.create(Kind.CERTIFICATE, name, status.certificate)
+            yield ClusterProblem.create(ProblemKind.CERTIFICATE, name, status.certificate)
         if abs(behind_ms := round(status.clock_behind * 1000)) > MAX_CLOCK_SKEW_MS:
-            yield Trouble.create(Kind.CLOCK, name, f"{describe_skew(behind_ms)}; check NTP")
+            yield ClusterProblem.create(
+                ProblemKind.CLOCK, name, f"{describe_skew(behind_ms)}; check NTP"
+            )
         elif status.clock_jump:
-            yield Trouble.create(Kind.CLOCK, name, f"{status.clock_jump}; check NTP")
+            yield ClusterProblem.create(ProblemKind.CLOCK, name, f"{status.clock_jump}; check NTP")
         for kind, seconds, threshold in (
-            (Kind.BUSY, status.loop_lag, SLOW_LOOP_S),
-            (Kind.COMMITS, status.commit_p95, SLOW_COMMIT_S),
-            (Kind.DELIVERIES, status.delivery_p95, SLOW_DELIVERY_S),
+            (ProblemKind.BUSY, status.loop_lag, SLOW_LOOP_S),
+            (ProblemKind.COMMITS, status.commit_p95, SLOW_COMMIT_S),
+            (ProblemKind.DELIVERIES, status.delivery_p95, SLOW_DELIVERY_S),
         ):
             if seconds is not None and seconds > threshold:
-                yield Trouble.create(kind, name, f"{seconds:.1f} s")
+                yield ClusterProblem.create(kind, name, f"{seconds:.1f} s")
     yield from _lost_forwarders(nodes)
     yield from _mismatches(nodes)
 
 
-def _lost_forwarders(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
+def _lost_forwarders(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     lost = collections.defaultdict[str, list[str]](list)
     for name, status in sorted(nodes.items()):
         for forwarder, is_up in status.forwarders.items():
             if not is_up:
                 lost[forwarder].append(name)
     for forwarder, names in lost.items():
-        yield Trouble.create(Kind.FORWARDER, forwarder, ", ".join(names))
+        yield ClusterProblem.create(ProblemKind.FORWARDER, forwarder, ", ".join(names))
 
 
-def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
+def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     if not nodes:
         return
     version = _most_common(status.version for status in nodes.values())
@@ -192,9 +196,11 @@ def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[Trouble]:
     }
     for name, status in nodes.items():
         if status.version != version:
-            yield Trouble.create(Kind.VERSION, name, f"{status.version}, not {version}")
+            yield ClusterProblem.create(
+                ProblemKind.VERSION, name, f"{status.version}, not {version}"
+            )
         elif other := [key for key in sections if status.config.get(key, "") != expected[key]]:
-            yield Trouble.create(Kind.CONFIG, name, ", ".join(other))
+            yield ClusterProblem.create(ProblemKind.CONFIG, name, ", ".join(other))
 
 
 def _most_common(values: Iterable[str]) -> str:

@@ -40,9 +40,9 @@ _reports = RateLimitedLog(log)
 MAX_DIGITS = 19  # of a BIGINT
 
 _SURROGATE = re.compile(rb"\\u[dD][89a-fA-F]")  # one half of a surrogate pair
-EVERY_FILE = {"X-Content-Type-Options": "nosniff"}
+ASSET_HEADERS = {"X-Content-Type-Options": "nosniff"}
 # Responses other than pages load nothing, cannot be framed, and send no referrer.
-EVERY_ANSWER = EVERY_FILE | {
+SECURITY_HEADERS = ASSET_HEADERS | {
     "Server": "zmqchat",  # without versions
     "Cross-Origin-Resource-Policy": "same-origin",  # does not affect CORS requests
     "Referrer-Policy": "no-referrer",
@@ -59,14 +59,14 @@ Body = TypeVar("Body")
 
 def set_security_headers(handler: RequestHandler) -> None:
     """Set the security headers of every response; pages set their own policy."""
-    for name, value in EVERY_ANSWER.items():
+    for name, value in SECURITY_HEADERS.items():
         handler.set_header(name, value)
 
 
 def set_asset_headers(handler: RequestHandler) -> None:
     """Set the headers of a page file: only what it needs, since a page loads a hundred files."""
     handler.clear_header("Server")
-    for name, value in EVERY_FILE.items():
+    for name, value in ASSET_HEADERS.items():
         handler.set_header(name, value)
 
 

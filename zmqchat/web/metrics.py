@@ -21,7 +21,7 @@ from zmqchat.protocol.mesh_frames import DROP_REASONS
 from zmqchat.store.database import Store
 from zmqchat.store.writer import StoreCounts
 from zmqchat.web.limits.limiter import Limiter
-from zmqchat.web.node_status import Vitals
+from zmqchat.web.node_status import NodeMonitor
 from zmqchat.web.open_sockets import OpenSockets
 
 
@@ -35,7 +35,7 @@ class NodeCollector(Collector):
         chat: Chat,
         sockets: OpenSockets,
         limiter: Limiter,
-        vitals: Vitals,
+        monitor: NodeMonitor,
         outbound: Outbound,
     ) -> None:
         self._bus = bus
@@ -43,13 +43,13 @@ class NodeCollector(Collector):
         self._chat = chat
         self._sockets = sockets
         self._limiter = limiter
-        self._vitals = vitals
+        self._monitor = monitor
         self._outbound = outbound
 
     def collect(self) -> Iterator[Metric]:
         yield _gauge("zmqchat_build_info", "The version", {__version__: 1}, "version")
         help_text = "Longest event-loop delay within the last 15 s"
-        yield _gauge("zmqchat_event_loop_lag_seconds", help_text, self._vitals.loop_lag)
+        yield _gauge("zmqchat_event_loop_lag_seconds", help_text, self._monitor.loop_lag)
         yield from self._health()
         yield from self._mesh()
         yield from self._messages()
@@ -57,14 +57,14 @@ class NodeCollector(Collector):
         yield from self._events()
 
     def _health(self) -> Iterator[Metric]:
-        vitals = self._vitals
-        checks = {name: int(problem is None) for name, problem in vitals.last_checks.items()}
+        monitor = self._monitor
+        checks = {name: int(problem is None) for name, problem in monitor.last_checks.items()}
         yield _gauge("zmqchat_ready", "1 if the check of /readyz passes", checks, "check")
         help_text = "Seconds by which the system clock is behind the database clock"
-        yield _gauge("zmqchat_clock_behind_seconds", help_text, vitals.clock_behind_s)
+        yield _gauge("zmqchat_clock_behind_seconds", help_text, monitor.clock_behind_s)
         name = "zmqchat_certificate_expiry_timestamp_seconds"
         help_text = "Expiry time of the node's TLS certificate, missing without one"
-        yield GaugeMetricFamily(name, help_text, vitals.certificate_expires_at)
+        yield GaugeMetricFamily(name, help_text, monitor.certificate_expires_at)
 
     def _mesh(self) -> Iterator[Metric]:
         bus = self._bus
@@ -79,7 +79,7 @@ class NodeCollector(Collector):
         help_text = "Rejected connections to the mesh port"
         yield _counter("zmqchat_mesh_refused", help_text, refused, "reason")
         yield _gauge("zmqchat_mesh_peers", "Other nodes that are alive", self._chat.cluster.alive)
-        up = {name: int(is_up) for name, is_up in self._vitals.forwarders.items()}
+        up = {name: int(is_up) for name, is_up in self._monitor.forwarders.items()}
         yield _gauge("zmqchat_forwarder_up", "1 if the forwarder is connected", up, "forwarder")
 
     def _messages(self) -> Iterator[Metric]:
@@ -146,13 +146,13 @@ def make_registry(
     chat: Chat,
     sockets: OpenSockets,
     limiter: Limiter,
-    vitals: Vitals,
+    monitor: NodeMonitor,
     outbound: Outbound,
 ) -> CollectorRegistry:
     registry = CollectorRegistry()
     ProcessCollector(registry=registry)
     registry.register(
-        NodeCollector(bus.counts, store.counts, chat, sockets, limiter, vitals, outbound)
+        NodeCollector(bus.counts, store.counts, chat, sockets, limiter, monitor, outbound)
     )
     registry.register(chat.delivery.seconds)
     registry.register(store.counts.commit_seconds)

@@ -21,7 +21,7 @@ TIMEOUT_S = 2.0
 MAX_CONCURRENT = 100
 
 
-class Answer(NamedTuple):
+class NodeResponse(NamedTuple):
     """The response of a node, or the problem."""
 
     node: NodeRecord
@@ -48,7 +48,7 @@ async def ask_all(
     *,
     within_s: float = TIMEOUT_S,
     tls: Tls,
-) -> list[Answer]:
+) -> list[NodeResponse]:
     """Send a request to all these nodes in parallel; with a ``body`` it is a POST.
 
     ``authorization`` comes from `Tokens.command`; ``tls`` defines the trusted certificates. Nothing
@@ -60,45 +60,45 @@ async def ask_all(
     try:
         ssl_context = await client_ssl((node.url for node in nodes), tls)
     except ConfigError as error:
-        return [Answer(node, problem=f"request not sent: {error}") for node in nodes]
+        return [NodeResponse(node, problem=f"request not sent: {error}") for node in nodes]
     connector = aiohttp.TCPConnector(limit=MAX_CONCURRENT, ssl=ssl_context)
     async with aiohttp.ClientSession(
         connector=connector, headers={"Authorization": authorization}
     ) as session:
 
-        async def ask(node: NodeRecord) -> Answer:
+        async def ask(node: NodeRecord) -> NodeResponse:
             try:
                 async with asyncio.timeout(within_s):
                     url = node.url.rstrip("/") + path
                     async with session.request(method, url, data=data) as response:
                         text = await response.read()
                         if response.ok and response.content_type == "text/plain":
-                            return Answer(node, text.decode())
+                            return NodeResponse(node, text.decode())
                         return _parse_response(node, response.status, text)
             except TimeoutError:
-                return Answer(node, problem=f"no answer within {within_s:g} s", silent=True)
+                return NodeResponse(node, problem=f"no answer within {within_s:g} s", silent=True)
             except aiohttp.ClientConnectorCertificateError as error:
-                return Answer(node, problem=_reason(error), bad_certificate=True)
+                return NodeResponse(node, problem=_reason(error), bad_certificate=True)
             except (aiohttp.ClientError, OSError) as error:
-                return Answer(node, problem=_reason(error), silent=True)
+                return NodeResponse(node, problem=_reason(error), silent=True)
 
         return await asyncio.gather(*map(ask, nodes))
 
 
-def _parse_response(node: NodeRecord, status: int, text: bytes) -> Answer:
+def _parse_response(node: NodeRecord, status: int, text: bytes) -> NodeResponse:
     try:
         body = _decode(text)
     except (msgspec.DecodeError, UnicodeDecodeError):
-        return Answer(node, problem=f"unexpected response, HTTP status {status}")
+        return NodeResponse(node, problem=f"unexpected response, HTTP status {status}")
     if status == HTTPStatus.NOT_FOUND:
-        return Answer(node, problem=f"{body.msg}; the node may run an older version")
+        return NodeResponse(node, problem=f"{body.msg}; the node may run an older version")
     if status == HTTPStatus.UNAUTHORIZED:
-        return Answer(
+        return NodeResponse(
             node, problem=f"{body.msg}; check that ZMQCHAT_SECRET is the same as on the nodes"
         )
     if body.code != 1:
-        return Answer(node, problem=f"refused: {body.msg}")
-    return Answer(node, body.data)
+        return NodeResponse(node, problem=f"refused: {body.msg}")
+    return NodeResponse(node, body.data)
 
 
 def _reason(error: Exception) -> str:

@@ -75,7 +75,7 @@ class _Sample(NamedTuple):
     deliveries: list[float]
 
 
-class Vitals:
+class NodeMonitor:
     """Measures the event loop, and stores samples of the last minute."""
 
     def __init__(

@@ -13,7 +13,7 @@ from zmqchat.store.transactions import OPERATOR
 from zmqchat.web import cluster_status
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
-from zmqchat.web.node_client import Answer, ask_all
+from zmqchat.web.node_client import NodeResponse, ask_all
 from zmqchat.web.node_status import NodeStatus
 from zmqchat.web.operations import operation
 
@@ -75,7 +75,7 @@ class OpsHandler(ApiHandler):
 
     async def forward(
         self, path: str, body: object = None, node: str | None = None
-    ) -> list[Answer]:
+    ) -> list[NodeResponse]:
         """Send a request to all nodes, or to one."""
         nodes = [record for record in self.live_nodes() if node in (None, record.name)]
         if not nodes:
@@ -100,7 +100,7 @@ class NodeStatusHandler(OpsHandler):
 
     @operation("/api/node", Right.OPERATOR, "Get the status of this node", response=NodeStatus)
     async def get(self) -> None:
-        self.respond(await self.services.vitals.status())
+        self.respond(await self.services.monitor.status())
 
 
 class ClusterStatusHandler(OpsHandler):
@@ -117,7 +117,7 @@ class ClusterStatusHandler(OpsHandler):
     async def get(self) -> None:
         config = self.services.config
         self.respond(
-            await cluster_status.look(
+            await cluster_status.collect_status(
                 config, self.live_nodes(), self.token(), within_s=NODE_TIMEOUT_S
             )
         )
@@ -230,12 +230,12 @@ class ClusterDrainHandler(OpsHandler):
         self.respond(answer.node.name)
 
 
-def _rows(answer: Answer) -> list[OpenSession]:
+def _rows(answer: NodeResponse) -> list[OpenSession]:
     rows: Any = answer.data or []
     return msgspec.convert(rows, list[OpenSession])
 
 
-def kicked(answers: list[Answer]) -> Kicked:
+def kicked(answers: list[NodeResponse]) -> Kicked:
     """Add up the closed sessions of all nodes."""
     counts = [
         msgspec.convert(answer.data, Kicked).sessions for answer in answers if not answer.problem

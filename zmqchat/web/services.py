@@ -16,7 +16,7 @@ from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
 from zmqchat.web.auth.access import AccessControl
 from zmqchat.web.limits.limiter import Limiter
-from zmqchat.web.node_status import Vitals
+from zmqchat.web.node_status import NodeMonitor
 
 
 class Services(NamedTuple):
@@ -32,6 +32,6 @@ class Services(NamedTuple):
     limiter: Limiter
     registry: CollectorRegistry
     tasks: Tasks
-    vitals: Vitals
+    monitor: NodeMonitor
     tokens: Tokens
     stopping: asyncio.Event  # when set, the node stops as after SIGTERM

@@ -33,7 +33,7 @@ class TracedStep(msgspec.Struct, rename="camel"):
     sessions: list[TracedSession]
 
 
-class Traced(msgspec.Struct, rename="camel"):
+class MessageTrace(msgspec.Struct, rename="camel"):
     """The recorded steps of a message on one node."""
 
     node: str
@@ -49,7 +49,7 @@ class TraceHandler(ApiHandler):
         "/api/trace/{user}/{seq}",
         Right.COMMAND,
         "List the delivery steps of a message on this node, with their times",
-        response=Traced,
+        response=MessageTrace,
     )
     async def get(self, user: str, digits: str) -> None:
         conversation = checked_user(user)
@@ -61,7 +61,7 @@ class TraceHandler(ApiHandler):
         offset_ms = services.clock.now_ms() - asyncio.get_running_loop().time() * 1000
         open_sessions = {one.number: one for one in services.chat.hub.receivers(conversation)}
         self.respond(
-            Traced(
+            MessageTrace(
                 services.cluster.peers.own.name,
                 [
                     self._describe_step(one, offset_ms, open_sessions)

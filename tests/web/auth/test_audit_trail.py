@@ -15,7 +15,7 @@ from tests.web.one_node import GENEROUS
 from zmqchat.protocol.tokens import Purpose, Ticket
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database
-from zmqchat.web.auth.audit_trail import NOTES_AT_ONCE
+from zmqchat.web.auth.audit_trail import ENTRIES_PER_MIN
 
 
 async def test_varied_anonymous_requests_do_not_flood_the_log(
@@ -48,11 +48,11 @@ async def test_repeated_user_actions_do_not_flood_the_log(tmp_path: Path) -> Non
         for _ in range(5):
             assert data_of(await ask(sign_out, here["ann"], {})) is None
         carl = {"sub": "carl", "role": "customer", "pv": 1}
-        for number in range(NOTES_AT_ONCE + 5):  # a new sign-in each time
+        for number in range(ENTRIES_PER_MIN + 5):  # a new sign-in each time
             token = signed(here.tokens, Purpose.RENEWAL, **carl, jti=f"{number}")
             assert data_of(await ask(sign_out, bearer("carl", token), {})) is None
         out = await noted(here)
-        assert [one.actor for one in out["sign_out"]] == ["carl"] * NOTES_AT_ONCE
+        assert [one.actor for one in out["sign_out"]] == ["carl"] * ENTRIES_PER_MIN
 
 
 async def test_names_are_stored_where_erasure_finds_them(tmp_path: Path) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqchat.web.auth.authentication import Nonces
+from zmqchat.web.auth.nonces import Nonces
 
 
 def test_a_nonce_is_used_once() -> None:

@@ -26,7 +26,7 @@ from zmqchat.config import Limits, Tls
 from zmqchat.errors import ConfigError
 from zmqchat.node import RunningNode
 from zmqchat.web.server import tls as tls_module
-from zmqchat.web.server.tls import Certificate, certificate_of, validity_of
+from zmqchat.web.server.tls import Certificate, load_certificate, parse_validity
 
 pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
@@ -142,7 +142,7 @@ async def test_a_new_certificate_is_for_new_connections(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Open connections continue; a mismatched certificate and key are only logged."""
-    certificate = certificate_of(tls)
+    certificate = load_certificate(tls)
     assert certificate is not None
     renewed = tmp_path / "new"
     renewed.mkdir()
@@ -203,14 +203,14 @@ def test_an_expired_certificate_replaces_no_valid_one(
     tmp_path: Path, tls: Tls, caplog: pytest.LogCaptureFixture
 ) -> None:
     """It is not loaded; if the current one expires, that is logged and shown in the status."""
-    certificate = certificate_of(tls)
+    certificate = load_certificate(tls)
     assert certificate is not None
     assert certificate.problem() == ""
     valid = certificate.context
     make = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=old -days 1"
     openssl(tmp_path, f"{make} -keyout old.key -out old.pem")
     pem = (tmp_path / "old.pem").read_text()
-    validity = validity_of(pem)
+    validity = parse_validity(pem)
     assert validity is not None
     shutil.copy(tmp_path / "old.pem", str(tls.cert))
     shutil.copy(tmp_path / "old.key", str(tls.key))
@@ -219,7 +219,7 @@ def test_an_expired_certificate_replaces_no_valid_one(
         certificate.reload()
         assert certificate.context is valid
         assert "is an expired certificate, keeping the current one" in caplog.text
-        expired = certificate_of(tls)
+        expired = load_certificate(tls)
         assert expired is not None
         assert " expired on " in expired.problem()
 

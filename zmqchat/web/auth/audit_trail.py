@@ -1,7 +1,7 @@
 """Writes sign-ins and refusals to the audit log in the database, refusals to the node's log too.
 
 Rate limits prevent a client from filling the disk: refusals are written once per minute for each
-action and address, actions of known users `NOTES_AT_ONCE` times per minute.
+action and address, actions of known users `ENTRIES_PER_MIN` times per minute.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from zmqchat.web.server.proxies import Proxies
 log = logging.getLogger(__name__)
 
 UNKNOWN = "?"  # the actor
-NOTES_AT_ONCE = 20  # burst for each action and user, and the number per minute
+ENTRIES_PER_MIN = 20  # burst for each action and user, and the number per minute
 
 
 class AuditTrail:
@@ -42,7 +42,7 @@ class AuditTrail:
         self._tasks = tasks
         self._now = now
         self._reports = RateLimitedLog(log)
-        self._buckets = Buckets(NOTES_AT_ONCE / 60, NOTES_AT_ONCE)
+        self._buckets = Buckets(ENTRIES_PER_MIN / 60, ENTRIES_PER_MIN)
 
     def note(self, action: str, actor: str, request: HTTPServerRequest) -> None:
         if self._buckets.take(f"{action} {actor}", self._now()):

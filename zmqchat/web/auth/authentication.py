@@ -14,7 +14,6 @@ from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.auth.nonces import Nonces  # noqa: F401
 
 # Lifetimes of renewal tokens, sign-in cookies and device cookies.
 RENEWAL_S = 12 * 3600

@@ -46,7 +46,6 @@ from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.limits.slots import Slot
-from zmqchat.web.server.compression import compressed  # noqa: F401
 from zmqchat.web.server.stream import CallbackStream, CallbackTlsStream
 from zmqchat.web.server.tls import Certificate
 

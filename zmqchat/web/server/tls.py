@@ -84,7 +84,7 @@ class Certificate:
 
     def _read(self) -> tuple[ssl.SSLContext, Validity | None]:
         context = _read(self._cert, self._key)
-        return context, validity_of(Path(self._cert).read_text(errors="replace"))
+        return context, parse_validity(Path(self._cert).read_text(errors="replace"))
 
     def reload(self) -> None:
         """Read the files again, unless that would replace a valid certificate by an expired one."""
@@ -111,7 +111,7 @@ def _has_expired(validity: Validity | None) -> bool:
     return validity is not None and _now() > validity.until
 
 
-def validity_of(pem: str) -> Validity | None:
+def parse_validity(pem: str) -> Validity | None:
     """Return the validity period of the first certificate in a PEM text."""
     if (first := _CERTIFICATE.search(pem)) is None:
         return None
@@ -127,7 +127,7 @@ def _time(short: bytes | None, long: bytes | None) -> datetime.datetime:
     return datetime.datetime.strptime(text, "%Y%m%d%H%M%S").replace(tzinfo=datetime.UTC)
 
 
-def certificate_of(tls: Tls) -> Certificate | None:
+def load_certificate(tls: Tls) -> Certificate | None:
     """Return None if the configuration has no certificate; raise `ConfigError`."""
     if tls.ca is not None:
         client_context(tls)
