@@ -62,7 +62,7 @@ def test_different_detail_is_the_same_warning(
     for number in range(100):
         one.warn("a wrong token", f"10.0.0.{number}", f"it is {number}")
     assert len(told(caplog)) == 3
-    assert len(one._said) == 4
+    assert len(one._last_warnings) == 4
 
 
 def test_many_addresses_share_one_line(

@@ -102,7 +102,7 @@ class RateLimitedLog:
     def __init__(self, log: logging.Logger, now: Callable[[], float] = time.monotonic) -> None:
         self._log = log
         self._now = now
-        self._said: dict[tuple[str, str], _LastWarning] = {}
+        self._last_warnings: dict[tuple[str, str], _LastWarning] = {}
 
     def warn(self, message: str, address: str, detail: str = "") -> bool:
         """Log ``message`` about an address unless it was logged recently; return whether it was.
@@ -110,21 +110,23 @@ class RateLimitedLog:
         Text from clients, or that they can vary, must be in ``detail``.
         """
         subject = (message, address)
-        if subject not in self._said and len(self._said) >= MAX_SUBJECTS:
+        if subject not in self._last_warnings and len(self._last_warnings) >= MAX_SUBJECTS:
             self._prune()
-            if len(self._said) >= MAX_SUBJECTS:
+            if len(self._last_warnings) >= MAX_SUBJECTS:
                 subject = (message, "further addresses")
-        last = self._said.get(subject)
+        last = self._last_warnings.get(subject)
         if last is not None and self._now() - last.at_s < INTERVAL_S:
-            self._said[subject] = last._replace(suppressed=last.suppressed + 1)
+            self._last_warnings[subject] = last._replace(suppressed=last.suppressed + 1)
             return False
         suffix = (
             f"; {last.suppressed} similar warnings suppressed" if last and last.suppressed else ""
         )
-        self._said[subject] = _LastWarning(self._now(), 0)
+        self._last_warnings[subject] = _LastWarning(self._now(), 0)
         self._log.warning("%s: %s%s%s", subject[1], message, detail and f": {detail}", suffix)
         return True
 
     def _prune(self) -> None:
         limit_s = self._now() - INTERVAL_S
-        self._said = {k: last for k, last in self._said.items() if last.at_s > limit_s}
+        self._last_warnings = {
+            k: last for k, last in self._last_warnings.items() if last.at_s > limit_s
+        }

@@ -22,9 +22,9 @@ from zmqchat.errors import CloseCode, DatabaseDown, NodeReplaced, StartError, St
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.outbound.outbound import Outbound, Passwords, receivers_of
+from zmqchat.outbound.outbound import Outbound, OutboundSecrets, receivers_of
 from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup_handler
-from zmqchat.protocol.mesh_frames import Codec
+from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.store import accounts, cases, nodes
 from zmqchat.store.database import Store
@@ -147,7 +147,7 @@ async def running(
     secret, sites, passwords = (
         read_cluster_secret(),
         site_secrets(config),
-        Passwords.from_config(config),
+        OutboundSecrets.from_config(config),
     )
     async with contextlib.AsyncExitStack() as stack:
         # First, so that a second copy of a node fails before it changes anything. In a thread, like
@@ -254,7 +254,7 @@ class RunningNode:
         store: Store,
         bus: Bus,
         secrets: Secrets,
-        passwords: Passwords,
+        passwords: OutboundSecrets,
         database_epoch: str,
         certificate: Certificate | None,
         stopping: asyncio.Event,

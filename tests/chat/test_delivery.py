@@ -15,7 +15,8 @@ from tests.support.memory_bus import first
 from zmqchat.config import Config, SessionRules
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import MarkRead, Send
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Codec, Header
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Header
 
 
 async def test_message_reaches_other_node_and_sender(

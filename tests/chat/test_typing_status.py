@@ -15,7 +15,8 @@ from tests.support.client import DESK, Event, until
 from tests.support.memory_bus import MemoryNetwork, first
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Key, Typing
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Codec, Header
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Header
 
 TYPES = Typing(typing=True, viewing=True, conversation="u1")
 LOOKS = Typing(typing=False, viewing=True, conversation="u1")

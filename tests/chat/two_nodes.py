@@ -19,7 +19,8 @@ from zmqchat.config import Config, SessionRules
 from zmqchat.errors import CloseCode
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Send
-from zmqchat.protocol.mesh_frames import Audience, Codec
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord

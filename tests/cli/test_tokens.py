@@ -11,7 +11,7 @@ import pytest
 
 from tests.cli.test_commands import CommandResult, Run, run
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
-from zmqchat.protocol.tokens import BadToken, Identified, Purpose, Tokens
+from zmqchat.protocol.tokens import BadToken, Purpose, Tokens, UserToken
 from zmqchat.store import nodes
 from zmqchat.store.transactions import open_database
 
@@ -28,10 +28,10 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("nodes.yaml").write_text(NODES)
 
 
-def decode_token(answer: CommandResult, secret: bytes) -> Identified:
+def decode_token(answer: CommandResult, secret: bytes) -> UserToken:
     """Decode the token that a command printed, as nodes do."""
     assert answer.code == SUCCESS, answer
-    return Tokens(secret, "zmqchat").read(Purpose.RENEWAL, Identified, answer.out.strip(), 0)
+    return Tokens(secret, "zmqchat").read(Purpose.RENEWAL, UserToken, answer.out.strip(), 0)
 
 
 def test_new_bot_token_replaces_previous_one(run: Run) -> None:

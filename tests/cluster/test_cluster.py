@@ -14,7 +14,8 @@ from zmqchat.cluster.members import Transition
 from zmqchat.cluster.online import OnlineChange, OnlineStatus
 from zmqchat.mesh.bus import Bus, Peer
 from zmqchat.mesh.zeromq import DirectBus
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, Codec, Control, Header, SessionEntry
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, Control, Header, SessionEntry
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
 

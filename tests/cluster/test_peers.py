@@ -12,7 +12,8 @@ from tests.support.memory_bus import MemoryBus, MemoryNetwork
 from zmqchat.cluster.members import FORGET_AFTER_S, Members
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus, Peer
-from zmqchat.protocol.mesh_frames import Beat, Codec, State
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Beat, State
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord

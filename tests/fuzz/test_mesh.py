@@ -17,9 +17,9 @@ from tests.web.one_node import GENEROUS, config_of
 from zmqchat.config import Node
 from zmqchat.node import running
 from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES, Codec
 from zmqchat.protocol.mesh_frames import (
     MAX_ENTRIES,
-    MAX_FRAME_BYTES,
     MAX_INTERVAL_MS,
     MAX_RELAYS,
     AccountChanged,
@@ -28,7 +28,6 @@ from zmqchat.protocol.mesh_frames import (
     Beat,
     ChatFrame,
     ChatKind,
-    Codec,
     Control,
     Delta,
     Probe,

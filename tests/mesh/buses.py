@@ -21,12 +21,12 @@ from zmqchat.mesh.bus import Bus, BusCounts, Peer
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
+from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import (
     Audience,
     Beat,
     ChatFrame,
     ChatKind,
-    Codec,
     Control,
     Header,
     State,

@@ -29,7 +29,7 @@ from zmqchat.mesh.bus import NO_KEY, UNFINISHED, WRONG_KEY, BusCounts
 from zmqchat.mesh.keys import KeyPair, Keys
 from zmqchat.mesh.socket_options import bind, open_socket
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.protocol.mesh_frames import Codec
+from zmqchat.protocol.mesh_codec import Codec
 
 OURS = KeyPair.from_secret("5e" * 32)
 THEIRS = KeyPair.from_secret("7f" * 32)

@@ -16,15 +16,8 @@ from tests.mesh.buses import CLUSTER, KINDS, KINDS_WITH_KEYS, Mesh, Node, beat, 
 from tests.support.client import until
 from tests.support.processes import wait_until
 from zmqchat.mesh.bus import DRAIN_LIMIT
-from zmqchat.protocol.mesh_frames import (
-    COMPRESS_OVER_BYTES,
-    MAX_FRAME_BYTES,
-    Codec,
-    Delta,
-    Probe,
-    SyncRequest,
-    Takeover,
-)
+from zmqchat.protocol.mesh_codec import COMPRESS_OVER_BYTES, MAX_FRAME_BYTES, Codec
+from zmqchat.protocol.mesh_frames import Delta, Probe, SyncRequest, Takeover
 
 
 @pytest.fixture(params=KINDS)

@@ -15,7 +15,7 @@ from tests.support.client import until
 from zmqchat.mesh import host_names
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.protocol.mesh_frames import Codec
+from zmqchat.protocol.mesh_codec import Codec
 
 LookUp = Callable[[str], list[str]]
 

@@ -10,7 +10,7 @@ from tests.mesh.buses import ANY_PORT, CLUSTER, Node, chat, running_forwarder
 from tests.support.client import until
 from zmqchat.mesh.keys import MAX_FAILURES, NO_KEYS, Keys, ServerKeys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.protocol.mesh_frames import Codec
+from zmqchat.protocol.mesh_codec import Codec
 
 OLD, NEW = "01" * 32, "02" * 32
 PHASES = ([OLD], [OLD, NEW], [NEW, OLD], [NEW])

@@ -6,7 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqchat.mesh.parcel import is_parcel, pack, unpack
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Codec
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 
 frames = st.lists(st.binary(max_size=300).map(b"m/\1".__add__), min_size=1, max_size=20)
 

@@ -21,7 +21,7 @@ from tests.support.client import until
 from zmqchat.errors import StartError
 from zmqchat.mesh.bus import Peer
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.protocol.mesh_frames import TOPIC_CHAT, Codec
+from zmqchat.protocol.mesh_codec import TOPIC_CHAT, Codec
 
 
 async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from tests.outbound.post_office import text_of
+from tests.outbound.smtp_server import text_of
 from zmqchat.outbound.email_templates import MailLinks, build_email
 from zmqchat.protocol.client_events import Message
 

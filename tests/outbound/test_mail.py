@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
-from tests.outbound.post_office import PASSWORD, USER, PostOffice
+from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer
 from tests.store.stores import draft, mark, store_draft
 from tests.support.client import V1Client, until
 from tests.web.auth.test_rights import signed, world
@@ -98,7 +98,7 @@ async def test_only_recipient_and_content_rejections_are_final(
     to_text: str,
     outcome: int,
 ) -> None:
-    with PostOffice(tmp_path) as office:
+    with SmtpServer(tmp_path) as office:
         monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
         office.refusal_of_recipient, office.refusal = to_recipient, to_text
         async with one_node(tmp_path) as node:

@@ -124,9 +124,9 @@ async def test_dead_receiver_is_reported_in_status_and_metrics(
         zoe = await V1Client("zoe").start(node.record.url)
         await zoe.say("help")
         await until("a failure", lambda: sender.failing_s > 0, lambda: hook.posts)
-        assert await troubles() == [(ProblemKind.RECEIVER, sender.shown)]
+        assert await troubles() == [(ProblemKind.RECEIVER, sender.label)]
         metrics = (await fetch(f"{node.record.url}/metrics")).body.decode()
-        assert f'zmqchat_events_failing_seconds{{receiver="{sender.shown}"}} 0.0\n' not in metrics
+        assert f'zmqchat_events_failing_seconds{{receiver="{sender.label}"}} 0.0\n' not in metrics
         hook.answer = lambda _: 200
         await until("a success", lambda: sender.failing_s == 0, lambda: hook.posts)
         assert await troubles() == []

@@ -278,7 +278,7 @@ def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
     """The page maps every extension to the same type as the server."""
     page = windows.customer(urls[0]).page
     for known in FILE_TYPES.values():
-        for ending in known.endings:
+        for ending in known.extensions:
             told = page.evaluate(
                 """async (name) => {
                     const m = await import("/pages/compose/file-kinds.js");

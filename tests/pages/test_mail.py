@@ -10,7 +10,7 @@ from urllib.request import Request, urlopen
 import pytest
 from playwright.sync_api import expect
 
-from tests.outbound.post_office import PASSWORD, USER, PostOffice, text_of
+from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer, text_of
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
@@ -21,9 +21,9 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 @pytest.fixture
-def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[PostOffice]:
+def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[SmtpServer]:
     """Run a mail server that nodes trust."""
-    with PostOffice(tmp_path) as office:
+    with SmtpServer(tmp_path) as office:
         monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
         yield office
 
@@ -34,7 +34,7 @@ def links(text: str) -> list[str]:
 
 
 def test_reply_is_mailed_to_a_customer_who_left(
-    windows: Windows, office: PostOffice, tmp_path: Path
+    windows: Windows, office: SmtpServer, tmp_path: Path
 ) -> None:
     """One e-mail covers all replies; its link opens this conversation anywhere, once confirmed."""
     (tmp_path / "mail.password").write_text(PASSWORD)

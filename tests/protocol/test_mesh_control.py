@@ -10,20 +10,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqchat.errors import BadFrame
+from zmqchat.protocol.mesh_codec import DROP_REASONS, TOPIC_BEAT, Codec, FrameType
 from zmqchat.protocol.mesh_frames import (
-    DROP_REASONS,
     MAX_CHUNKS,
     MAX_ENTRIES,
     MAX_INTERVAL_MS,
     MAX_NODE,
     MAX_RELAYS,
-    TOPIC_BEAT,
     Beat,
     ChatFrame,
-    Codec,
     Control,
     Delta,
-    FrameType,
     Header,
     Probe,
     ProbeAck,

@@ -16,41 +16,41 @@ from zmqchat.protocol.tokens import (
     MAX_SITE_TOKEN_CHARS,
     MAX_TOKEN_CHARS,
     BadToken,
-    Identified,
     Purpose,
     SiteTokens,
     Ticket,
     Tokens,
+    UserToken,
 )
 
 SECRET = bytes(range(32))
 NOW_MS = 1_800_000_000_000
 NOW_S = NOW_MS // 1000
 TOKENS = Tokens(SECRET, "atp")
-IDENTITY_CLAIMS = Identified("v-1", "customer", "Zoé", NOW_S, NOW_S + 60)
+IDENTITY_CLAIMS = UserToken("v-1", "customer", "Zoé", NOW_S, NOW_S + 60)
 TICKET = Ticket("v-1", "customer", "Zoé", NOW_S + 30, "nonce", 3, 77)
 
 
 @pytest.mark.parametrize("purpose", [Purpose.IDENTITY, Purpose.COOKIE, Purpose.RENEWAL])
 def test_identity_round_trip(purpose: Purpose) -> None:
     text = TOKENS.make(purpose, IDENTITY_CLAIMS)
-    assert TOKENS.read(purpose, Identified, text, NOW_MS) == IDENTITY_CLAIMS
+    assert TOKENS.read(purpose, UserToken, text, NOW_MS) == IDENTITY_CLAIMS
 
 
 def test_tokens_are_compatible_with_pyjwt() -> None:
     """Older nodes use PyJWT, and identities last a year."""
     key, claims = TOKENS._keys[Purpose.IDENTITY], msgspec.to_builtins(IDENTITY_CLAIMS)
     signed = jwt.encode(claims, key, algorithm="HS256")
-    assert TOKENS.read(Purpose.IDENTITY, Identified, signed, NOW_MS) == IDENTITY_CLAIMS
+    assert TOKENS.read(Purpose.IDENTITY, UserToken, signed, NOW_MS) == IDENTITY_CLAIMS
     own = TOKENS.make(Purpose.IDENTITY, IDENTITY_CLAIMS)
     read = jwt.PyJWT({"verify_iat": False, "verify_exp": False}).decode(own, key, ["HS256"])
     assert read == claims
 
 
 def test_longest_names_round_trip() -> None:
-    who = Identified("😀" * 64, "customer", "😀" * 64, NOW_S, NOW_S + 60, 2**31, "x" * 24)
+    who = UserToken("😀" * 64, "customer", "😀" * 64, NOW_S, NOW_S + 60, 2**31, "x" * 24)
     text = TOKENS.make(Purpose.COOKIE, who)
-    assert TOKENS.read(Purpose.COOKIE, Identified, text, NOW_MS) == who
+    assert TOKENS.read(Purpose.COOKIE, UserToken, text, NOW_MS) == who
 
 
 def test_ticket_round_trip() -> None:
@@ -63,7 +63,7 @@ def test_token_is_valid_for_one_purpose(purpose: Purpose) -> None:
     text = TOKENS.make(purpose, IDENTITY_CLAIMS)
     for other in set(Purpose) - {purpose}:
         with pytest.raises(BadToken):
-            TOKENS.read(other, Identified, text, NOW_MS)
+            TOKENS.read(other, UserToken, text, NOW_MS)
 
 
 @pytest.mark.parametrize("other", [Tokens(SECRET, "other"), Tokens(SECRET[::-1], "atp")])
@@ -74,9 +74,9 @@ def test_token_of_other_cluster_is_rejected(other: Tokens) -> None:
 
 def test_token_expires() -> None:
     text = TOKENS.make(Purpose.IDENTITY, IDENTITY_CLAIMS)
-    TOKENS.read(Purpose.IDENTITY, Identified, text, IDENTITY_CLAIMS.exp * 1000 - 1)
+    TOKENS.read(Purpose.IDENTITY, UserToken, text, IDENTITY_CLAIMS.exp * 1000 - 1)
     with pytest.raises(BadToken, match="expired"):
-        TOKENS.read(Purpose.IDENTITY, Identified, text, IDENTITY_CLAIMS.exp * 1000)
+        TOKENS.read(Purpose.IDENTITY, UserToken, text, IDENTITY_CLAIMS.exp * 1000)
 
 
 def forged(header: dict[str, Any], claims: dict[str, Any]) -> str:
@@ -110,14 +110,14 @@ CLAIMS: dict[str, Any] = {
 )
 def test_forged_token_is_rejected(text: str) -> None:
     with pytest.raises(BadToken):
-        TOKENS.read(Purpose.IDENTITY, Identified, text, NOW_MS)
+        TOKENS.read(Purpose.IDENTITY, UserToken, text, NOW_MS)
 
 
 def test_error_does_not_quote_token() -> None:
     """Errors are logged, and tokens are untrusted input."""
     text = forged({"alg": "HS256", "crit": ["quoted"]}, {**CLAIMS, "iss": "shop"})
     with pytest.raises(BadToken, match=r"^invalid token: \w+$"):
-        TOKENS.read(Purpose.IDENTITY, Identified, text, NOW_MS)
+        TOKENS.read(Purpose.IDENTITY, UserToken, text, NOW_MS)
     with pytest.raises(BadToken, match=r"^invalid token: \w+$"):
         SiteTokens({"shop": SECRET}).read(text, NOW_MS)
 
@@ -125,7 +125,7 @@ def test_error_does_not_quote_token() -> None:
 @given(st.text(max_size=300) | st.binary(max_size=300).map(lambda b: b.decode("latin-1")))
 def test_any_text_is_read_or_rejected(text: str) -> None:
     with pytest.raises(BadToken):
-        TOKENS.read(Purpose.IDENTITY, Identified, text, NOW_MS)
+        TOKENS.read(Purpose.IDENTITY, UserToken, text, NOW_MS)
     with pytest.raises(BadToken):
         TOKENS.read(Purpose.TICKET, Ticket, text, NOW_MS)
     with pytest.raises(BadToken):

@@ -16,7 +16,8 @@ from collections.abc import Callable, Iterable
 
 from zmqchat.mesh.bus import DRAIN_LIMIT, BusCounts, Peer, Sink
 from zmqchat.mesh.receiving import FrameDispatcher, chat_topics, control_topics
-from zmqchat.protocol.mesh_frames import TOPIC_CHAT, ChatFrame, Codec, Control, goes_with_chat
+from zmqchat.protocol.mesh_codec import TOPIC_CHAT, Codec
+from zmqchat.protocol.mesh_frames import ChatFrame, Control, uses_chat_sockets
 
 Loses = Callable[[bytes], bool]  # whether a link loses this frame
 
@@ -206,7 +207,7 @@ class MemoryBus:
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
         """Send a control frame to every node, or to a single one."""
-        frame_class = FrameClass.CHAT if goes_with_chat(control) else FrameClass.CONTROL
+        frame_class = FrameClass.CHAT if uses_chat_sockets(control) else FrameClass.CONTROL
         self._publish(self._codec.encode_control(control, to_node), frame_class)
 
     def close(self) -> None:

@@ -11,7 +11,7 @@ import pytest
 from tests.mesh.buses import Node, beat, chat
 from tests.support.client import until
 from tests.support.memory_bus import FrameClass, MemoryNetwork, chance, first
-from zmqchat.protocol.mesh_frames import Codec
+from zmqchat.protocol.mesh_codec import Codec
 
 Story = Callable[[MemoryNetwork, Node, Node], Awaitable[None]]
 

@@ -19,16 +19,8 @@ import zmq
 from tests.support.client import DESK, V1Client
 from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
 from zmqchat.mesh.socket_options import bind
-from zmqchat.protocol.mesh_frames import (
-    DROP_REASONS,
-    MAX_FRAME_BYTES,
-    Audience,
-    Beat,
-    ChatFrame,
-    ChatKind,
-    Codec,
-    State,
-)
+from zmqchat.protocol.mesh_codec import DROP_REASONS, MAX_FRAME_BYTES, Codec
+from zmqchat.protocol.mesh_frames import Audience, Beat, ChatFrame, ChatKind, State
 
 pytestmark = pytest.mark.cluster
 

@@ -32,14 +32,14 @@ def token_create(settings: config.Config, name: str, display_name: str | None) -
     if name == settings.support.account:
         raise click.BadParameter(f"{name!r} is the desk's own account", param_hint="NAME")
 
-    from zmqchat.protocol.tokens import Identified, Purpose, Tokens
+    from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
     from zmqchat.store import bots
 
     with open_database(settings, may_create=True) as transactions:
         tokens = Tokens(nodes_secret(transactions), settings.cluster)
         bot = bots.renew(transactions, name, display_name)
         now_s = transactions.now_ms() // 1000
-    claims = Identified(
+    claims = UserToken(
         bot.name, bot.role, bot.display_name, now_s, now_s + LIFETIME_S, bot.password_version
     )
     click.echo(tokens.make(Purpose.RENEWAL, claims))

@@ -114,7 +114,7 @@ class Bus(Protocol):
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
         """Send a control frame to all nodes, or to one.
 
-        Frames for which `mesh_frames.goes_with_chat` is true use the sockets of chat frames.
+        Frames for which `mesh_frames.uses_chat_sockets` is true use the sockets of chat frames.
         """
 
     def close(self) -> None:

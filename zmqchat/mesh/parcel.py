@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 
 import zmq
 
-from zmqchat.protocol.mesh_frames import TOPIC_CHAT
+from zmqchat.protocol.mesh_codec import TOPIC_CHAT
 
 PARCEL_BYTES = 4096  # queues count parcels: larger ones would use too much memory for a frozen peer
 _PARCEL = TOPIC_CHAT + b"\0"  # prefix of a parcel; a frame has its version in place of the 0

@@ -22,15 +22,15 @@ import zmq
 
 from zmqchat.errors import BadFrame
 from zmqchat.mesh.bus import DRAIN_LIMIT, BusCounts, Sink
-from zmqchat.protocol.mesh_frames import (
+from zmqchat.protocol.mesh_codec import (
     TOPIC_BEAT,
     TOPIC_CHAT,
     TOPIC_PRESENCE,
     TOPIC_TAKEOVER,
-    ChatFrame,
     Codec,
     node_topic,
 )
+from zmqchat.protocol.mesh_frames import ChatFrame
 
 T = TypeVar("T")
 

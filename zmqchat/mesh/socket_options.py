@@ -25,7 +25,7 @@ import zmq
 
 from zmqchat.errors import StartError
 from zmqchat.mesh.host_names import is_ipv6
-from zmqchat.protocol.mesh_frames import MAX_FRAME_BYTES
+from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES
 
 # Queue length at each end of a connection. 10,000 chat frames of 400 bytes are half a second of a
 # node at its maximum rate, about 5 MB; peers read frames dropped beyond that from the database.

@@ -27,14 +27,13 @@ from zmqchat.mesh.links import Link, Links, Monitor
 from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
 from zmqchat.mesh.receiving import FrameDispatcher, SocketReader, chat_topics, control_topics
 from zmqchat.mesh.socket_options import LINGER_MS, bind, open_socket
+from zmqchat.protocol.mesh_codec import Codec, node_topic
 from zmqchat.protocol.mesh_frames import (
     MAX_NODE,
     ChatFrame,
-    Codec,
     Control,
     SyncRequest,
-    goes_with_chat,
-    node_topic,
+    uses_chat_sockets,
 )
 
 _NODE_OF_TOPIC = {node_topic(node): node for node in range(1, MAX_NODE + 1)}
@@ -103,7 +102,7 @@ class _ZeroMqBus:
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
         self._send_parcel()  # first, since a heartbeat contains the number of sent chat frames
-        send = self._send_chat if goes_with_chat(control) else self._send_control
+        send = self._send_chat if uses_chat_sockets(control) else self._send_control
         send(self._codec.encode_control(control, to_node), zmq.DONTWAIT)
         self.counts.sent += 1
 

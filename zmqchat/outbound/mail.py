@@ -22,7 +22,7 @@ from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import Message, Role
 from zmqchat.protocol.customer_profile import ascii_domain, clean_email, smtp_address
 from zmqchat.protocol.names import site_of
-from zmqchat.protocol.tokens import Identified, Purpose, Tokens
+from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store import conversations, customer_profile
 from zmqchat.store.database import Store
@@ -61,7 +61,7 @@ class Outgoing(NamedTuple):
 class Mailer:
     """Sends mails to customers through the server in the configuration."""
 
-    shown = "mail"
+    label = "mail"
 
     def __init__(
         self,
@@ -152,7 +152,7 @@ class Mailer:
         self, purpose: Purpose, user: str, lifetime_s: int, name: str = "", jti: str = ""
     ) -> str:
         now_s = self._now_ms() // 1000
-        token = Identified(user, Role.CUSTOMER, name, now_s, now_s + lifetime_s, jti=jti)
+        token = UserToken(user, Role.CUSTOMER, name, now_s, now_s + lifetime_s, jti=jti)
         return self._tokens.make(purpose, token)
 
     async def _deliver(self, mail: Outgoing) -> bool:

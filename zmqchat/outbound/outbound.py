@@ -18,14 +18,14 @@ from zmqchat.store.events import Receiver
 from zmqchat.tasks import Repeating
 
 
-class Passwords(NamedTuple):
+class OutboundSecrets(NamedTuple):
     """The credentials for all receivers."""
 
     webhooks: Sequence[bytes]  # in their order
     mail: str | None
 
     @classmethod
-    def from_config(cls, config: Config) -> Passwords:
+    def from_config(cls, config: Config) -> OutboundSecrets:
         """Read the files; raise `ConfigError`."""
         return cls(webhook_secrets(config), mail_password(config))
 
@@ -42,7 +42,7 @@ class Outbound:
     def __init__(
         self,
         config: Config,
-        passwords: Passwords,
+        passwords: OutboundSecrets,
         store: Store,
         cluster: Cluster,
         tokens: Tokens,
@@ -59,7 +59,7 @@ class Outbound:
             Sender(
                 store,
                 receiver.name,
-                channel.shown,
+                channel.label,
                 channel.send,
                 owner=own.session_name(0),
                 now_ms=now_ms,
@@ -74,9 +74,9 @@ class Outbound:
     def problems(self, receivers: Collection[str]) -> dict[str, str]:
         """Return why the last attempt for each of these receivers has failed, as logs name them."""
         return {
-            channel.shown: channel.problem
+            channel.label: channel.problem
             for channel in self._channels
-            if channel.shown in receivers
+            if channel.label in receivers
         }
 
     async def stop(self) -> None:

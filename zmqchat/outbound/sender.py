@@ -35,24 +35,24 @@ Send = Callable[[Sequence[QueuedEvent]], Awaitable[int]]
 
 
 class Sender:
-    """Sends to one receiver; ``owner`` names this node, and ``shown`` the receiver in logs."""
+    """Sends to one receiver; ``owner`` names this node, and ``label`` the receiver in logs."""
 
     def __init__(
         self,
         store: Store,
         receiver: str,
-        shown: str,
+        label: str,
         send: Send,
         *,
         owner: str,
         now_ms: Callable[[], int],
     ) -> None:
         self.polling = Repeating(
-            f"read events for {shown}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
+            f"read events for {label}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
         )
         self._store = store
         self._receiver = receiver
-        self.shown = shown
+        self.label = label
         self._send = send
         self._owner = owner
         self._now_ms = now_ms
@@ -128,7 +128,7 @@ class Sender:
         except StoreUnavailable:
             raise
         except Exception:  # a bug: pause before the next attempt
-            log.exception("cannot send an event to %s, will retry", self.shown)
+            log.exception("cannot send an event to %s, will retry", self.label)
             return 0
 
     async def _store_results(self) -> None:
@@ -159,15 +159,15 @@ class Sender:
         if await self._store.write(event_queue.acquire_lease, self._receiver, self._owner):
             self._lease_until = now + LEASE_MS / 1000
             if not had_lease:
-                log.info("this node sends the events for %s", self.shown)
+                log.info("this node sends the events for %s", self.label)
         else:
             self._lease_until = 0.0
 
     async def _discard_expired(self) -> None:
         self._discard_at = time.monotonic() + DISCARD_INTERVAL_S
-        rows = await self._store.write(event_queue.discard_expired, self._receiver, self.shown)
+        rows = await self._store.write(event_queue.discard_expired, self._receiver, self.label)
         if rows:
-            log.warning("discarded %d events that %s rejected for a day", rows, self.shown)
+            log.warning("discarded %d events that %s rejected for a day", rows, self.label)
 
     async def stop(self) -> None:
         """Finish sending and release the lease; `polling` must have ended."""
@@ -179,5 +179,5 @@ class Sender:
                 await self._store.write(event_queue.release_lease, self._receiver, self._owner)
         except StoreUnavailable as error:
             log.warning(
-                "cannot store which events %s got, some may be sent twice: %s", self.shown, error
+                "cannot store which events %s got, some may be sent twice: %s", self.label, error
             )

@@ -45,7 +45,7 @@ class WebhookClient:
     """Posts to one webhook, signed with its secret."""
 
     def __init__(self, webhook: Webhook, secret: bytes) -> None:
-        self.shown = f"webhook {urlsplit(webhook.url).netloc}"  # the path may contain a secret
+        self.label = f"webhook {urlsplit(webhook.url).netloc}"  # the path may contain a secret
         self._url = webhook.url
         self._secret = secret
         self._resolver = CheckedResolver(internal=webhook.internal)
@@ -83,9 +83,9 @@ class WebhookClient:
 
     def _set_problem(self, problem: str) -> None:
         if problem and not self.problem:
-            log.warning("%s rejected an event, will retry: %s", self.shown, problem)
+            log.warning("%s rejected an event, will retry: %s", self.label, problem)
         elif self.problem and not problem:
-            log.info("%s accepts events again", self.shown)
+            log.info("%s accepts events again", self.label)
         self.problem = problem
 
     def close(self) -> None:
@@ -124,8 +124,8 @@ class CheckedResolver(Resolver):
         addresses = [(one[0], one[4]) for one in found]
         allowed = [one for one in addresses if self._internal or is_public(one[1][0])]
         if not allowed:
-            shown = ", ".join(sorted({address[0] for _, address in addresses}))
-            where = "" if shown == host else f" is {shown}, which"
+            resolved = ", ".join(sorted({address[0] for _, address in addresses}))
+            where = "" if resolved == host else f" is {resolved}, which"
             raise OSError(f"{host}{where} is not public; allow it with internal: true")
         return allowed
 

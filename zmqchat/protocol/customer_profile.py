@@ -49,7 +49,7 @@ class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     time_zone: ShortText = ""  # such as Europe/Zurich
 
 
-class ToldFacts(msgspec.Struct, frozen=True):
+class RawFacts(msgspec.Struct, frozen=True):
     """Customer facts as a site sends them, not validated; see `check_facts`."""
 
     email: Annotated[Any, Meta(extra_json_schema={"type": ["string", "null"]})] = None
@@ -146,7 +146,7 @@ def check_visit(visit: Visit) -> Visit:
     return visit
 
 
-def check_facts(raw: ToldFacts) -> tuple[Facts, list[str]]:
+def check_facts(raw: RawFacts) -> tuple[Facts, list[str]]:
     """Return the valid facts, with all values as text, and why each other one is left out.
 
     Null means that there is no value, and so does the empty list that PHP writes for no fields.

@@ -45,7 +45,7 @@ class FileType(NamedTuple):
 
     mime: str
     file_format: FileFormat
-    endings: tuple[str, ...]  # the first one is added to names without any of them
+    extensions: tuple[str, ...]  # the first one is added to names without any of them
     is_picture: bool = False  # can be displayed by browsers
 
 
@@ -166,8 +166,8 @@ def _find_type(
     declared = next((one for one in candidates if one.mime == mime), None)
     if declared is not None and declared is not general:
         return declared
-    endings = ((one, one.endings) for one in candidates if one.mime in allowed)
-    by_name = next((one for one, known in endings if name.lower().endswith(known)), None)
+    extensions = ((one, one.extensions) for one in candidates if one.mime in allowed)
+    by_name = next((one for one, known in extensions if name.lower().endswith(known)), None)
     if by_name is not None or declared is not None:
         return by_name or declared
     is_unambiguous = file_format not in _AMBIGUOUS or mime in UNSPECIFIED_TYPES
@@ -190,9 +190,9 @@ def safe_file_name(declared: str, file_type: FileType) -> str:
     clean = " ".join(clean.split()).strip(". ") or "file"
     if file_type.is_picture:
         clean = _strip_image_extension(clean, file_type)
-    extension = next((one for one in file_type.endings if clean.lower().endswith(one)), None)
+    extension = next((one for one in file_type.extensions if clean.lower().endswith(one)), None)
     if extension is None or len(clean) == len(extension):
-        extension = file_type.endings[0]
+        extension = file_type.extensions[0]
         stem = clean
     else:
         stem, extension = clean[: -len(extension)], clean[-len(extension) :]
@@ -202,6 +202,6 @@ def safe_file_name(declared: str, file_type: FileType) -> str:
 def _strip_image_extension(name: str, file_type: FileType) -> str:
     """Remove the extension of another picture format: many programs save all pictures as .jpg."""
     others = (one for one in FILE_TYPES.values() if one.is_picture and one is not file_type)
-    endings = (extension for other in others for extension in other.endings)
-    wrong = next((extension for extension in endings if name.lower().endswith(extension)), "")
+    extensions = (extension for other in others for extension in other.extensions)
+    wrong = next((extension for extension in extensions if name.lower().endswith(extension)), "")
     return name[: len(name) - len(wrong)] or name

@@ -1,74 +1,20 @@
-"""Frames between nodes: one ZeroMQ part of topic, header and body.
-
-Layout, integers in network order::
-
-    topic    ASCII, ends in "/": m/  h/  p/  k/  n/<node>/  n/c<node>/
-    header   version u8, type u8, flags u8, pad u8, cluster tag u32,
-             node u16, incarnation u64, oseq u64
-    chat     kind u8, audience u8, seq u64, conversation length u16, conversation (UTF-8),
-             then the browser's bytes (zlib if flagged)
-    control  MessagePack (zlib if flagged)
-
-``oseq`` counts the frames of an origin and class (chat or control), to detect lost ones; it is 0
-for typing, which is not recovered. Invalid frames raise `BadFrame` with one of `DROP_REASONS`;
-lengths and sizes in a frame are always checked.
-"""
+"""The content of chat and control frames between nodes; `mesh_codec` encodes them."""
 
 from __future__ import annotations
 
 import enum
-import hashlib
-import struct
-import zlib
-from typing import Annotated, Any
+from typing import Annotated
 
 import msgspec
 
-from zmqchat.errors import BadFrame
 from zmqchat.protocol.names import MAX_NAME_CHARS
 
-VERSION = 1
-COMPRESS_OVER_BYTES = 4096
-# JSON escapes can make 64 KiB of text six times longer, and the other fields need space, too.
-MAX_FRAME_BYTES = 512 * 1024
 MAX_NODE = 1023  # a message id has ten bits for the node's row number; 0 is not used
 MAX_ENTRIES = 4096  # session log entries per frame; senders use far fewer
 MAX_CHUNKS = 4096  # of one snapshot
 MAX_LOGIN_CHARS = 128  # of a login's name: node name, incarnation and number
 MAX_RELAYS = 16  # relayed beats in one beat
 MAX_INTERVAL_MS = 60_000  # between two beats; a node with a longer one would never be suspect
-
-TOPIC_CHAT = b"m/"
-TOPIC_BEAT = b"h/"
-TOPIC_PRESENCE = b"p/"
-TOPIC_TAKEOVER = b"k/"
-TOPIC_NODE = b"n/"
-
-DROP_REASONS = ("truncated", "version", "cluster", "type", "malformed", "too_large")
-
-
-def node_topic(node: int, *, with_chat: bool = False) -> bytes:
-    """Return the topic of frames for one node; the final slash prevents 1 from matching 10.
-
-    Frames sent ``with_chat`` have a separate topic, so that only one socket receives each frame.
-    """
-    return b"%s%s%d/" % (TOPIC_NODE, b"c" if with_chat else b"", node)
-
-
-class FrameType(enum.IntEnum):
-    """The type of a frame's body."""
-
-    CHAT = 1
-    BEAT = 2
-    DELTA = 3
-    SYNC_REQUEST = 4
-    SNAPSHOT = 5
-    PROBE = 6
-    PROBE_ACK = 7
-    SUSPICION = 8
-    TAKEOVER = 9
-    ACCOUNT_CHANGED = 10
-    ANNOUNCED = 11
 
 
 class ChatKind(enum.IntEnum):
@@ -233,164 +179,7 @@ Control = (
     | Announced
 )
 
-_TYPE_OF: dict[type, FrameType] = {
-    Beat: FrameType.BEAT,
-    Delta: FrameType.DELTA,
-    SyncRequest: FrameType.SYNC_REQUEST,
-    Snapshot: FrameType.SNAPSHOT,
-    Probe: FrameType.PROBE,
-    ProbeAck: FrameType.PROBE_ACK,
-    Suspicion: FrameType.SUSPICION,
-    Takeover: FrameType.TAKEOVER,
-    AccountChanged: FrameType.ACCOUNT_CHANGED,
-    Announced: FrameType.ANNOUNCED,
-}
-_CONTROL_DECODERS: dict[int, msgspec.msgpack.Decoder[Any]] = {
-    frame_type: msgspec.msgpack.Decoder(body_type) for body_type, frame_type in _TYPE_OF.items()
-}
-_TOPIC_OF: dict[type, bytes] = {
-    Beat: TOPIC_BEAT,
-    Suspicion: TOPIC_BEAT,
-    Delta: TOPIC_PRESENCE,
-    Takeover: TOPIC_TAKEOVER,
-    AccountChanged: TOPIC_TAKEOVER,
-    Announced: TOPIC_TAKEOVER,
-}
-_encode_msgpack = msgspec.msgpack.Encoder().encode
 
-_HEADER = struct.Struct(">BBBxIHQQ")
-_CHAT = struct.Struct(">BBQH")
-_COMPRESSED = 1
-_REPUBLISHED = 2
-
-_UNCOUNTED = ChatKind.TYPING
-_KINDS: dict[int, ChatKind] = {kind.value: kind for kind in ChatKind}
-_AUDIENCES: dict[int, Audience] = {audience.value: audience for audience in Audience}
-
-
-def cluster_tag(cluster: str) -> int:
-    """Hash a cluster's name to 32 bits, to separate clusters on the same network."""
-    return int.from_bytes(hashlib.blake2b(cluster.encode(), digest_size=4).digest(), "big")
-
-
-def goes_with_chat(control: Control) -> bool:
+def uses_chat_sockets(control: Control) -> bool:
     """Whether a control frame uses the sockets and queues of chat frames."""
     return isinstance(control, Probe | ProbeAck) and control.with_chat
-
-
-class Codec:
-    """Encodes the frames of one node's incarnation, and decodes those of all nodes."""
-
-    def __init__(self, cluster: str, node: int, incarnation: int) -> None:
-        self.node = node
-        self.incarnation = incarnation
-        self._tag = cluster_tag(cluster)
-        self.chat_oseq = 0
-        self.control_oseq = 0
-
-    def encode_chat(self, chat: ChatFrame) -> bytes:
-        """Encode the next chat frame; raise `ValueError` past `MAX_FRAME_BYTES`."""
-        conversation = chat.conversation.encode()
-        flags = _REPUBLISHED if chat.republished else 0
-        body = chat.body
-        if len(body) > COMPRESS_OVER_BYTES:
-            body, flags = _compressed(body, flags)
-        if chat.kind is _UNCOUNTED:
-            oseq = 0
-        else:
-            oseq = self.chat_oseq = self.chat_oseq + 1
-        header = self._header(FrameType.CHAT, flags, oseq)
-        routing = _CHAT.pack(chat.kind, chat.audience, chat.seq, len(conversation))
-        return b"".join((TOPIC_CHAT, header, routing, conversation, body))
-
-    def encode_control(self, control: Control, to_node: int | None = None) -> bytes:
-        body, flags = _encode_msgpack(control), 0
-        if len(body) > COMPRESS_OVER_BYTES:
-            body, flags = _compressed(body, flags)
-        if to_node is None:
-            topic = _TOPIC_OF[type(control)]
-        else:
-            topic = node_topic(to_node, with_chat=goes_with_chat(control))
-        self.control_oseq += 1
-        return topic + self._header(_TYPE_OF[type(control)], flags, self.control_oseq) + body
-
-    def _header(self, frame_type: FrameType, flags: int, oseq: int) -> bytes:
-        return _HEADER.pack(
-            VERSION, frame_type, flags, self._tag, self.node, self.incarnation, oseq
-        )
-
-    def decode(self, frame: bytes) -> tuple[Header, ChatFrame | Control] | None:
-        """Decode a frame; return None for this node's own ones, raise `BadFrame` if invalid."""
-        start = 2 if not frame.startswith(TOPIC_NODE) else frame.find(b"/", 2) + 1
-        if start == 0 or len(frame) < start + _HEADER.size:
-            raise BadFrame("truncated")
-        version, frame_type, flags, tag, node, incarnation, oseq = _HEADER.unpack_from(frame, start)
-        if version != VERSION:
-            raise BadFrame("version")
-        if tag != self._tag:
-            raise BadFrame("cluster")
-        if node == self.node:
-            return None
-        if node > MAX_NODE:
-            raise BadFrame("malformed")
-        start += _HEADER.size
-        header = Header(node, incarnation, oseq)
-        if frame_type == FrameType.CHAT:
-            return header, _decode_chat(frame, start, flags)
-        if (decoder := _CONTROL_DECODERS.get(frame_type)) is None:
-            raise BadFrame("type")
-        return header, _decode_control(decoder, frame, start, flags)
-
-
-def _decode_chat(frame: bytes, start: int, flags: int) -> ChatFrame:
-    if len(frame) < start + _CHAT.size:
-        raise BadFrame("truncated")
-    kind_number, audience_number, seq, length = _CHAT.unpack_from(frame, start)
-    kind = _KINDS.get(kind_number)
-    audience = _AUDIENCES.get(audience_number)
-    if kind is None or audience is None:
-        raise BadFrame("type")
-    start += _CHAT.size
-    end = start + length
-    if len(frame) < end:
-        raise BadFrame("truncated")
-    try:
-        conversation = frame[start:end].decode()
-    except UnicodeDecodeError:
-        raise BadFrame("malformed") from None
-    return ChatFrame(
-        kind, audience, conversation, seq, _body(frame, end, flags), bool(flags & _REPUBLISHED)
-    )
-
-
-def _decode_control(
-    decoder: msgspec.msgpack.Decoder[Any], frame: bytes, start: int, flags: int
-) -> Control:
-    try:
-        control: Control = decoder.decode(_body(frame, start, flags))
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
-        raise BadFrame("malformed") from None
-    return control
-
-
-def _compressed(body: bytes, flags: int) -> tuple[bytes, int]:
-    if len(body) > MAX_FRAME_BYTES:
-        raise ValueError(f"body of {len(body)} bytes exceeds {MAX_FRAME_BYTES}")
-    return zlib.compress(body, level=1), flags | _COMPRESSED
-
-
-def _body(frame: bytes, start: int, flags: int) -> bytes:
-    if not flags & _COMPRESSED:
-        if len(frame) - start > MAX_FRAME_BYTES:
-            raise BadFrame("too_large")
-        return frame[start:]
-    inflator = zlib.decompressobj()
-    try:
-        body = inflator.decompress(memoryview(frame)[start:], MAX_FRAME_BYTES)
-    except zlib.error:
-        raise BadFrame("malformed") from None
-    if inflator.unconsumed_tail:
-        raise BadFrame("too_large")
-    if not inflator.eof or inflator.unused_data:
-        raise BadFrame("malformed")
-    return body

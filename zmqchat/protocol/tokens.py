@@ -24,7 +24,7 @@ import jwt
 import msgspec
 
 from zmqchat.protocol.client_events import PROOF_PREFIX
-from zmqchat.protocol.customer_profile import ToldFacts
+from zmqchat.protocol.customer_profile import RawFacts
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem
 
 _PURPOSE = b"zmqchat continue"  # separates proofs from other uses of the secret
@@ -91,7 +91,7 @@ class Purpose(enum.StrEnum):
     MAIL_STOP = "mail stop"  # to unsubscribe the address whose key is the jti
 
 
-class Identified(msgspec.Struct, frozen=True):
+class UserToken(msgspec.Struct, frozen=True):
     """A token that identifies a user."""
 
     sub: Name  # the account
@@ -117,7 +117,7 @@ class Ticket(msgspec.Struct, frozen=True):
     sign_in: str = ""
 
 
-class SiteClaims(ToldFacts, frozen=True, kw_only=True):
+class SiteClaims(RawFacts, frozen=True, kw_only=True):
     """The claims of a site's token; accepts the numbers and nulls that JWT libraries write."""
 
     iss: str  # the site
@@ -136,7 +136,7 @@ class BadToken(Exception):  # noqa: N818 - names the thing that is bad
     """An invalid token; the text gives the reason, for the log, and quotes nothing of it."""
 
 
-Token = TypeVar("Token", Identified, Ticket)
+Token = TypeVar("Token", UserToken, Ticket)
 
 
 class Tokens:
@@ -148,7 +148,7 @@ class Tokens:
             for purpose in Purpose
         }
 
-    def make(self, purpose: Purpose, token: Identified | Ticket) -> str:
+    def make(self, purpose: Purpose, token: UserToken | Ticket) -> str:
         signed = _HEADER + _base64(msgspec.json.encode(token))
         return (signed + b"." + _signature(signed, self._keys[purpose])).decode()
 
@@ -163,7 +163,7 @@ class Tokens:
     def command(self, now_ms: int) -> str:
         """Make the Authorization header of an operator command."""
         now_s = now_ms // 1000
-        token = Identified("operator", "", "", now_s, now_s + COMMAND_S)
+        token = UserToken("operator", "", "", now_s, now_s + COMMAND_S)
         return f"{COMMAND_SCHEME} {self.make(Purpose.COMMAND, token)}"
 
     def check_command(self, header: str, now_ms: int) -> bool:
@@ -171,7 +171,7 @@ class Tokens:
         scheme, _, text = header.partition(" ")
         if scheme != COMMAND_SCHEME:
             return False
-        self.read(Purpose.COMMAND, Identified, text, now_ms)
+        self.read(Purpose.COMMAND, UserToken, text, now_ms)
         return True
 
     def xsrf(self, jti: str) -> str:

@@ -10,7 +10,7 @@ from zmqchat.chat.permissions import check_is_agent, check_may_read
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import (
     Details,
-    ToldFacts,
+    RawFacts,
     Visit,
     check_email,
     check_facts,
@@ -27,7 +27,7 @@ class ProfileUpdate(msgspec.Struct):
 
     email: str | None = None  # entered by the customer, "" to remove it
     visit: Visit | None = None
-    said: ToldFacts | None = None
+    said: RawFacts | None = None
     token: str | None = None  # of the site, with facts that it proves
 
 

@@ -17,7 +17,7 @@ from zmqchat import __version__
 from zmqchat.chat.chat import Chat
 from zmqchat.mesh.bus import REFUSALS, Bus, BusCounts
 from zmqchat.outbound.outbound import Outbound
-from zmqchat.protocol.mesh_frames import DROP_REASONS
+from zmqchat.protocol.mesh_codec import DROP_REASONS
 from zmqchat.store.database import Store
 from zmqchat.store.writer import StoreCounts
 from zmqchat.web.limits.limiter import Limiter
@@ -126,10 +126,10 @@ class NodeCollector(Collector):
         sent, failed, waiting = Counter[str](), Counter[str](), Counter[str]()
         failing: dict[str, float] = {}
         for one in self._outbound.senders:  # several webhooks may go to one host
-            sent[one.shown] += one.sent
-            failed[one.shown] += one.failed
-            waiting[one.shown] += one.waiting
-            failing[one.shown] = max(one.failing_s, failing.get(one.shown, 0.0))
+            sent[one.label] += one.sent
+            failed[one.label] += one.failed
+            waiting[one.label] += one.waiting
+            failing[one.label] = max(one.failing_s, failing.get(one.label, 0.0))
         yield _counter("zmqchat_events_sent", "Webhook events and e-mails sent", sent, "receiver")
         yield _counter("zmqchat_events_failed", "Failed attempts to send", failed, "receiver")
         help_text = "Webhook events and e-mails in the queue, reported by the node that sends them"

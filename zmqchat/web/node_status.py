@@ -150,7 +150,7 @@ class NodeMonitor:
         )
         database = next(filter(None, problems.values()), None)
         failing: dict[str, float] = {
-            one.shown: round(one.failing_s)
+            one.label: round(one.failing_s)
             for one in (() if self._outbound is None else self._outbound.senders)
             if one.failing_s > REPORTED_AFTER_S
         }

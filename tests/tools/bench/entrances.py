@@ -14,7 +14,7 @@ from urllib.parse import quote, urlsplit
 
 from tests.support.client import DESK, V1, socket_address
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.tokens import Identified, Purpose, Tokens
+from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
 
 CUSTOMER_DIGITS = 5
 COUNTER_DIGITS = 8
@@ -92,7 +92,7 @@ class Visits(Entrance):
         role = Role.AGENT if user == DESK else Role.CUSTOMER
         now_s = int(time.time())
         return self._tokens.make(
-            Purpose.IDENTITY, Identified(user, role, user, now_s, now_s + _TOKEN_S)
+            Purpose.IDENTITY, UserToken(user, role, user, now_s, now_s + _TOKEN_S)
         )
 
 

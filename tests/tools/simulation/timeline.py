@@ -17,7 +17,8 @@ from typing import Any
 from zmqchat.cluster.engine import Engine
 from zmqchat.cluster.members import MemberEvent
 from zmqchat.cluster.online import OnlineChange
-from zmqchat.protocol.mesh_frames import Codec, Control, Header
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Control, Header
 
 EVENTS_SHOWN = 40
 FRAME = tuple[Header, Control, bytes]

@@ -17,13 +17,8 @@ from tests.tools.simulation.transport import Transport
 from zmqchat.cluster.engine import Engine
 from zmqchat.cluster.heartbeats import beat_interval_s
 from zmqchat.cluster.members import RELAYS
-from zmqchat.protocol.mesh_frames import (
-    Beat,
-    Codec,
-    Header,
-    SessionEntry,
-    State,
-)
+from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Beat, Header, SessionEntry, State
 
 LOST_LINK_S = 0.0015  # until peers notice a killed process
 REFUSED_S = 0.25

@@ -38,7 +38,7 @@ from zmqchat.config import Auth, Limits, SessionRules, Site
 from zmqchat.errors import CloseCode
 from zmqchat.node import RunningNode
 from zmqchat.protocol.client_events import Key, Role
-from zmqchat.protocol.tokens import Identified, Purpose, Ticket, Tokens
+from zmqchat.protocol.tokens import Purpose, Ticket, Tokens, UserToken
 from zmqchat.store import accounts, audit_log, bots, models, nodes, privacy
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import open_database
@@ -108,7 +108,7 @@ def signed(tokens: Tokens, purpose: Purpose = Purpose.IDENTITY, **claims: Any) -
     """Sign a valid identity token, with these claims overridden."""
     whole: dict[str, Any] = {"sub": "v-0123456789abcdef", "role": "customer", "name": "x", "iat": 0}
     whole |= {"exp": 4_000_000_000} | claims
-    return tokens.make(purpose, Identified(**whole))
+    return tokens.make(purpose, UserToken(**whole))
 
 
 # -- addresses ----------------------------------------------------------------------------------

@@ -250,7 +250,7 @@ def test_any_name_is_sanitised(told: str, mime: str) -> None:
     known = FILE_TYPES[mime]
     name = safe_file_name(told, known)
     assert 0 < len(name) <= MAX_FILE_NAME_CHARS
-    assert name.lower().endswith(known.endings)
+    assert name.lower().endswith(known.extensions)
     assert "/" not in name
     assert name.isprintable()
 

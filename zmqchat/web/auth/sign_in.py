@@ -16,7 +16,7 @@ from tornado.httputil import HTTPServerRequest
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.customer_profile import ToldFacts
+from zmqchat.protocol.customer_profile import RawFacts
 from zmqchat.protocol.names import (
     MAX_NAME_CHARS,
     VISITOR_PREFIX,
@@ -27,7 +27,7 @@ from zmqchat.protocol.names import (
     normalize_name,
     read_name,
 )
-from zmqchat.protocol.tokens import BadToken, Identified, Purpose, SiteTokens
+from zmqchat.protocol.tokens import BadToken, Purpose, SiteTokens, UserToken
 from zmqchat.store import access_checks, accounts, customer_profile
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import check_password, hash_password, verify_password
@@ -204,14 +204,14 @@ class SignIns:
 
     def _read_mail_token(
         self, purpose: Purpose, link: str, request: HTTPServerRequest
-    ) -> Identified:
+    ) -> UserToken:
         try:
             return self.authenticator.read(purpose, link)
         except BadToken as error:
             self.audit_trail.refused("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
 
-    def site_facts(self, token: str, user: str) -> ToldFacts | None:
+    def site_facts(self, token: str, user: str) -> RawFacts | None:
         """Return the facts about a user in a site's token; None if it is invalid or expired."""
         try:
             claims = self._sites.read(token, self._now_ms())

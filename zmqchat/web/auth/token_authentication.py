@@ -28,7 +28,7 @@ from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
-from zmqchat.protocol.tokens import TICKET_S, BadToken, Identified, Purpose, Ticket, Tokens
+from zmqchat.protocol.tokens import TICKET_S, BadToken, Purpose, Ticket, Tokens, UserToken
 from zmqchat.store import access_checks
 from zmqchat.store.database import Store
 from zmqchat.store.records import AccountRecord, NodeRecord
@@ -96,7 +96,7 @@ class TokenAuthenticator:
             return self._customer(token)
         return await self.verify_account(token)
 
-    def read_sign_in_cookie(self, request: HTTPServerRequest) -> Identified | None:
+    def read_sign_in_cookie(self, request: HTTPServerRequest) -> UserToken | None:
         """Return the cookie of an authenticated request, None if it used a bearer token."""
         if request.headers.get("Authorization"):
             return None
@@ -104,7 +104,7 @@ class TokenAuthenticator:
             return self._read_cookie(Purpose.COOKIE, request)
         return None
 
-    def read_visitor_cookie(self, request: HTTPServerRequest) -> Identified | None:
+    def read_visitor_cookie(self, request: HTTPServerRequest) -> UserToken | None:
         """Return the visitor's identity from the browser's cookie."""
         with contextlib.suppress(BadToken):
             return self._read_cookie(Purpose.IDENTITY, request)
@@ -124,7 +124,7 @@ class TokenAuthenticator:
         is_proven = (device.sub, device.pv) == (account.name, account.password_version)
         return device.jti if is_proven else None
 
-    def _bearer(self, authorization: str) -> Identified:
+    def _bearer(self, authorization: str) -> UserToken:
         if not authorization.lower().startswith(_BEARER):
             raise BadToken("expected a Bearer token in the Authorization header")
         text = authorization[len(_BEARER) :].strip()
@@ -136,7 +136,7 @@ class TokenAuthenticator:
             except BadToken:
                 raise no_identity from None
 
-    def _cookie(self, request: HTTPServerRequest) -> Identified | None:
+    def _cookie(self, request: HTTPServerRequest) -> UserToken | None:
         token = self._read_cookie(Purpose.COOKIE, request)
         if token is None or request.method in _SAFE_METHODS:
             return token
@@ -145,7 +145,7 @@ class TokenAuthenticator:
             raise Refused(ErrorCode.FORBIDDEN, f"{XSRF_HEADER} is missing or wrong; see /api/me")
         return token
 
-    def _read_cookie(self, purpose: Purpose, request: HTTPServerRequest) -> Identified | None:
+    def _read_cookie(self, purpose: Purpose, request: HTTPServerRequest) -> UserToken | None:
         # `request.cookies` takes 15 ms for thousands of cookies.
         cookies = parse_cookie(request.headers.get("Cookie", ""))
         value = cookies.get(cookie_name(purpose, secure=self._is_secure(request)))
@@ -153,10 +153,10 @@ class TokenAuthenticator:
             return None
         return self.read(purpose, value)
 
-    def read(self, purpose: Purpose, text: str) -> Identified:
-        return self._tokens.read(purpose, Identified, text, self._now_ms())
+    def read(self, purpose: Purpose, text: str) -> UserToken:
+        return self._tokens.read(purpose, UserToken, text, self._now_ms())
 
-    async def verify_account(self, token: Identified) -> Identity:
+    async def verify_account(self, token: UserToken) -> Identity:
         """Check a token against the current state of its account."""
         name_hash = self._store.name_hash(token.sub)
         status = await self._store.read(access_checks.token_status, token.sub, name_hash, token.jti)
@@ -175,7 +175,7 @@ class TokenAuthenticator:
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
         return self.identity_of(account)._replace(sign_in=token.jti)
 
-    def _without_account(self, token: Identified, *, is_erased: bool) -> Identity:
+    def _without_account(self, token: UserToken, *, is_erased: bool) -> Identity:
         """Accept a customer whose row was purged as unused, but not one who was erased."""
         if is_erased:
             raise AccountRefused(ErrorCode.ERASED, token.sub)
@@ -183,7 +183,7 @@ class TokenAuthenticator:
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, "no such account")
         return self._customer(token)
 
-    def _customer(self, token: Identified) -> Identity:
+    def _customer(self, token: UserToken) -> Identity:
         self._customers.check(token.sub)
         return Identity(token.sub, Role.CUSTOMER, self.desk, token.name)
 
@@ -199,9 +199,9 @@ class TokenAuthenticator:
 
     # Issued tokens.
 
-    def _claims(self, identity: Identity, lifetime_s: int, jti: str = "") -> Identified:
+    def _claims(self, identity: Identity, lifetime_s: int, jti: str = "") -> UserToken:
         now_s = self._now_ms() // 1000
-        return Identified(
+        return UserToken(
             identity.user,
             identity.role,
             identity.display_name,
@@ -216,9 +216,7 @@ class TokenAuthenticator:
         token = self._claims(identity, lifetime_s)
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
 
-    def cookie(
-        self, identity: Identity, *, instead_of: Identified | None = None
-    ) -> tuple[str, str]:
+    def cookie(self, identity: Identity, *, instead_of: UserToken | None = None) -> tuple[str, str]:
         """Return a cookie and its XSRF token; renewing a cookie does not change the latter."""
         jti = secrets.token_hex(NONCE_BYTES) if instead_of is None else instead_of.jti
         claims = self._claims(identity, COOKIE_S, jti)
@@ -230,14 +228,14 @@ class TokenAuthenticator:
         device = self._claims(identity, DEVICE_S, secrets.token_hex(NONCE_BYTES))
         return self._tokens.make(Purpose.DEVICE, device)
 
-    def needs_renewal(self, cookie: Identified) -> bool:
+    def needs_renewal(self, cookie: UserToken) -> bool:
         return (cookie.exp - COOKIE_S // 2) * 1000 < self._now_ms()
 
-    def is_fresh(self, cookie: Identified, within_s: int) -> bool:
+    def is_fresh(self, cookie: UserToken, within_s: int) -> bool:
         """Whether the last sign-in was within this time; renewing a cookie does not count."""
         return self._now_ms() // 1000 - cookie.iat <= within_s
 
-    def xsrf(self, cookie: Identified) -> str:
+    def xsrf(self, cookie: UserToken) -> str:
         return self._tokens.xsrf(cookie.jti)
 
     def renewal(self, identity: Identity) -> str | None:
@@ -285,7 +283,7 @@ class TokenAuthenticator:
         return Identity(user, role, self.desk, claims.name, claims.pv, claims.sign_in)
 
 
-def _is_passwordless_customer(token: Identified) -> bool:
+def _is_passwordless_customer(token: UserToken) -> bool:
     """Whether a token is from a customer without a password, who has no session to revoke."""
     return token.role == Role.CUSTOMER and not (token.pv or token.jti)
 

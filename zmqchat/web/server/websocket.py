@@ -18,7 +18,7 @@ from tornado.websocket import (
 )
 
 from zmqchat.errors import CloseCode
-from zmqchat.protocol.mesh_frames import MAX_FRAME_BYTES
+from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES
 from zmqchat.web.server.frames import FrameReader, Opcode, Received, Violation
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream
 

@@ -12,24 +12,28 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from zmqchat.errors import BadFrame
-from zmqchat.protocol.mesh_frames import (
+from zmqchat.protocol.mesh_codec import (
     COMPRESS_OVER_BYTES,
     DROP_REASONS,
-    MAX_CHUNKS,
     MAX_FRAME_BYTES,
-    MAX_INTERVAL_MS,
-    MAX_RELAYS,
     TOPIC_BEAT,
     TOPIC_CHAT,
     TOPIC_PRESENCE,
     TOPIC_TAKEOVER,
+    Codec,
+    cluster_tag,
+    node_topic,
+)
+from zmqchat.protocol.mesh_frames import (
+    MAX_CHUNKS,
+    MAX_INTERVAL_MS,
+    MAX_RELAYS,
     AccountChanged,
     Announced,
     Audience,
     Beat,
     ChatFrame,
     ChatKind,
-    Codec,
     Control,
     Delta,
     Header,
@@ -41,9 +45,7 @@ from zmqchat.protocol.mesh_frames import (
     Suspicion,
     SyncRequest,
     Takeover,
-    cluster_tag,
-    goes_with_chat,
-    node_topic,
+    uses_chat_sockets,
 )
 
 MIB = 1024 * 1024
@@ -154,7 +156,7 @@ def test_control_frame_round_trip(events: list[Control], node: int, incarnation:
     writer, reader = Codec("c", node, incarnation), Codec("c", node % 1023 + 1, 1)
     for number, event in enumerate(events, start=1):
         frame = writer.encode_control(event, to_node=reader.node)
-        assert frame.startswith(node_topic(reader.node, with_chat=goes_with_chat(event)))
+        assert frame.startswith(node_topic(reader.node, with_chat=uses_chat_sockets(event)))
         assert reader.decode(frame) == (Header(node, incarnation, number), event)
     assert (writer.chat_oseq, writer.control_oseq) == (0, len(events))
 

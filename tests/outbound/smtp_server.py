@@ -20,7 +20,7 @@ from tests.support.resource import Resource
 USER, PASSWORD = "chat", "correct horse"
 
 
-class PostOffice(Resource):
+class SmtpServer(Resource):
     """Runs in a separate thread; clients must trust ``certificate``.
 
     If set, ``refusal`` is the reply to DATA, and ``refusal_of_recipient`` the reply to RCPT.
