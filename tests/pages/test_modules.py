@@ -228,7 +228,7 @@ def test_credentials_depend_on_the_node(page: Page) -> None:
         const open = new m.Credentials(false), visitor = new m.Credentials(true);
         visitor.setBearerToken("identity");
         const agent = new m.Credentials(true);
-        agent.haveCookie("xsrf");
+        agent.useCookie("xsrf");
         const states = [both(open), both(visitor), both(agent)];
         agent.setBearerToken("renewal");
         states.push(both(agent));

@@ -7,8 +7,8 @@
 
 import { Availability } from "./customer/availability.js";
 import { byId, setText } from "./ui/dom.js";
-import { failureWords } from "./net/failures.js";
-import { forgetWritten } from "./compose/clear-local-data.js";
+import { describeError } from "./net/failures.js";
+import { clearLocalData } from "./compose/clear-local-data.js";
 import { ContactForm, resetContactForm } from "./customer/contact-form.js";
 import { OpenModeSignIn } from "./customer/open-mode.js";
 import { Notices } from "./ui/notices.js";
@@ -25,7 +25,7 @@ import { Unread } from "./customer/unread.js";
 import { SITE_SEPARATOR } from "./customer/site-identity.js";
 import { VisitReporter, hostPage } from "./customer/visit.js";
 import { VisitorSignIn } from "./customer/visitor.js";
-import { Hints, Telling } from "./chat/typing.js";
+import { TypingTracker, TypingReporter } from "./chat/typing.js";
 import { deskTypingText } from "./chat/typing-text.js";
 import { say, watchLanguage } from "./i18n.js";
 
@@ -53,7 +53,7 @@ const field = byId("name", HTMLInputElement);
 const problem = byId("name-problem", HTMLElement);
 const signIn = accounts
   ? new VisitorSignIn(api, credentials, (user) => {
-      if (user) forgetWritten(user);
+      if (user) clearLocalData(user);
       location.reload();
     })
   : new OpenModeSignIn(api, desk);
@@ -102,7 +102,7 @@ async function tryRegister(name) {
   try {
     return await signIn.register(name);
   } catch (error) {
-    problem.textContent = failureWords(error);
+    problem.textContent = describeError(error);
     return null;
   } finally {
     form.toggleAttribute("aria-busy", false);
@@ -147,7 +147,7 @@ function startChat({ user, displayName }, chosenName = "") {
   hostPage.changed = () => visit.report();
   const goneNotices = ofTab.recall(IS_GONE) ? [goneNotice()] : [];
   ofTab.remember(IS_GONE, "");
-  const hints = new Hints(user, showTyping);
+  const hints = new TypingTracker(user, showTyping);
   watchLanguage(showTyping);
   const unread = new Unread(desk);
   watchLanguage(showTitle);
@@ -161,7 +161,7 @@ function startChat({ user, displayName }, chosenName = "") {
   const { chat, connection } = startSession(user, {
     handlers: {
       [KEY.WELCOME]: ({ data }) => {
-        telling.connected();
+        typingReporter.connected();
         rating.connected();
         notices.connected(data.time);
         availability.connected();
@@ -171,7 +171,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.DESK]: ({ data }) => setAvailable(data.here),
       [KEY.RATE]: ({ data }) => rating.update(data),
       [KEY.MESSAGE]: ({ data }) => {
-        hints.written(data);
+        hints.onMessage(data);
         notices.written(data);
         unread.add(data);
         showTitle();
@@ -185,7 +185,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.READ]: ({ data }) => {
         if (data.reader === user) markRead(data.seq);
       },
-      [KEY.TYPING]: ({ data }) => hints.told(data),
+      [KEY.TYPING]: ({ data }) => hints.onTyping(data),
       [KEY.ERASED]: ({ data }) => {
         if (data.conversation === user) connection.stop("erased");
         else chat.reopen(); // reloading reveals whether this customer was erased
@@ -202,11 +202,11 @@ function startChat({ user, displayName }, chosenName = "") {
     },
   });
   const rating = new RatingForm((event) => connection.send(event));
-  const telling = new Telling({
+  const typingReporter = new TypingReporter({
     send: (event) => connection.send(event),
     field: byId("text", HTMLTextAreaElement),
   });
-  telling.open(user);
+  typingReporter.open(user);
 
   /** @param {string} name */
   function showName(name) {
@@ -222,13 +222,13 @@ function startChat({ user, displayName }, chosenName = "") {
 
   /** Disable writing. Keep the identity, or a reload would lift the block. */
   function showBlocked() {
-    forgetWritten(user);
+    clearLocalData(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;
     byId("blocked", HTMLElement).hidden = false;
   }
 
   function showTyping() {
-    setText(byId("typing", HTMLElement), deskTypingText(hints.of(user)));
+    setText(byId("typing", HTMLElement), deskTypingText(hints.get(user)));
   }
 
   /** @param {number} seq the read mark, from this tab or another */
@@ -246,7 +246,7 @@ function startChat({ user, displayName }, chosenName = "") {
     try {
       await downloadTranscript(api, { user, displayName: names.of(user) });
     } catch (error) {
-      showToast(failureWords(error), "bad");
+      showToast(describeError(error), "bad");
     }
   });
   byId("forget", HTMLButtonElement).addEventListener("click", async () => {
@@ -280,6 +280,6 @@ async function startOver(user, isGone) {
 async function forget(user) {
   resetContactForm();
   resetRatingDismissal();
-  forgetWritten(user);
+  clearLocalData(user);
   await signIn.forget();
 }

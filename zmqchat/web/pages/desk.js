@@ -30,8 +30,8 @@ import { showToast } from "./ui/toasts.js";
 import { activateTabs } from "./desk/tabs.js";
 import { NoteForm } from "./desk/note-form.js";
 import { Team } from "./desk/team.js";
-import { Hints, Telling } from "./chat/typing.js";
-import { hintWords } from "./chat/typing-text.js";
+import { TypingTracker, TypingReporter } from "./chat/typing.js";
+import { typingText } from "./chat/typing-text.js";
 import { say, watchLanguage } from "./i18n.js";
 
 activateTabs(byId("tabs", HTMLElement));
@@ -39,7 +39,7 @@ activateSettings();
 
 const render = gathered(show);
 const account = accounts ? await signedInAgent() : null;
-if (account) credentials.haveCookie(account.xsrf);
+if (account) credentials.useCookie(account.xsrf);
 
 const log = byId("log", HTMLElement);
 const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
@@ -48,7 +48,7 @@ const roster = new Roster();
 const requestedNames = new Set();
 const presence = new Presence((node) => api.online(node), names, render);
 const inbox = new Inbox(api, roster, names, render);
-const hints = new Hints(account?.user ?? desk, render);
+const hints = new TypingTracker(account?.user ?? desk, render);
 const customer = new CustomerPanel(api, { roster, presence, names, hints }, render);
 const details = new CustomerDetails(api, render, onCase);
 const away = account ? new AwayStatus(api, account.user) : null;
@@ -71,13 +71,13 @@ const entries = new CaseEntries(
   },
 );
 new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
-  put: (text) => chat.composer.put(text),
+  put: (text) => chat.composer.replaceText(text),
   names: () => {
     const customer = chat.name ?? "";
     const name = accounts && !names.has(customer) ? "" : names.of(customer);
     return { name, agent: account?.displayName ?? desk };
   },
-  lastMessage: () => chat.heardLast,
+  lastMessage: () => chat.lastReceivedText,
 });
 const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
 const lists = new Lists(
@@ -105,7 +105,7 @@ buttons.waiting.addEventListener("click", chooseWaiting);
 buttons.next.addEventListener("click", chooseWaiting);
 const panes = new Panes(byId("desk", HTMLElement), buttons, {
   focusList: () => lists.focus(),
-  changed: () => telling.tell(),
+  changed: () => typingReporter.report(),
 });
 const search = new Search({ api, names, onJump: jump, findByName: lists.findByName.bind(lists) });
 const notices = new Notices({
@@ -151,7 +151,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       notices.connected(data.time);
       reportErrors(presence.follow(data.nodes[0]));
       changes.connected(data.time);
-      telling.connected();
+      typingReporter.connected();
       away?.connected();
       mentions?.connected();
       reportErrors(entries.open(chat.name)); // entries may have been missed
@@ -161,7 +161,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
     [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
     [KEY.MESSAGE]: ({ data }) => {
       roster.written(data);
-      hints.written(data);
+      hints.onMessage(data);
       notices.written(data);
       catchUp([data.conversation]);
       render();
@@ -175,7 +175,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       away?.onTeamEvent(data.here);
       if (team) reportErrors(team.onTeamEvent(data.here, data.gone).then(() => mentions?.update()));
     },
-    [KEY.TYPING]: ({ data }) => hints.told(data),
+    [KEY.TYPING]: ({ data }) => hints.onTyping(data),
     [KEY.READ]: ({ data }) => {
       if (data.reader === desk) readByDesk(data.conversation, data.seq);
     },
@@ -200,7 +200,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
   onSignIn: account ? () => goToSignIn() : undefined,
 });
 
-const telling = new Telling({
+const typingReporter = new TypingReporter({
   send: (event) => connection.send(event),
   field: byId("text", HTMLTextAreaElement),
   isViewing: () => document.hasFocus() && log.clientHeight > 0,
@@ -262,7 +262,7 @@ function forget(conversation) {
     panes.saveConversation(null);
     chat.composer.show(false);
     panes.showLists();
-    telling.open(null);
+    typingReporter.open(null);
   }
   chat.forget(conversation);
   roster.forget(conversation);
@@ -308,7 +308,7 @@ function openConversation(name, from) {
   panes.saveConversation(name);
   chat.open(name, from);
   chat.composer.show(true);
-  telling.open(name);
+  typingReporter.open(name);
   noteForm.open(name);
   reportErrors(entries.open(name));
   reportErrors(details.open(name));
@@ -374,7 +374,7 @@ function show() {
 /** @param {string | null} name */
 function showSelected(name) {
   const shownName = name === null ? say("desk.nobody") : names.of(name);
-  const activity = name === null ? "" : hintWords(hints.of(name), name);
+  const activity = name === null ? "" : typingText(hints.get(name), name);
   setText(byId("selected", HTMLElement), shownName);
   const namesake = name !== null && lists.hasDuplicateName(name) && shownName !== name ? name : "";
   setText(byId("selected-account", HTMLElement), namesake);

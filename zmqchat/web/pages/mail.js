@@ -3,10 +3,10 @@
  * scanners open every link.
  */
 
-import { keepIdentity, kept } from "./customer/visitor.js";
-import { forgetWritten } from "./compose/clear-local-data.js";
-import { failureWords } from "./net/failures.js";
-import { NO_PROOF, Refused, ask } from "./net/rest.js";
+import { storeIdentity, storedIdentity } from "./customer/visitor.js";
+import { clearLocalData } from "./compose/clear-local-data.js";
+import { describeError } from "./net/failures.js";
+import { NO_AUTH, Refused, sendRequest } from "./net/rest.js";
 import { byId } from "./ui/dom.js";
 import { isConfirmed } from "./ui/confirm.js";
 import "./ui/theme.js";
@@ -23,13 +23,13 @@ else byId("unusable", HTMLElement).hidden = false;
 /** Continue the conversation in this browser. */
 async function open() {
   const { data } = await callOwnNode({ path: "/api/identity", body: { mail: token } });
-  const user = kept()?.user;
+  const user = storedIdentity()?.user;
   if (user && user !== data.user) {
     const answers = { yes: say("mail.replace_yes"), no: say("mail.replace_no") };
     if (!(await isConfirmed(say("mail.replace_question"), answers))) return;
-    forgetWritten(user);
+    clearLocalData(user);
   }
-  keepIdentity(data);
+  storeIdentity(data);
   location.replace(CHAT);
 }
 
@@ -57,14 +57,14 @@ function showForm(id, action) {
       await action();
     } catch (error) {
       const isExpired = error instanceof Refused && error.code === "unauthenticated";
-      const text = isExpired ? say("mail.unusable") : failureWords(error);
+      const text = isExpired ? say("mail.unusable") : describeError(error);
       byId(`${id}-problem`, HTMLElement).textContent = text;
     }
     button.disabled = false;
   });
 }
 
-/** @param {import("./net/rest.js").Question} question */
+/** @param {import("./net/rest.js").RestRequest} question */
 function callOwnNode(question) {
-  return ask(location.origin, question, NO_PROOF);
+  return sendRequest(location.origin, question, NO_AUTH);
 }

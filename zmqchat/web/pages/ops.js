@@ -5,8 +5,8 @@
  * @typedef {import("./net/cluster.js").ClusterStatus} ClusterStatus
  * @typedef {import("./net/cluster.js").NodeReport} NodeReport
  * @typedef {import("./net/cluster.js").OpenSession} OpenSession
- * @typedef {import("./net/cluster.js").Trouble} Trouble
- * @typedef {import("./net/cluster.js").TroubleKind} TroubleKind
+ * @typedef {import("./net/cluster.js").ClusterProblem} ClusterProblem
+ * @typedef {import("./net/cluster.js").ProblemKind} ProblemKind
  * @typedef {import("./i18n.js").Key} Key
  */
 
@@ -14,7 +14,7 @@ import { signedInAgent, staySignedIn } from "./desk/agent.js";
 import { relativeTime } from "./desk/relative-time.js";
 import { Cluster } from "./net/cluster.js";
 import { Credentials } from "./net/credentials.js";
-import { failureWords } from "./net/failures.js";
+import { describeError } from "./net/failures.js";
 import { byId, make, setText } from "./ui/dom.js";
 import { milliseconds, recordSamples, showCharts } from "./ops/cluster-charts.js";
 import { KeyedChildren } from "./ui/keyed-list.js";
@@ -28,7 +28,7 @@ const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every
 const MAX_SESSIONS = 100; // sessions
 const MIB = 2 ** 20;
 
-/** @type {Readonly<Record<TroubleKind, Key>>} */
+/** @type {Readonly<Record<ProblemKind, Key>>} */
 const PROBLEM_KEYS = Object.freeze({
   database: "ops.database",
   silent: "ops.silent",
@@ -59,7 +59,7 @@ const problem = byId("problem", HTMLElement);
 const done = byId("done", HTMLElement);
 const filter = byId("find", HTMLInputElement);
 const problems = new KeyedChildren(byId("troubles", HTMLElement), {
-  keyOf: (/** @type {Trouble} */ { kind, subject }) => `${kind} ${subject}`,
+  keyOf: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
   update: (row, trouble) => setText(row, say(PROBLEM_KEYS[trouble.kind], { ...trouble })),
 });
@@ -83,7 +83,7 @@ let waiting = { waiting: 0, longestMs: null };
 activateSettings();
 const account = await signedInAgent();
 const credentials = new Credentials(true);
-credentials.haveCookie(account.xsrf);
+credentials.useCookie(account.xsrf);
 const cluster = new Cluster(credentials);
 if (account.role === "admin") await start();
 else watch(() => setText(problem, say("ops.admins_only")));
@@ -117,7 +117,7 @@ async function read(everything) {
     setText(problem, "");
     byId("elsewhere", HTMLElement).hidden = true;
   } catch (error) {
-    setText(problem, failureWords(error));
+    setText(problem, describeError(error));
     showOtherNodes();
   }
 }
@@ -307,6 +307,6 @@ async function act(question, yes, action) {
     setText(done, await action());
     await read(true);
   } catch (error) {
-    setText(done, failureWords(error));
+    setText(done, describeError(error));
   }
 }

@@ -5,7 +5,7 @@
 
 import { setFirstPassword, signIn } from "./net/account.js";
 import { byId } from "./ui/dom.js";
-import { failureWords } from "./net/failures.js";
+import { describeError } from "./net/failures.js";
 import { Refused } from "./net/rest.js";
 import { activateSettings } from "./ui/settings.js";
 import { say } from "./i18n.js";
@@ -89,7 +89,7 @@ function askForPassword(account) {
     } catch (error) {
       save.disabled = false;
       const isBad = error instanceof Refused && error.code === "bad_argument";
-      const text = isBad ? say("first_password.bad") : failureWords(error);
+      const text = isBad ? say("first_password.bad") : describeError(error);
       byId("first-problem", HTMLElement).textContent = text;
     }
   });
@@ -105,7 +105,7 @@ function leave() {
  */
 function errorMessage(error, byLink) {
   const refused = byLink && error instanceof Refused && error.code === "sign_in_failed";
-  return refused ? say("sign_in.used_link") : failureWords(error);
+  return refused ? say("sign_in.used_link") : describeError(error);
 }
 
 /**

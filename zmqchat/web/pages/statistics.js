@@ -2,13 +2,13 @@
  * The statistics page for admins: waiting customers, response times and ratings for a date range,
  * which is stored in the URL.
  *
- * @typedef {import("./net/protocol.js").Figures} Figures
- * @typedef {import("./net/protocol.js").Numbers} Numbers
+ * @typedef {import("./net/protocol.js").Counts} Counts
+ * @typedef {import("./net/protocol.js").Statistics} Statistics
  */
 
 import { signedInAgent } from "./desk/agent.js";
-import { failureWords } from "./net/failures.js";
-import { ask } from "./net/rest.js";
+import { describeError } from "./net/failures.js";
+import { sendRequest } from "./net/rest.js";
 import { byId, make, setText } from "./ui/dom.js";
 import { activateSettings } from "./ui/settings.js";
 import { formatted, say, watchLanguage } from "./i18n.js";
@@ -33,7 +33,7 @@ const shortDate = formatted({ dateStyle: "medium", timeZone: "UTC" });
 const dayAndMonth = formatted({ day: "numeric", month: "short", timeZone: "UTC" });
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** @type {Numbers | null} */
+/** @type {Statistics | null} */
 let statistics = null;
 let lastRequestId = 0; // responses to older requests are ignored
 
@@ -109,13 +109,13 @@ async function read() {
   const requestId = lastRequestId;
   try {
     const proof = /** @type {const} */ ({ credentials: "same-origin", headers: {} });
-    const answer = await ask(location.origin, { path: PATH, query, deadlineMs: DEADLINE_MS }, proof);
+    const answer = await sendRequest(location.origin, { path: PATH, query, deadlineMs: DEADLINE_MS }, proof);
     if (requestId !== lastRequestId) return;
     statistics = answer.data;
     setText(problem, "");
     show();
   } catch (error) {
-    const text = failureWords(error);
+    const text = describeError(error);
     if (requestId === lastRequestId) setText(problem, text);
   }
 }
@@ -171,17 +171,17 @@ function card(name, value, more) {
   return make("div", "", make("dt", "", name), make("dd", "value", value), make("dd", "", more));
 }
 
-/** @param {Figures} figures */
+/** @param {Counts} figures */
 function shareOfGood({ good, bad }) {
   return good + bad === 0 ? "–" : `${Math.round((100 * good) / (good + bad))} %`;
 }
 
-/** @param {Figures} figures */
+/** @param {Counts} figures */
 function ratingText({ good, bad }) {
   return good + bad === 0 ? "" : say("numbers.good_and_bad", { good, bad });
 }
 
-/** @param {Figures[]} days */
+/** @param {Counts[]} days */
 function showDays(days) {
   const max = Math.max(1, ...days.map(({ answers }) => answers));
   const step = stepFor(max);
@@ -216,7 +216,7 @@ function stepFor(max) {
 
 /**
  * @param {string} title
- * @param {Figures[]} rows
+ * @param {Counts[]} rows
  * @param {(name: string) => string} formatName
  */
 function table(title, rows, formatName) {

@@ -9,7 +9,7 @@ import { goToSignIn } from "./net/account.js";
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
 import { fullTime } from "./desk/relative-time.js";
 import { Credentials } from "./net/credentials.js";
-import { failureWords } from "./net/failures.js";
+import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
 import { Staff } from "./net/staff.js";
 import { byId, make, metaContent, setText } from "./ui/dom.js";
@@ -41,7 +41,7 @@ let edited = null;
 activateSettings();
 const account = await signedInAgent();
 const credentials = new Credentials(true);
-credentials.haveCookie(account.xsrf);
+credentials.useCookie(account.xsrf);
 const staff = new Staff(credentials);
 if (account.role === "admin") await start();
 else showAdminsOnly();
@@ -254,5 +254,5 @@ async function attempt(action, output = problem) {
  */
 function handleError(error, output = problem) {
   if (error instanceof Refused && error.code === "unauthenticated") goToSignIn();
-  setText(output, failureWords(error));
+  setText(output, describeError(error));
 }

@@ -17,7 +17,7 @@
  */
 
 import { icon, make, setText } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { isPicture, formatSize } from "../compose/file-kinds.js";
 import { makePicture, updatePicture } from "./picture.js";
 import { saveBlob } from "../compose/download.js";
@@ -54,7 +54,7 @@ export function captionOf({ msg, file }) {
 }
 
 /** Create the icon and screen reader label that mark a list row as a file. */
-export function makeFileSign() {
+export function makeFileMarker() {
   return make("span", "file-sign", icon("file"), make("span", "unseen"));
 }
 
@@ -62,7 +62,7 @@ export function makeFileSign() {
  * @param {HTMLElement} marker
  * @param {boolean} isFile
  */
-export function updateFileSign(marker, isFile) {
+export function updateFileMarker(marker, isFile) {
   marker.hidden = !isFile;
   setText(/** @type {HTMLElement} */ (marker.lastElementChild), `${say("files.one")} `);
 }
@@ -111,7 +111,7 @@ function makeCard({ file, load }) {
     try {
       saveBlob(await load(), file.name);
     } catch (error) {
-      setText(problem, failureWords(error));
+      setText(problem, describeError(error));
     } finally {
       button.ariaBusy = "false";
     }

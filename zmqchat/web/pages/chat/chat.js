@@ -139,7 +139,7 @@ export class Chat {
   }
 
   /** @returns {string} the other side's latest text, "" if none is loaded */
-  get heardLast() {
+  get lastReceivedText() {
     const messages = this.#open?.state.messages ?? [];
     const texts = messages.filter(({ sender, msg, file }) => {
       return sender !== this.#view.side && msg !== file?.name; // skip files without a caption

@@ -8,7 +8,7 @@
  * @typedef {import("../net/protocol.js").Message} Message
  */
 
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 
 export class History {
   #api;
@@ -16,7 +16,7 @@ export class History {
   #onPage;
   #from;
   #closed = false;
-  #newerLoad = new Reading(() => this.#loadToEnd());
+  #newerLoad = new CoalescedLoad(() => this.#loadToEnd());
   #isLoadingOlder = false;
 
   /**
@@ -40,7 +40,7 @@ export class History {
 
   /** Load the newest page (or everything from `from`) at first, and missed messages afterwards. */
   loadNewer() {
-    return this.#newerLoad.want();
+    return this.#newerLoad.request();
   }
 
   /** Load the page before the oldest message. */

@@ -9,7 +9,7 @@
  * @typedef {import("../net/protocol.js").Resumed} Resumed
  */
 
-import { Asking } from "../net/pending-resume.js";
+import { PendingResume } from "../net/pending-resume.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
 import { KEY } from "../net/protocol.js";
@@ -38,7 +38,7 @@ export class OpenConversation {
   constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, from = 0) {
     this.#conversation = new Conversation(name);
     this.#history = new History(api, this.#conversation, onPage, from);
-    this.#pendingResume = new Asking(send, () => this.#loadNewer());
+    this.#pendingResume = new PendingResume(send, () => this.#loadNewer());
     this.#onChanged = onChanged;
     this.#onRefused = onRefused;
     this.#onUnreachable = onUnreachable;
@@ -63,7 +63,7 @@ export class OpenConversation {
   connected() {
     const { name, loaded, upTo } = this.#conversation;
     const resume = { key: KEY.RESUME, data: { conversation: name, after: upTo } };
-    if (!loaded || !this.#pendingResume.ask(resume)) this.#loadNewer();
+    if (!loaded || !this.#pendingResume.send(resume)) this.#loadNewer();
   }
 
   disconnected() {
@@ -77,7 +77,7 @@ export class OpenConversation {
 
   /** @param {Resumed} resumed */
   resumed({ conversation, upTo, complete }) {
-    if (!this.#pendingResume.waits || conversation !== this.name) return;
+    if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();
     if (complete) this.#conversation.resumed(upTo);
     else this.#conversation.invalidate();
@@ -90,7 +90,7 @@ export class OpenConversation {
     if (message.conversation !== this.name) return;
     this.#conversation.add(message);
     const { loaded, incomplete } = this.#conversation;
-    if (loaded && incomplete && !this.#pendingResume.waits) this.#loadNewer();
+    if (loaded && incomplete && !this.#pendingResume.isPending) this.#loadNewer();
     this.#onChanged();
   }
 

@@ -6,7 +6,7 @@
  */
 
 import { make, setText } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { openLightbox } from "./lightbox.js";
 import { say } from "../i18n.js";
 
@@ -80,7 +80,7 @@ class Picture {
       if (this.#isNear) this.#show(blob);
       else this.#setState("away", "");
     } catch (error) {
-      this.#setState("failed", say("files.load_failed", { reason: failureWords(error) }));
+      this.#setState("failed", say("files.load_failed", { reason: describeError(error) }));
     } finally {
       this.#isLoading = false;
     }

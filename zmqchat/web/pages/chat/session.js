@@ -10,7 +10,7 @@ import { Connection } from "../net/connection.js";
 import { Credentials } from "../net/credentials.js";
 import { DisplayNames } from "../ui/display-names.js";
 import { byId, metaContent } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { NodeList } from "../net/nodes.js";
 import { CLOSE_KINDS, KEY } from "../net/protocol.js";
 import { StatusLine } from "../net/status.js";
@@ -94,7 +94,7 @@ export function startSession(user, options = {}) {
     const onErased = refused.code === "erased" && conversation !== undefined && options.onErased;
     if (onErased) onErased(conversation);
     else if (CLOSE_KINDS[refused.code]) connection.stop(refused.code, refused.message);
-    else status.showError(failureWords(refused));
+    else status.showError(describeError(refused));
   };
   const chat = new Chat({
     user,

@@ -1,18 +1,18 @@
 /**
  * Formats typing and viewing indicators.
  *
- * @typedef {import("./typing.js").Hint} Hint
+ * @typedef {import("./typing.js").UserActivity} UserActivity
  */
 
 import { localeInUse, say } from "../i18n.js";
 
 /**
  * Text for agents: the customer's typing first, then the activity of colleagues.
- * @param {Hint[]} hints
+ * @param {UserActivity[]} hints
  * @param {string} customer
  * @returns {string} "" if there is no activity
  */
-export function hintWords(hints, customer) {
+export function typingText(hints, customer) {
   const others = hints.filter(({ user }) => user !== customer);
   const typing = others.filter((hint) => hint.typing);
   const viewing = others.filter((hint) => !hint.typing);
@@ -25,13 +25,13 @@ export function hintWords(hints, customer) {
 
 /**
  * Text for the customer, which does not name the agent.
- * @param {Hint[]} hints
+ * @param {UserActivity[]} hints
  */
 export function deskTypingText(hints) {
   return hints.some(({ typing }) => typing) ? say("typing.desk") : "";
 }
 
-/** @param {Hint[]} hints */
+/** @param {UserActivity[]} hints */
 function formatNames(hints) {
   const names = hints.map(({ shownName }) => shownName);
   return new Intl.ListFormat(localeInUse(), { type: "unit", style: "short" }).format(names);

@@ -1,11 +1,11 @@
 /**
  * Typing and viewing indicators (key 7).
  *
- * `Telling` sends this page's activity on every change and repeats it every few seconds.
- * `Hints` tracks the activity of other users and expires it unless it is repeated, since
+ * `TypingReporter` sends this page's activity on every change and repeats it every few seconds.
+ * `TypingTracker` tracks the activity of other users and expires it unless it is repeated, since
  * their node or network may have failed.
  *
- * @typedef {object} Hint A user's activity in a conversation.
+ * @typedef {object} UserActivity A user's activity in a conversation.
  * @property {string} user
  * @property {string} shownName
  * @property {boolean} typing false if only viewing
@@ -19,7 +19,7 @@ const REPEAT_MS = 4000;
 const EXPIRY_MS = 6000;
 const PAUSE_MS = 5000; // typing ends after this long without input
 
-export class Telling {
+export class TypingReporter {
   #send;
   #field;
   #isViewing;
@@ -43,8 +43,8 @@ export class Telling {
     field.addEventListener("blur", () => this.#stopTyping());
     field.addEventListener("keyup", () => this.#stopIfEmpty());
     field.form?.addEventListener("submit", () => setTimeout(() => this.#stopIfEmpty()));
-    document.addEventListener("visibilitychange", () => this.tell());
-    for (const name of ["focus", "blur"]) addEventListener(name, () => this.tell());
+    document.addEventListener("visibilitychange", () => this.report());
+    for (const name of ["focus", "blur"]) addEventListener(name, () => this.report());
     setInterval(() => this.#repeat(), REPEAT_MS);
   }
 
@@ -52,17 +52,17 @@ export class Telling {
   open(conversation) {
     this.#typedAt = -Infinity;
     this.#conversation = conversation;
-    this.tell();
+    this.report();
   }
 
   /** Resend the activity, which the new session does not know yet. */
   connected() {
     this.#lastSent = null;
-    this.tell();
+    this.report();
   }
 
   /** Send the activity if it has changed. */
-  tell() {
+  report() {
     const activity = this.#activity;
     const last = this.#lastSent;
     const isSame =
@@ -91,13 +91,13 @@ export class Telling {
 
   #repeat() {
     const activity = this.#activity;
-    if (activity === null) this.tell();
+    if (activity === null) this.report();
     else this.#sendActivity(activity);
   }
 
   #onInput() {
     this.#typedAt = this.#field.value === "" ? -Infinity : performance.now();
-    this.tell();
+    this.report();
   }
 
   #stopIfEmpty() {
@@ -106,14 +106,14 @@ export class Telling {
 
   #stopTyping() {
     this.#typedAt = -Infinity;
-    this.tell();
+    this.report();
   }
 }
 
-export class Hints {
+export class TypingTracker {
   #ownUser;
   #changed;
-  /** @type {Map<string, Map<string, Hint & {timer: number}>>} by conversation, user */
+  /** @type {Map<string, Map<string, UserActivity & {timer: number}>>} by conversation, user */
   #hints = new Map();
 
   /**
@@ -126,7 +126,7 @@ export class Hints {
   }
 
   /** @param {Activity & {user: string, displayName?: string}} activity */
-  told({ conversation, user, displayName, typing, viewing }) {
+  onTyping({ conversation, user, displayName, typing, viewing }) {
     if (user === this.#ownUser) return;
     this.#drop(conversation, user);
     if (typing || viewing) {
@@ -142,17 +142,17 @@ export class Hints {
    * Clear the indicator of a message's author until they report activity again.
    * @param {import("../net/protocol.js").Message} message
    */
-  written({ conversation, sender, agent }) {
-    for (const { user, shownName } of this.of(conversation)) {
+  onMessage({ conversation, sender, agent }) {
+    for (const { user, shownName } of this.get(conversation)) {
       if (user === sender || (agent !== null && shownName === agent)) this.#end(conversation, user);
     }
   }
 
   /**
    * @param {string | null} conversation
-   * @returns {Hint[]}
+   * @returns {UserActivity[]}
    */
-  of(conversation) {
+  get(conversation) {
     return [...(this.#hints.get(conversation ?? "")?.values() ?? [])];
   }
 

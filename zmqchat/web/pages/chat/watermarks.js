@@ -10,7 +10,7 @@
  * @typedef {{after: number, upTo: number}} UnreadRange seqs; empty if `upTo` <= `after`
  */
 
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 
 export class Watermarks {
@@ -23,7 +23,7 @@ export class Watermarks {
   #conversation = "";
   #customerRead = 0;
   #deskRead = 0;
-  #loader = new Reading(() => this.#load());
+  #loader = new CoalescedLoad(() => this.#load());
 
   /**
    * @param {object} options
@@ -50,7 +50,7 @@ export class Watermarks {
 
   /** Reload the marks, which may have changed while disconnected. */
   refresh() {
-    return this.#loader.want();
+    return this.#loader.request();
   }
 
   /** How far the other side has read. */

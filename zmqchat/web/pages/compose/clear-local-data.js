@@ -11,7 +11,7 @@ import { StoredMessages } from "./stored-messages.js";
  * Delete the user's drafts and unsent messages.
  * @param {string} user
  */
-export function forgetWritten(user) {
+export function clearLocalData(user) {
   new Drafts(user).forgetAll();
   new Drafts(user, NOTES).forgetAll();
   new StoredMessages(user).clear();

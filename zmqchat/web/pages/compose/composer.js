@@ -86,7 +86,7 @@ export class Composer {
    * Replace the current input and focus it.
    * @param {string} text
    */
-  put(text) {
+  replaceText(text) {
     this.text = text;
     this.#onDraft(text);
     this.#field.focus();

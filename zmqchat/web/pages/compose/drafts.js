@@ -39,7 +39,7 @@ export class Drafts {
    * @param {(conversation: string, before: string, after: string) => void} onChange gets the old
    *   and the new text; the new text is "" once sent
    */
-  follow(onChange) {
+  watch(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
       if (!key?.startsWith(this.#prefix) || pending.has(key)) return;
       const [before, after] = [oldValue, newValue].map((text) => parse(text ?? "") ?? EMPTY);
@@ -52,7 +52,7 @@ export class Drafts {
    * @param {(clientId: string) => boolean} isUnsent whether a message waits to be stored
    * @returns {string} the text for the composer, "" if there is no draft
    */
-  of(conversation, isUnsent) {
+  get(conversation, isUnsent) {
     const { text, sentAs } = read(this.#prefix + conversation);
     return isUnsent(sentAs) ? "" : text;
   }
@@ -61,7 +61,7 @@ export class Drafts {
    * @param {string} conversation
    * @param {string} text "" deletes the draft
    */
-  keep(conversation, text) {
+  save(conversation, text) {
     pending.set(this.#prefix + conversation, { text, sentAs: "" });
     clearTimeout(timer);
     if (ofBrowser.isElsewhere) flush();

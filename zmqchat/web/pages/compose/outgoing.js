@@ -40,7 +40,7 @@ export class Outgoing {
     this.#user = user;
     this.#changed = changed;
     this.#drafts = new Drafts(user);
-    this.#drafts.follow(onDraft);
+    this.#drafts.watch(onDraft);
     this.#unsent = new UnsentMessages(user, send, changed);
     this.#uploads = new Uploads(api.upload.bind(api), {
       onDone: (clientId, file) => this.#unsent.uploaded(clientId, file),
@@ -154,7 +154,7 @@ export class Outgoing {
 
   /** @param {string} conversation */
   draftOf(conversation) {
-    return this.#drafts.of(conversation, (clientId) => this.#unsent.get(clientId) !== undefined);
+    return this.#drafts.get(conversation, (clientId) => this.#unsent.get(clientId) !== undefined);
   }
 
   /**
@@ -162,7 +162,7 @@ export class Outgoing {
    * @param {string} text
    */
   saveDraft(conversation, text) {
-    this.#drafts.keep(conversation, text);
+    this.#drafts.save(conversation, text);
   }
 
   /**

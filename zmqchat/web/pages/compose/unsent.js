@@ -23,6 +23,7 @@
  */
 
 import { retryDelayMs } from "../net/backoff.js";
+import { newClientId } from "./client-id.js";
 import { KEY } from "../net/protocol.js";
 import { StoredMessages } from "./stored-messages.js";
 
@@ -358,14 +359,4 @@ function isFileReady({ file }) {
 /** @param {Unsent} unsent */
 function maySend(unsent) {
   return unsent.state !== "refused" && isFileReady(unsent);
-}
-
-/**
- * Return 32 hex digits, timestamp first: increasing ids are cheaper to index.
- * (`crypto.randomUUID` is unordered, and unavailable over plain HTTP.)
- */
-export function newClientId() {
-  const time = Date.now().toString(16).padStart(12, "0");
-  const bytes = crypto.getRandomValues(new Uint8Array(10));
-  return time + Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -4,7 +4,7 @@
  */
 
 import { byId, setText } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { ofBrowser } from "../ui/storage.js";
 import { say, watchLanguage } from "../i18n.js";
 
@@ -124,7 +124,7 @@ export class ContactForm {
         email: email === this.#knownEmail ? undefined : email,
       });
     } catch (error) {
-      this.#problem.textContent = failureWords(error);
+      this.#problem.textContent = describeError(error);
       this.#problem.scrollIntoView({ block: "nearest" });
       return;
     } finally {

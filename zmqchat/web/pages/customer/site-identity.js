@@ -6,13 +6,13 @@
  */
 
 import { Refused, Unreachable } from "../net/rest.js";
-import { keepIdentity, kept } from "./visitor.js";
+import { storeIdentity, storedIdentity } from "./visitor.js";
 
 export const SITE_SEPARATOR = ":"; // separates site and user in an account name
 
 /** Whether a fresh site identity is stored. (The host deletes those of other users.) */
 export function hasSiteIdentity() {
-  const identity = kept();
+  const identity = storedIdentity();
   if (identity === null) return false;
   return identity.user.includes(SITE_SEPARATOR) && Date.now() < identity.renewAt;
 }
@@ -25,7 +25,7 @@ export function hasSiteIdentity() {
 export async function identifyWithSite({ token }, { accounts, api, host }) {
   if (token === "" || !accounts) return false;
   try {
-    keepIdentity(await api.exchangeSiteToken(token));
+    storeIdentity(await api.exchangeSiteToken(token));
     return true;
   } catch (error) {
     if (!(error instanceof Refused || error instanceof Unreachable)) throw error;

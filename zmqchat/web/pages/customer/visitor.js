@@ -25,7 +25,7 @@ export class VisitorSignIn {
   #api;
   #credentials;
   /** @type {StoredIdentity | null} */
-  #identity = kept();
+  #identity = storedIdentity();
 
   /**
    * @param {Api} api
@@ -39,7 +39,7 @@ export class VisitorSignIn {
     if (this.#identity) credentials.setBearerToken(this.#identity.token);
     addEventListener("storage", ({ key }) => {
       const user = this.#identity?.user;
-      if ((key === IDENTITY || key === null) && kept()?.user !== user) onReplaced(user);
+      if ((key === IDENTITY || key === null) && storedIdentity()?.user !== user) onReplaced(user);
     });
   }
 
@@ -130,7 +130,7 @@ export class VisitorSignIn {
   /** @param {Identity} identity */
   #store(identity) {
     ofBrowser.remember(DROPPED, "");
-    this.#identity = keepIdentity(identity);
+    this.#identity = storeIdentity(identity);
     this.#credentials.setBearerToken(identity.token);
     return this.#identity;
   }
@@ -141,7 +141,7 @@ export class VisitorSignIn {
  * @param {Identity} identity
  * @returns {StoredIdentity}
  */
-export function keepIdentity({ token, user, displayName, expiresAt }) {
+export function storeIdentity({ token, user, displayName, expiresAt }) {
   const now = Date.now();
   const renewAt = now + Math.min(RENEW_AFTER_MS, (expiresAt - now) / 2);
   const identity = { token, user, displayName, renewAt };
@@ -150,7 +150,7 @@ export function keepIdentity({ token, user, displayName, expiresAt }) {
 }
 
 /** @returns {StoredIdentity | null} */
-export function kept() {
+export function storedIdentity() {
   try {
     const { token, user, displayName, renewAt } = JSON.parse(ofBrowser.recall(IDENTITY));
     const texts = [token, user, displayName];

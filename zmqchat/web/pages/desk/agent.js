@@ -6,9 +6,9 @@
  * @typedef {import("../net/connection.js").Connection} Connection
  */
 
-import { goToSignIn, signOut, whoIsSignedIn } from "../net/account.js";
+import { goToSignIn, signOut, currentAccount } from "../net/account.js";
 import { byId } from "../ui/dom.js";
-import { forgetWritten } from "../compose/clear-local-data.js";
+import { clearLocalData } from "../compose/clear-local-data.js";
 import { isConfirmed } from "../ui/confirm.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { say } from "../i18n.js";
@@ -34,7 +34,7 @@ function channel(name) {
 export async function signedInAgent() {
   for (;;) {
     try {
-      const account = await whoIsSignedIn();
+      const account = await currentAccount();
       const tabs = channel(SIGNED_IN); // other tabs may not know the new cookie
       tabs?.postMessage({ user: account.user, xsrf: account.xsrf });
       tabs?.close();
@@ -58,13 +58,13 @@ export async function signedInAgent() {
  */
 export function staySignedIn({ user }, credentials) {
   channel(SIGNED_IN)?.addEventListener("message", ({ data }) => {
-    if (data.user === user) credentials.haveCookie(data.xsrf);
+    if (data.user === user) credentials.useCookie(data.xsrf);
   });
   setInterval(async () => {
     try {
-      const now = await whoIsSignedIn();
+      const now = await currentAccount();
       if (now.user !== user) location.reload(); // another tab signed in as a different user
-      credentials.haveCookie(now.xsrf);
+      credentials.useCookie(now.xsrf);
     } catch (error) {
       // A signed-out user finds out on the next request.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
@@ -86,7 +86,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
   const tabs = channel(SIGNED_OUT);
   const leave = () => {
     connection.stop("signed_out");
-    forgetWritten(user);
+    clearLocalData(user);
     goToSignIn();
   };
   tabs?.addEventListener("message", ({ data }) => {
@@ -99,7 +99,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
     if (!(await confirmSignOut(chat.hasUnsent, waiting()))) return;
     button.disabled = true;
     try {
-      const now = await whoIsSignedIn(); // another tab may have replaced the cookie
+      const now = await currentAccount(); // another tab may have replaced the cookie
       if (now.user === user) await signOut(now.xsrf);
     } catch (error) {
       if (error instanceof Unreachable) {
@@ -119,7 +119,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
  * @param {string} user
  */
 export function onDisabled(user) {
-  forgetWritten(user);
+  clearLocalData(user);
   goToSignIn(true);
 }
 

@@ -8,7 +8,7 @@
  */
 
 import { byId, make, setText } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { showError } from "../ui/toasts.js";
 import { say } from "../i18n.js";
@@ -135,7 +135,7 @@ export class CaseBar {
       this.#changed({ conversation, ...(await this.#api.act(conversation, body)) });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
-      showError(failureWords(error));
+      showError(describeError(error));
     }
   }
 }

@@ -8,7 +8,7 @@
  * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead
  */
 
-import { Asking } from "../net/pending-resume.js";
+import { PendingResume } from "../net/pending-resume.js";
 import { KEY } from "../net/protocol.js";
 
 export class Changes {
@@ -24,7 +24,7 @@ export class Changes {
    * @param {() => void} parts.onReadAll reloads the full list
    */
   constructor({ send, onHeads, onReadAll }) {
-    this.#asking = new Asking(send, onReadAll);
+    this.#asking = new PendingResume(send, onReadAll);
     this.#onHeads = onHeads;
     this.#onReadAll = onReadAll;
   }
@@ -35,7 +35,7 @@ export class Changes {
    */
   connected(time) {
     const known = this.#since;
-    if (known && this.#asking.ask({ key: KEY.RESUME, data: { since: known } })) return;
+    if (known && this.#asking.send({ key: KEY.RESUME, data: { since: known } })) return;
     this.#since ||= time;
     this.#onReadAll();
   }
@@ -46,7 +46,7 @@ export class Changes {
 
   /** @param {Changed} changed */
   answered({ heads, time, complete }) {
-    if (!this.#asking.waits) return;
+    if (!this.#asking.isPending) return;
     this.#asking.stop();
     this.#since = time;
     if (complete) this.#onHeads(heads);

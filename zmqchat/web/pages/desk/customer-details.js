@@ -4,7 +4,7 @@
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details
- * @typedef {import("../net/protocol.js").Facts} Facts
+ * @typedef {import("../net/protocol.js").SiteDetails} SiteDetails
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {[string, string | Node]} Row label and value
@@ -12,9 +12,9 @@
 
 import { fullTime } from "./relative-time.js";
 import { byId, make, setText } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { isConfirmed } from "../ui/confirm.js";
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { showError } from "../ui/toasts.js";
 import { localeInUse, say } from "../i18n.js";
@@ -31,7 +31,7 @@ export class CustomerDetails {
   #shownName = "";
   /** @type {Details | null} */
   #details = null;
-  #reading = new Reading(() => this.#read());
+  #reading = new CoalescedLoad(() => this.#read());
 
   /**
    * @param {Api} api
@@ -48,12 +48,12 @@ export class CustomerDetails {
   /** @param {string} name of the open conversation */
   open(name) {
     [this.#name, this.#details] = [name, null];
-    return this.#reading.want();
+    return this.#reading.request();
   }
 
   /** @param {string} name of a customer whose profile changed */
   async onProfileChanged(name) {
-    if (name === this.#name) await this.#reading.want();
+    if (name === this.#name) await this.#reading.request();
   }
 
   /**
@@ -105,7 +105,7 @@ export class CustomerDetails {
       this.#onCase({ conversation: name, ...(await this.#api.act(name, { act, seen: null })) });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
-      showError(failureWords(error));
+      showError(describeError(error));
     }
   }
 }
@@ -151,7 +151,7 @@ function makeSection(title, rows) {
 }
 
 /**
- * @param {Facts} facts
+ * @param {SiteDetails} facts
  * @returns {Row[]}
  */
 function factRows({ email = "", fields = {} }) {

@@ -7,7 +7,7 @@
  */
 
 import { fullTime, showTime } from "./relative-time.js";
-import { hintWords } from "../chat/typing-text.js";
+import { typingText } from "../chat/typing-text.js";
 import { byId, setText } from "../ui/dom.js";
 import { makeFace, updateFace } from "../ui/avatar.js";
 import { Refused, Unreachable } from "../net/rest.js";
@@ -36,7 +36,7 @@ export class CustomerPanel {
    * @param {import("./roster.js").Roster} sources.roster
    * @param {import("./presence.js").Presence} sources.presence
    * @param {import("../ui/display-names.js").DisplayNames} sources.names
-   * @param {import("../chat/typing.js").Hints} sources.hints
+   * @param {import("../chat/typing.js").TypingTracker} sources.hints
    * @param {() => void} changed called when data has loaded
    */
   constructor(api, sources, changed) {
@@ -54,8 +54,8 @@ export class CustomerPanel {
     const shownName = names.of(name);
     const presence = this.#sources.presence.people.get(name) ?? "offline";
     const summary = roster.summary(name);
-    const colleagues = hints.of(name).filter(({ user }) => user !== name);
-    const activity = hintWords(colleagues, name);
+    const colleagues = hints.get(name).filter(({ user }) => user !== name);
+    const activity = typingText(colleagues, name);
     this.#loadOldest(name, summary);
     updateFace(this.#avatar, { account: name, shownName });
     byId("customer-face", HTMLElement).dataset.presence = presence;

@@ -9,7 +9,7 @@
  * @typedef {import("./team.js").Team} Team
  */
 
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 import { say } from "../i18n.js";
 
 /** @type {Readonly<Record<CaseEntry["kind"], (names: {agent: string, name: string}) => string>>} */
@@ -47,7 +47,7 @@ export class CaseEntries {
   case = null;
   /** @type {CaseEntry[]} */
   #entries = [];
-  #reading = new Reading(() => this.#read());
+  #reading = new CoalescedLoad(() => this.#read());
 
   /**
    * @param {Api} api
@@ -65,7 +65,7 @@ export class CaseEntries {
     this.#name = name ?? "";
     this.case = null;
     this.#entries = [];
-    return name === null ? Promise.resolve() : this.#reading.want();
+    return name === null ? Promise.resolve() : this.#reading.request();
   }
 
   /** @param {CaseChange} change */
@@ -81,7 +81,7 @@ export class CaseEntries {
       this.#entries = [...others, entry].sort((left, right) => left.id - right.id);
       this.#changed();
     }
-    if (changed.entries > this.#count) await this.#reading.want();
+    if (changed.entries > this.#count) await this.#reading.request();
   }
 
   /** @returns {CaseEntry[]} the entries that closed earlier conversations, newest first */

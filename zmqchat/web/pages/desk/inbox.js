@@ -9,7 +9,7 @@
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
  */
 
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 
 const BATCH_SIZE = 2000; // conversations
 const PAGE_SIZE = 500;
@@ -31,8 +31,8 @@ export class Inbox {
   #priorityLists = [];
   #isFullLoad = false; // a full load is in progress
   #discardOld = false;
-  #reading = new Reading(() => this.#read());
-  #catchingUp = new Reading(() => this.#catchUp());
+  #reading = new CoalescedLoad(() => this.#read());
+  #catchingUp = new CoalescedLoad(() => this.#catchUp());
 
   /**
    * @param {Api} api
@@ -54,7 +54,7 @@ export class Inbox {
   readAll(discardOld = false) {
     this.#fromStart = true;
     this.#discardOld ||= discardOld;
-    return this.#reading.want();
+    return this.#reading.request();
   }
 
   /** Whether older conversations remain to be loaded. */
@@ -70,12 +70,12 @@ export class Inbox {
   /** Load older conversations. */
   readMore() {
     this.#depth = this.#count + BATCH_SIZE;
-    return this.#reading.want();
+    return this.#reading.request();
   }
 
   /** Load the newest rows, to complete conversations known only from events. */
   catchUp() {
-    return this.#catchingUp.want();
+    return this.#catchingUp.request();
   }
 
   async #read() {

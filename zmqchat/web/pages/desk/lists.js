@@ -10,7 +10,7 @@
  * @typedef {import("./team.js").Team} Team
  * @typedef {import("./mentions.js").Mentions} Mentions
  * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
- * @typedef {import("../chat/typing.js").Hints} Hints
+ * @typedef {import("../chat/typing.js").TypingTracker} TypingTracker
  *
  * @typedef {"waiting" | "mine" | "online" | "all"} ListName
  */
@@ -18,7 +18,7 @@
 import { byId, setText } from "../ui/dom.js";
 import { Filter } from "./filter.js";
 import { PeopleList } from "./people.js";
-import { hintWords } from "../chat/typing-text.js";
+import { typingText } from "../chat/typing-text.js";
 import { matcher } from "../ui/search-text.js";
 import { localeInUse, say } from "../i18n.js";
 
@@ -48,7 +48,7 @@ export class Lists {
    * @param {Roster} sources.roster
    * @param {Presence} sources.presence
    * @param {DisplayNames} sources.names
-   * @param {Hints} sources.hints
+   * @param {TypingTracker} sources.hints
    * @param {Team | null} sources.team null if all agents share one account
    * @param {Mentions | null} sources.mentions null if all agents share one account
    * @param {object} parts
@@ -186,10 +186,10 @@ export class Lists {
 
   /**
    * @param {string} name
-   * @returns {import("../chat/typing.js").Hint[]} the activity of colleagues in the conversation
+   * @returns {import("../chat/typing.js").UserActivity[]} the activity of colleagues in the conversation
    */
   #colleaguesAt(name) {
-    return this.#sources.hints.of(name).filter(({ user }) => user !== name);
+    return this.#sources.hints.get(name).filter(({ user }) => user !== name);
   }
 
   /** @returns {number} the number of this agent's waiting customers */
@@ -274,7 +274,7 @@ export class Lists {
     const mine = list === "waiting" ? say("case.is_mine") : ""; // as opposed to unassigned
     const assignee = this.#isMine(name) ? mine : (team?.assigneeName(known) ?? "");
     const viewing = this.#colleaguesAt(name).filter((hint) => !hint.typing);
-    const typing = hints.of(name).filter((hint) => hint.typing);
+    const typing = hints.get(name).filter((hint) => hint.typing);
     return {
       name,
       shownName,
@@ -288,10 +288,10 @@ export class Lists {
       waitingSince: known?.waitingSince ?? "",
       isDone: known?.status === "done",
       isUrgent: known?.urgent ?? false,
-      assignee: assignee || hintWords(viewing, name),
+      assignee: assignee || typingText(viewing, name),
       from: mentions?.authorOf(name) ?? "",
       hasDraft: this.#hasDraft(name),
-      typingLabel: hintWords(typing, name),
+      typingLabel: typingText(typing, name),
     };
   }
 

@@ -11,7 +11,7 @@
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  */
 
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { ofBrowser } from "../ui/storage.js";
@@ -34,7 +34,7 @@ export class Mentions {
   #last = ""; // the open conversation, if it had a mention
   #isCurrent = false;
   #badge = byId("mentions", HTMLElement);
-  #reading = new Reading(() => this.#read());
+  #reading = new CoalescedLoad(() => this.#read());
 
   /**
    * @param {Api} api
@@ -64,12 +64,12 @@ export class Mentions {
 
   /** Read the list if events may have been missed; the names of the colleagues must be known. */
   async update() {
-    if (!this.#isCurrent) await this.#reading.want();
+    if (!this.#isCurrent) await this.#reading.request();
   }
 
   /** Reload after a missed entry. */
   reload() {
-    return this.#reading.want();
+    return this.#reading.request();
   }
 
   /**

@@ -10,8 +10,8 @@
  */
 
 import { Drafts, NOTES } from "../compose/drafts.js";
-import { newClientId } from "../compose/unsent.js";
-import { failureWords } from "../net/failures.js";
+import { newClientId } from "../compose/client-id.js";
+import { describeError } from "../net/failures.js";
 import { byId, setText } from "../ui/dom.js";
 import { isToSend } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
@@ -40,7 +40,7 @@ export class NoteForm {
    */
   constructor(user, api, colleagues, changed) {
     this.#drafts = new Drafts(user, NOTES);
-    this.#drafts.follow((conversation, before, now) => {
+    this.#drafts.watch((conversation, before, now) => {
       if (conversation === this.#name && this.#field.value === before) this.#field.value = now;
     });
     this.#api = api;
@@ -51,7 +51,7 @@ export class NoteForm {
       this.#add();
     });
     this.#field.addEventListener("input", () => {
-      this.#drafts.keep(this.#name, this.#field.value);
+      this.#drafts.save(this.#name, this.#field.value);
       this.#check();
     });
     const isComposing = watchComposition(this.#field);
@@ -86,7 +86,7 @@ export class NoteForm {
 
   /** @param {string} name */
   #draftOf(name) {
-    return this.#drafts.of(name, (clientId) => this.#pending.has(clientId));
+    return this.#drafts.get(name, (clientId) => this.#pending.has(clientId));
   }
 
   async #add() {
@@ -102,7 +102,7 @@ export class NoteForm {
       this.#changed({ conversation, ...noted });
       this.#confirm(conversation, msg);
     } catch (error) {
-      showError(failureWords(error));
+      showError(describeError(error));
       this.#restoreDraft(conversation, msg);
     }
     this.#pending.delete(clientId);
@@ -115,7 +115,7 @@ export class NoteForm {
    */
   #restoreDraft(conversation, msg) {
     const text = [msg, this.#draftOf(conversation)].filter(Boolean).join("\n");
-    this.#drafts.keep(conversation, text);
+    this.#drafts.save(conversation, text);
     if (conversation === this.#name) this.#field.value = text;
   }
 

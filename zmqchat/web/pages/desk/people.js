@@ -22,7 +22,7 @@
  */
 
 import { showTime, waitingTime } from "./relative-time.js";
-import { makeFileSign, updateFileSign } from "../chat/attachment.js";
+import { makeFileMarker, updateFileMarker } from "../chat/attachment.js";
 import { make, setText } from "../ui/dom.js";
 import { makeFace, updateFace } from "../ui/avatar.js";
 import { VirtualList } from "./virtual-list.js";
@@ -101,7 +101,7 @@ function makeRow() {
     "person",
     make("span", "face", makeFace(), make("span", "presence")),
     make("span", "first", who, make("time", "when")),
-    make("span", "second", makeFileSign(), make("bdi", "line"), make("bdi", "tag"), unread),
+    make("span", "second", makeFileMarker(), make("bdi", "line"), make("bdi", "tag"), unread),
   );
   row.type = "button";
   return make("li", "", row);
@@ -172,7 +172,7 @@ function updateSecondLine(line, person) {
   const { line: preview, isFile, typingLabel, unread } = person;
   const [fileIcon, text, tag, mark] = /** @type {HTMLElement[]} */ ([...line.children]);
   const [number, label] = /** @type {HTMLElement[]} */ ([...mark.children]);
-  updateFileSign(fileIcon, isFile && typingLabel === "");
+  updateFileMarker(fileIcon, isFile && typingLabel === "");
   setText(text, typingLabel || preview);
   setText(tag, tagText(person));
   tag.classList.toggle("urgent", person.isUrgent);

@@ -13,7 +13,7 @@
  * @property {number} listVersion
  */
 
-import { Reading } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
 
 export class Presence {
   /** Status by account: "online", or "unknown" if its node may be down. */
@@ -27,7 +27,7 @@ export class Presence {
   #readList;
   #names;
   #changed;
-  #reading = new Reading(() => this.#read());
+  #reading = new CoalescedLoad(() => this.#read());
 
   /**
    * @param {(node: string) => Promise<OnlineList>} readList
@@ -76,7 +76,7 @@ export class Presence {
   #reload(buffered) {
     this.#version = null;
     this.#buffered = buffered;
-    return this.#reading.want();
+    return this.#reading.request();
   }
 
   async #read() {

@@ -5,7 +5,7 @@
  * @typedef {import("../net/protocol.js").Reply} Reply
  */
 
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { make } from "../ui/dom.js";
 import { isConfirmed } from "../ui/confirm.js";
 import { languages, say } from "../i18n.js";
@@ -80,7 +80,7 @@ export async function editReplies(api) {
       await action();
       await read();
     } catch (error) {
-      problem.textContent = failureWords(error);
+      problem.textContent = describeError(error);
     }
   };
 

@@ -8,9 +8,9 @@
  */
 
 import { showTime } from "./relative-time.js";
-import { makeFileSign, updateFileSign } from "../chat/attachment.js";
+import { makeFileMarker, updateFileMarker } from "../chat/attachment.js";
 import { byId, make, setText } from "../ui/dom.js";
-import { failureWords } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { excerpt } from "./highlight.js";
 import { watchComposition } from "../ui/ime.js";
 import { Refused } from "../net/rest.js";
@@ -132,7 +132,7 @@ export class Search {
       this.#isComplete = page.complete;
     } catch (error) {
       if (requestId !== this.#requestId) return;
-      failureWords(error); // rethrows anything but a request error
+      describeError(error); // rethrows anything but a request error
       this.#failure = error;
     }
     this.#result.setAttribute("aria-busy", "false");
@@ -176,8 +176,8 @@ export class Search {
   /** @param {Hit} hit */
   #item({ message, conversation }) {
     const { seq, createTime, msg, sender, agent, file } = message;
-    const fileIcon = makeFileSign();
-    updateFileSign(fileIcon, Boolean(file));
+    const fileIcon = makeFileMarker();
+    updateFileMarker(fileIcon, Boolean(file));
     const time = make("time", "when");
     showTime(time, createTime);
     const by = sender === conversation ? "" : (agent ?? say("people.desk"));
@@ -231,5 +231,5 @@ function makeHit(conversation, seq, ...parts) {
 /** @param {unknown} error */
 function searchErrorText(error) {
   const isVague = error instanceof Refused && error.code === "bad_argument";
-  return isVague ? say("search.too_vague") : failureWords(error);
+  return isVague ? say("search.too_vague") : describeError(error);
 }

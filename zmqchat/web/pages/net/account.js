@@ -4,7 +4,7 @@
  * @typedef {import("./protocol.js").Account} Account
  */
 
-import { ask } from "./rest.js";
+import { sendRequest } from "./rest.js";
 
 // Password hashing is deliberately slow, and other sign-ins may be queued.
 const SIGN_IN_TIMEOUT_MS = 20_000;
@@ -15,7 +15,7 @@ const SIGN_IN = "/sign-in";
  * @returns {Promise<Account>} the signed-in account
  * @throws {import("./rest.js").Refused} if not signed in
  */
-export async function whoIsSignedIn() {
+export async function currentAccount() {
   return (await requestOwnNode({ path: "/api/me" })).data;
 }
 
@@ -55,9 +55,9 @@ export function goToSignIn(isDisabled = false) {
 }
 
 /**
- * @param {import("./rest.js").Question} request
+ * @param {import("./rest.js").RestRequest} request
  * @param {Record<string, string>} headers
  */
 function requestOwnNode(request, headers = {}) {
-  return ask(location.origin, request, { credentials: "same-origin", headers });
+  return sendRequest(location.origin, request, { credentials: "same-origin", headers });
 }

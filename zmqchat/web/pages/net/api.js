@@ -13,14 +13,14 @@
  * @typedef {import("./protocol.js").Identity} Identity
  * @typedef {import("./nodes.js").NodeList} NodeList
  * @typedef {import("./credentials.js").Credentials} Credentials
- * @typedef {import("./rest.js").Question} Question
+ * @typedef {import("./rest.js").RestRequest} RestRequest
  * @typedef {import("./rest.js").Auth} Auth
  *
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean}} HeadPage
  */
 
 import { download, upload } from "./files.js";
-import { RateLimited, NO_PROOF, Refused, QueryTimeout, Unreachable, ask } from "./rest.js";
+import { RateLimited, NO_AUTH, Refused, QueryTimeout, Unreachable, sendRequest } from "./rest.js";
 
 const HISTORY_PAGE = 100;
 const LIST_PAGE = 500;
@@ -57,7 +57,7 @@ export class Api {
    */
   async newIdentity(displayName, site) {
     const request = { path: "/api/identity", body: { displayName, site } };
-    return (await this.#requestAny(request, () => NO_PROOF)).data;
+    return (await this.#requestAny(request, () => NO_AUTH)).data;
   }
 
   /**
@@ -67,7 +67,7 @@ export class Api {
    */
   async exchangeSiteToken(token) {
     const request = { path: "/api/identity", body: { token } };
-    return (await this.#requestAny(request, () => NO_PROOF)).data;
+    return (await this.#requestAny(request, () => NO_AUTH)).data;
   }
 
   /**
@@ -87,7 +87,7 @@ export class Api {
   async visitorCookie(act) {
     const headers = this.#credentials.for(location.origin)?.headers ?? {};
     const request = { path: "/api/visitor-cookie", body: { act } };
-    return (await ask(location.origin, request, { credentials: "same-origin", headers })).data;
+    return (await sendRequest(location.origin, request, { credentials: "same-origin", headers })).data;
   }
 
   /**
@@ -146,7 +146,7 @@ export class Api {
       const query = { after: after || undefined, limit: LIST_PAGE };
       const auth = this.#credentials.for(new URL(node).origin);
       if (auth === null) throw new Unreachable(`${node}: no way to prove who asks`);
-      const result = await ask(node, { path: "/api/online", query }, auth);
+      const result = await sendRequest(node, { path: "/api/online", query }, auth);
       names.push(...result.data);
       unknown.push(...result.unknown);
       Object.assign(displayNames, result.displayNames);
@@ -274,17 +274,17 @@ export class Api {
     return { hits: data, customers, displayNames, next, complete };
   }
 
-  /** @param {Question} request */
+  /** @param {RestRequest} request */
   #request(request) {
     return this.#requestAny(request, (node) => this.#credentials.for(node));
   }
 
   /**
-   * @param {Question} request
+   * @param {RestRequest} request
    * @param {(node: string) => Auth | null} authFor
    */
   #requestAny(request, authFor) {
-    return this.#withFailover(authFor, (node, auth) => ask(node, request, auth));
+    return this.#withFailover(authFor, (node, auth) => sendRequest(node, request, auth));
   }
 
   /**

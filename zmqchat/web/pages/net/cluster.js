@@ -2,7 +2,7 @@
  * Admin API for the cluster. The node that served the page queries the others.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
- * @typedef {import("./rest.js").Question} Question
+ * @typedef {import("./rest.js").RestRequest} RestRequest
  *
  * @typedef {object} NodeStatus A node as it sees itself; times are in seconds.
  * @property {string} version
@@ -25,15 +25,15 @@
  * @property {NodeStatus | null} status null if the node did not report
  *
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
- *   | "busy" | "commits" | "deliveries" | "version" | "config"} TroubleKind
+ *   | "busy" | "commits" | "deliveries" | "version" | "config"} ProblemKind
  *
- * @typedef {object} Trouble
- * @property {TroubleKind} kind
+ * @typedef {object} ClusterProblem
+ * @property {ProblemKind} kind
  * @property {string} subject a node or forwarder
  * @property {string} detail
  *
  * @typedef {object} ClusterStatus
- * @property {Trouble[]} troubles the worst first
+ * @property {ClusterProblem[]} troubles the worst first
  * @property {NodeReport[]} nodes
  *
  * @typedef {object} OpenSession
@@ -48,7 +48,7 @@
  * @property {number | null} longestMs
  */
 
-import { ask, NO_PROOF } from "./rest.js";
+import { sendRequest, NO_AUTH } from "./rest.js";
 
 export class Cluster {
   #credentials;
@@ -90,9 +90,9 @@ export class Cluster {
     return this.#request({ path: "/api/cluster/drain", body: { node } });
   }
 
-  /** @param {Question} request */
+  /** @param {RestRequest} request */
   async #request(request) {
-    const auth = this.#credentials.for(location.origin) ?? NO_PROOF;
-    return (await ask(location.origin, request, auth)).data;
+    const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
+    return (await sendRequest(location.origin, request, auth)).data;
   }
 }

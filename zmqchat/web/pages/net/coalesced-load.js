@@ -10,7 +10,7 @@ import { QueryTimeout, Unreachable } from "./rest.js";
 const RETRY_MS = 2000;
 const SLOW_RETRY_MS = 20_000; // back off while the database is overloaded
 
-export class Reading {
+export class CoalescedLoad {
   #load;
   #running = false;
   #requested = false;
@@ -25,7 +25,7 @@ export class Reading {
    * Load now, or again after the current load.
    * @throws {import("./rest.js").Refused} to the caller that started the load, if a node refuses
    */
-  async want() {
+  async request() {
     this.#requested = true;
     if (this.#running) return;
     this.#running = true;

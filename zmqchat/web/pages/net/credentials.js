@@ -8,7 +8,7 @@
  * @typedef {import("./rest.js").Auth} Auth
  */
 
-import { NO_PROOF } from "./rest.js";
+import { NO_AUTH } from "./rest.js";
 
 export class Credentials {
   #needed;
@@ -29,7 +29,7 @@ export class Credentials {
    * Use the sign-in cookie at the node that served the page.
    * @param {string} xsrf the matching XSRF token
    */
-  haveCookie(xsrf) {
+  useCookie(xsrf) {
     this.#xsrf = xsrf;
   }
 
@@ -38,7 +38,7 @@ export class Credentials {
    * @returns {Auth | null} null if there are no credentials for this node
    */
   for(origin) {
-    if (!this.#needed) return NO_PROOF;
+    if (!this.#needed) return NO_AUTH;
     if (this.#xsrf && origin === location.origin) {
       return { credentials: "same-origin", headers: { "X-XSRF-Token": this.#xsrf } };
     }

@@ -11,7 +11,7 @@ const INVALID = "bad_argument";
  * @param {unknown} error a REST error; anything else is rethrown
  * @returns {string}
  */
-export function failureWords(error) {
+export function describeError(error) {
   if (error instanceof RateLimited) {
     const count = Math.ceil(error.retryAfterS);
     return count > 0 ? say("failed.limited", { count }) : say("failed.limited_a_while");

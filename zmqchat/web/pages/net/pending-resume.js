@@ -7,7 +7,7 @@
 
 const RESPONSE_TIMEOUT_MS = 10_000;
 
-export class Asking {
+export class PendingResume {
   #send;
   #onTimeout;
   /** @type {number | undefined} */
@@ -23,7 +23,7 @@ export class Asking {
   }
 
   /** Whether a reply is outstanding. */
-  get waits() {
+  get isPending() {
     return this.#timer !== undefined;
   }
 
@@ -31,7 +31,7 @@ export class Asking {
    * @param {object} event
    * @returns {boolean} false if there is no connection
    */
-  ask(event) {
+  send(event) {
     this.stop();
     const sent = this.#send(event);
     if (sent) this.#startTimer();
@@ -40,7 +40,7 @@ export class Asking {
 
   /** Restart the timeout after receiving part of the reply. */
   extendTimeout() {
-    if (this.waits) this.#startTimer();
+    if (this.isPending) this.#startTimer();
   }
 
   /** Stop waiting for the reply. */

@@ -103,25 +103,25 @@
  * @property {string} msg
  * @property {string} createTime
  *
- * @typedef {object} Figures Counts for one agent, site or day.
+ * @typedef {object} Counts Counts for one agent, site or day.
  * @property {string} name
  * @property {number} conversations
  * @property {number} answers
  * @property {number} good
  * @property {number} bad
  *
- * @typedef {object} Numbers Response statistics for a range of days.
+ * @typedef {object} Statistics Response statistics for a range of days.
  * @property {number} waiting now
  * @property {number | null} longestMs
  * @property {number | null} medianMs from the first unanswered message to the reply
  * @property {number | null} mostMs 90th percentile
  * @property {number} unanswered
- * @property {Figures} total
- * @property {Figures[]} agents
- * @property {Figures[]} sites
- * @property {Figures[]} days
+ * @property {Counts} total
+ * @property {Counts[]} agents
+ * @property {Counts[]} sites
+ * @property {Counts[]} days
  * @property {Names} displayNames
- * @typedef {object} Facts Details that a site provides about its user.
+ * @typedef {object} SiteDetails Details that a site provides about its user.
  * @property {string} [email]
  * @property {Record<string, string>} [fields]
  *
@@ -129,8 +129,8 @@
  * @property {boolean} blocked
  * @property {string} [email] entered by the customer
  * @property {Partial<Record<VisitPart, string>>} [visit]
- * @property {Facts} [said] provided by the page, unverified
- * @property {Facts} [proven] verified by the site's token
+ * @property {SiteDetails} [said] provided by the page, unverified
+ * @property {SiteDetails} [proven] verified by the site's token
  *
  * @typedef {"title" | "address" | "site" | "language" | "browser" | "system" | "timeZone"} VisitPart
  *

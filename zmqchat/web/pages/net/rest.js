@@ -10,7 +10,7 @@
  * @property {RequestCredentials} credentials whether the browser sends cookies
  * @property {Record<string, string>} headers
  *
- * @typedef {object} Question
+ * @typedef {object} RestRequest
  * @property {string} path
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] makes it a POST
@@ -49,15 +49,15 @@ export class RateLimited extends Unreachable {
 export class QueryTimeout extends Unreachable {}
 
 /** @type {Auth} for public endpoints */
-export const NO_PROOF = Object.freeze({ credentials: "omit", headers: {} });
+export const NO_AUTH = Object.freeze({ credentials: "omit", headers: {} });
 
 /**
  * @param {string} node origin
- * @param {Question} request
+ * @param {RestRequest} request
  * @param {Auth} auth
  * @returns {Promise<any>} the response body
  */
-export async function ask(node, request, auth) {
+export async function sendRequest(node, request, auth) {
   const url = new URL(request.path, node);
   for (const [name, value] of Object.entries(request.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
@@ -86,7 +86,7 @@ export function checkResponse(node, status, result, headers) {
 
 /**
  * @param {URL} url
- * @param {Question} request
+ * @param {RestRequest} request
  * @param {Auth} auth
  * @returns {Promise<[Response, any]>} the response and its parsed body
  */

@@ -2,7 +2,7 @@
  * Admin API for team accounts. Uses only the node that served the page, which receives the cookie.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
- * @typedef {import("./rest.js").Question} Question
+ * @typedef {import("./rest.js").RestRequest} RestRequest
  *
  * @typedef {object} Colleague A team member's account.
  * @property {string} user
@@ -18,7 +18,7 @@
  * @property {number} expiresAt milliseconds since 1970
  */
 
-import { ask, NO_PROOF } from "./rest.js";
+import { sendRequest, NO_AUTH } from "./rest.js";
 
 const ACCOUNTS = "/api/team/accounts";
 
@@ -60,10 +60,10 @@ export class Staff {
     return this.#request({ path: `${pathOf(user)}/link`, body: {} });
   }
 
-  /** @param {Question} request */
+  /** @param {RestRequest} request */
   async #request(request) {
-    const auth = this.#credentials.for(location.origin) ?? NO_PROOF;
-    return (await ask(location.origin, request, auth)).data;
+    const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
+    return (await sendRequest(location.origin, request, auth)).data;
   }
 }
 

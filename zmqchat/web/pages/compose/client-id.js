@@ -1,0 +1,13 @@
+/**
+ * Client ids, which let nodes deduplicate resent messages and notes.
+ */
+
+/**
+ * Return 32 hex digits, timestamp first: increasing ids are cheaper to index.
+ * (`crypto.randomUUID` is unordered, and unavailable over plain HTTP.)
+ */
+export function newClientId() {
+  const time = Date.now().toString(16).padStart(12, "0");
+  const bytes = crypto.getRandomValues(new Uint8Array(10));
+  return time + Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
