@@ -84,7 +84,7 @@ def test_every_phrase_is_used() -> None:
     for text in (html, *(path.read_text(encoding="utf-8") for path in SCRIPTS)):
         asked |= set(re.findall(r'"([a-z]\w*\.\w+)"', text))
     keys = entries(WORDS / "en.js").keys()
-    assert set(re.findall(r'data-words[\w-]*="(.*?)"', html)) <= keys
+    assert set(re.findall(r'data-i18n[\w-]*="(.*?)"', html)) <= keys
     composed = {key for key in keys if key.startswith(("refused.", "closed."))}
     assert keys - asked - composed == set()
 
@@ -236,8 +236,8 @@ def test_times_use_the_regional_format(
     windows.context = {"locale": locale}
     shown = windows.customer(urls[0]).page.evaluate(
         """async () => {
-            const { formatted } = await import("/pages/i18n.js");
-            return formatted({ timeStyle: "short" })(new Date(2026, 1, 3, 13, 5));
+            const { dateFormatter } = await import("/pages/i18n.js");
+            return dateFormatter({ timeStyle: "short" })(new Date(2026, 1, 3, 13, 5));
         }"""
     )
     assert shown.replace("\u202f", " ") == clock

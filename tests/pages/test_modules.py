@@ -104,11 +104,11 @@ def test_desk_requests_only_changes_after_reconnect(page: Page) -> None:
         changes.connected(10);
         changes.disconnected();
         changes.connected(20);
-        changes.answered({ heads: [{}, {}], time: 30, complete: true });
-        changes.answered({ heads: [{}], time: 99, complete: true });
+        changes.onResponse({ heads: [{}, {}], time: 30, complete: true });
+        changes.onResponse({ heads: [{}], time: 99, complete: true });
         changes.disconnected();
         changes.connected(40);
-        changes.answered({ heads: [], time: 50, complete: false });
+        changes.onResponse({ heads: [], time: 50, complete: false });
         changes.disconnected();
         return log;""",
     )
@@ -131,7 +131,7 @@ def test_presence_applies_changes_in_version_order(page: Page) -> None:
             { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20 },
         ];
         let reads = 0;
-        const names = { learn: () => {} };
+        const names = { update: () => {} };
         const p = new m.Presence(async () => lists[reads++], names, () => {});
         const change = (listVersion, opened, closed = [], unknown = []) =>
             p.onChange({ listVersion, opened, closed, unknown });
@@ -163,10 +163,10 @@ def test_unread_state_ignores_stale_and_duplicate_updates(page: Page) -> None:
         const note = () => states.push(r.isUnread("ann"));
         note();
         r.merge(head(3, 3)); note();
-        r.written({ conversation: "ann", seq: 4, createTime: "2026" }); note();
+        r.onMessage({ conversation: "ann", seq: 4, createTime: "2026" }); note();
         r.merge(head(3, 3)); note();
         r.readByDesk("ann", 4); note();
-        r.written({ conversation: "ann", seq: 4, createTime: "2026" }); note();
+        r.onMessage({ conversation: "ann", seq: 4, createTime: "2026" }); note();
         r.readByDesk("ann", 2); note();
         return [states, r.names];""",
     )
@@ -184,7 +184,7 @@ def test_desk_replies_do_not_count_as_unread(page: Page) -> None:
         const [asks, answers] = [["ann", "desk"], ["desk", "ann"]];
         const counts = [];
         for (const [at, names] of [asks, answers, answers, asks, asks].entries()) {
-            r.written(message(at + 1, ...names));
+            r.onMessage(message(at + 1, ...names));
             counts.push(r.unread("ann"));
         }
         r.merge({ conversation: "ann", lastSeq: 7, deskReadSeq: 3, updatedAt: "2027",
@@ -203,13 +203,13 @@ def test_full_reload_drops_missing_conversations(page: Page) -> None:
         const head = (conversation) => ({
             conversation, lastSeq: 1, deskReadSeq: 0, lastMessage: null, updatedAt: "2025" });
         for (const name of ["ann", "bob", "cid"]) r.merge(head(name));
-        r.beginReading();
+        r.startFullLoad();
         r.merge(head("ann"));
         const states = [r.names];
-        r.beginReading();
-        r.written({ conversation: "dan", seq: 1, createTime: "2026" });
+        r.startFullLoad();
+        r.onMessage({ conversation: "dan", seq: 1, createTime: "2026" });
         r.merge(head("cid"));
-        r.endReading();
+        r.finishFullLoad();
         return [...states, r.names];""",
     )
     assert shown == [["ann", "bob", "cid"], ["dan", "cid"]]
@@ -254,30 +254,30 @@ def test_list_order_is_frozen_under_the_pointer(page: Page) -> None:
         "desk/stable-order.js",
         """const panel = document.createElement("div");
         const freed = [];
-        const order = new m.SteadyOrder(panel, () => freed.push("free"));
+        const order = new m.StableOrder(panel, () => freed.push("free"));
         let pointerType = "touch";
         const press = (type) => panel.dispatchEvent(new PointerEvent(type, { pointerType }));
-        const states = [order.of(["bob", "cid"])];
+        const states = [order.arrange(["bob", "cid"])];
         press("pointerdown");
-        states.push(order.of(["ann", "cid", "bob"]), order.of(["ann", "cid"]));
+        states.push(order.arrange(["ann", "cid", "bob"]), order.arrange(["ann", "cid"]));
         press("pointerup");
         await new Promise((done) => setTimeout(done, 20));
-        states.push(freed, order.of(["ann", "cid"]));
+        states.push(freed, order.arrange(["ann", "cid"]));
         press("pointerdown");
         order.reset();
-        states.push(order.of(["cid", "ann"]));
+        states.push(order.arrange(["cid", "ann"]));
         pointerType = "mouse";
         for (const type of ["pointermove", "pointerdown", "pointerup"]) press(type);
-        states.push(order.of(["ann"]));
+        states.push(order.arrange(["ann"]));
         const { now } = performance;
         for (const later of [50_000, 100_000]) {
             performance.now = () => now.call(performance) + later;
             document.dispatchEvent(new KeyboardEvent("keydown"));
         }
-        states.push(order.of(["ann"]));
+        states.push(order.arrange(["ann"]));
         delete performance.now;
         press("pointerleave");
-        return [...states, order.of(["ann"])];""",
+        return [...states, order.arrange(["ann"])];""",
     )
     assert shown == [
         ["bob", "cid"],
@@ -309,7 +309,7 @@ def test_mentions_match_complete_names(page: Page) -> None:
         "desk/note-form.js",
         f"""const colleagues = [["u1", "小王"], ["u2", "Anna"], ["u3", "小王子"]];
         const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
-        return {notes}.map((note) => m.mentionsIn(note, people).told
+        return {notes}.map((note) => m.mentionsIn(note, people).mentioned
             .map(({{ user }}) => user).join());""",
     )
     assert shown == ["u1", "u1", "u2", "u2", "", "", "u3", "u2"]
@@ -331,9 +331,9 @@ def test_mentions_match_unique_first_names(page: Page) -> None:
         f"""const colleagues = [["u1", "Ben Müller"], ["u2", "Li Wei"], ["u3", "Li Na"]];
         const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
         return {list(notes)}.map((note) => {{
-            const {{ told, unclear }} = m.mentionsIn(note, people);
-            return [told.map(({{ user }}) => user),
-                unclear.map(({{ name, fitting }}) => [name, ...fitting])];
+            const {{ mentioned, unresolved }} = m.mentionsIn(note, people);
+            return [mentioned.map(({{ user }}) => user),
+                unresolved.map(({{ name, candidates }}) => [name, ...candidates])];
         }});""",
     )
     assert [tuple(one) for one in shown] == list(notes.values())
@@ -355,7 +355,7 @@ def test_saved_reply_placeholders_are_filled(page: Page) -> None:
         "desk/placeholders.js",
         f"""const names = ["$& $1", "Visitor 4693", "访客 4693", ""];
         return {json.dumps(list(replies))}.map((text) =>
-            names.map((name) => m.filledIn(text, {{ name, agent: "Anna" }})));""",
+            names.map((name) => m.fillPlaceholders(text, {{ name, agent: "Anna" }})));""",
     )
     assert shown == [[known, *[unknown] * 3] for known, unknown in replies.values()]
 
@@ -539,8 +539,8 @@ def test_truncation_does_not_split_emoji(page: Page) -> None:
     texts = ["abcdef", f"abc{family}", f"ab{flag}c", "abcd\U0001f600", "\U0001f600" * 4]
     shown = page.evaluate(
         """async (texts) => {
-            const { shortened } = await import("/pages/ui/dom.js");
-            return texts.map((text) => shortened(text, 4));
+            const { truncate } = await import("/pages/ui/dom.js");
+            return texts.map((text) => truncate(text, 4));
         }""",
         texts,
     )

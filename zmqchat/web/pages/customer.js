@@ -13,11 +13,11 @@ import { ContactForm, resetContactForm } from "./customer/contact-form.js";
 import { OpenModeSignIn } from "./customer/open-mode.js";
 import { Notices } from "./ui/notices.js";
 import { KEY } from "./net/protocol.js";
-import { isConfirmed } from "./ui/confirm.js";
+import { confirmDialog } from "./ui/confirm.js";
 import { Refused } from "./net/rest.js";
 import { accounts, api, credentials, desk, identityMode, names, startSession } from "./chat/session.js";
-import { activateSettings, closeSettings } from "./ui/settings.js";
-import { ofTab } from "./ui/storage.js";
+import { activatePreferencesMenu, closePreferencesMenu } from "./ui/preferences-menu.js";
+import { tabStorage } from "./ui/storage.js";
 import { showToast } from "./ui/toasts.js";
 import { downloadTranscript } from "./customer/transcript.js";
 import { RatingForm, resetRatingDismissal } from "./customer/rating.js";
@@ -27,7 +27,7 @@ import { VisitReporter, hostPage } from "./customer/visit.js";
 import { VisitorSignIn } from "./customer/visitor.js";
 import { TypingTracker, TypingReporter } from "./chat/typing.js";
 import { deskTypingText } from "./chat/typing-text.js";
-import { say, watchLanguage } from "./i18n.js";
+import { t, watchLanguage } from "./i18n.js";
 
 const IS_GONE = "zmqchat-gone"; // set to report a deleted conversation after a reload
 
@@ -36,7 +36,7 @@ const greeting = () => ({
   key: "greeting",
   kind: "greeting",
   title: "",
-  text: say("composer.greeting"),
+  text: t("composer.greeting"),
   moment: new Date(0),
 });
 
@@ -44,7 +44,7 @@ const goneNotice = () => ({
   ...greeting(),
   key: "gone",
   kind: /** @type {const} */ ("act"),
-  text: say("name.gone"),
+  text: t("name.gone"),
   moment: new Date(),
 });
 
@@ -58,7 +58,7 @@ const signIn = accounts
     })
   : new OpenModeSignIn(api, desk);
 
-activateSettings();
+activatePreferencesMenu();
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
   const person = await tryRegister(field.value.normalize("NFC").trim());
@@ -77,7 +77,7 @@ else askForName();
 /** Start the chat for a new visitor without asking for a name. */
 async function startAnonymously() {
   const number = String(Math.floor(1e5 + 9e5 * Math.random()));
-  field.value = hostPage.user?.name || say("name.visitor", { number });
+  field.value = hostPage.user?.name || t("name.visitor", { number });
   const person = await tryRegister(field.value.normalize("NFC").trim());
   if (person) startChat(person, hostPage.user?.name);
   else form.hidden = false; // shows the error and a retry button
@@ -95,7 +95,7 @@ function askForName() {
 async function tryRegister(name) {
   problem.textContent = "";
   if (name === "") {
-    problem.textContent = say("name.missing");
+    problem.textContent = t("name.missing");
     return null;
   }
   form.toggleAttribute("aria-busy", true);
@@ -130,7 +130,7 @@ function startChat({ user, displayName }, chosenName = "") {
   showName(displayName);
   const contactForm = new ContactForm({
     name: chosenName,
-    currentName: () => names.of(user),
+    currentName: () => names.get(user),
     canRename: signIn instanceof VisitorSignIn && !user.includes(SITE_SEPARATOR),
     save: async ({ name, email }) => {
       if (name && signIn instanceof VisitorSignIn) {
@@ -140,13 +140,13 @@ function startChat({ user, displayName }, chosenName = "") {
     },
   });
   byId("reach-open", HTMLButtonElement).addEventListener("click", () => {
-    closeSettings();
+    closePreferencesMenu();
     contactForm.open();
   });
   const visit = new VisitReporter(api, user, (email) => contactForm.setEmail(email));
   hostPage.changed = () => visit.report();
-  const goneNotices = ofTab.recall(IS_GONE) ? [goneNotice()] : [];
-  ofTab.remember(IS_GONE, "");
+  const goneNotices = tabStorage.get(IS_GONE) ? [goneNotice()] : [];
+  tabStorage.set(IS_GONE, "");
   const hints = new TypingTracker(user, showTyping);
   watchLanguage(showTyping);
   const unread = new Unread(desk);
@@ -154,7 +154,7 @@ function startChat({ user, displayName }, chosenName = "") {
   const notices = new Notices({
     isOther: ({ sender }) => sender === desk,
     isOpen: () => true,
-    authorOf: ({ agent }) => agent ?? say("service.name"),
+    authorOf: ({ agent }) => agent ?? t("service.name"),
     onOpen: () => chat.composer.focus(),
   });
   const availability = new Availability(() => chat.asidesChanged());
@@ -172,7 +172,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.RATE]: ({ data }) => rating.update(data),
       [KEY.MESSAGE]: ({ data }) => {
         hints.onMessage(data);
-        notices.written(data);
+        notices.onMessage(data);
         unread.add(data);
         showTitle();
         if (data.sender === desk) availability.onDeskMessage();
@@ -211,7 +211,7 @@ function startChat({ user, displayName }, chosenName = "") {
   /** @param {string} name */
   function showName(name) {
     byId("who", HTMLElement).textContent = name;
-    names.learn({ [user]: name });
+    names.update({ [user]: name });
   }
 
   /** @param {boolean} isAvailable whether an agent is available */
@@ -238,13 +238,13 @@ function startChat({ user, displayName }, chosenName = "") {
   }
 
   function showTitle() {
-    const title = say("service.name");
+    const title = t("service.name");
     document.title = unread.count ? `(${unread.count}) ${title}` : title;
   }
 
   byId("download", HTMLButtonElement).addEventListener("click", async () => {
     try {
-      await downloadTranscript(api, { user, displayName: names.of(user) });
+      await downloadTranscript(api, { user, displayName: names.get(user) });
     } catch (error) {
       showToast(describeError(error), "bad");
     }
@@ -260,9 +260,9 @@ function startChat({ user, displayName }, chosenName = "") {
 
 /** @param {boolean} hasUnsent */
 function confirmForget(hasUnsent) {
-  const answers = { yes: say("chat.forget_yes"), no: say("chat.forget_no") };
-  const lines = [say("chat.forget_question"), hasUnsent ? say("chat.unsent") : ""];
-  return isConfirmed(lines.join("\n").trim(), answers);
+  const answers = { yes: t("chat.forget_yes"), no: t("chat.forget_no") };
+  const lines = [t("chat.forget_question"), hasUnsent ? t("chat.unsent") : ""];
+  return confirmDialog(lines.join("\n").trim(), answers);
 }
 
 /**
@@ -272,7 +272,7 @@ function confirmForget(hasUnsent) {
  */
 async function startOver(user, isGone) {
   await forget(user);
-  if (isGone) ofTab.remember(IS_GONE, "yes");
+  if (isGone) tabStorage.set(IS_GONE, "yes");
   location.reload();
 }
 

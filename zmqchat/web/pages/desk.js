@@ -7,7 +7,7 @@ import { AwayStatus } from "./desk/away.js";
 import { Changes } from "./desk/changes.js";
 import { CustomerDetails } from "./desk/customer-details.js";
 import { CustomerPanel } from "./desk/customer-panel.js";
-import { byId, gathered, setText } from "./ui/dom.js";
+import { byId, coalesced, setText } from "./ui/dom.js";
 import { CaseBar } from "./desk/case-bar.js";
 import { showEmptyPane } from "./desk/empty-pane.js";
 import { CaseEntries, entryText } from "./desk/entries.js";
@@ -23,7 +23,7 @@ import { ReplyPicker } from "./desk/replies.js";
 import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
 import { accounts, api, credentials, desk, names, startSession } from "./chat/session.js";
-import { activateSettings } from "./ui/settings.js";
+import { activatePreferencesMenu } from "./ui/preferences-menu.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
 import { recordActivity } from "./ui/visibility.js";
 import { showToast } from "./ui/toasts.js";
@@ -32,12 +32,12 @@ import { NoteForm } from "./desk/note-form.js";
 import { Team } from "./desk/team.js";
 import { TypingTracker, TypingReporter } from "./chat/typing.js";
 import { typingText } from "./chat/typing-text.js";
-import { say, watchLanguage } from "./i18n.js";
+import { t, watchLanguage } from "./i18n.js";
 
 activateTabs(byId("tabs", HTMLElement));
-activateSettings();
+activatePreferencesMenu();
 
-const render = gathered(show);
+const render = coalesced(show);
 const account = accounts ? await signedInAgent() : null;
 if (account) credentials.useCookie(account.xsrf);
 
@@ -74,7 +74,7 @@ new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   put: (text) => chat.composer.replaceText(text),
   names: () => {
     const customer = chat.name ?? "";
-    const name = accounts && !names.has(customer) ? "" : names.of(customer);
+    const name = accounts && !names.has(customer) ? "" : names.get(customer);
     return { name, agent: account?.displayName ?? desk };
   },
   lastMessage: () => chat.lastReceivedText,
@@ -111,7 +111,7 @@ const search = new Search({ api, names, onJump: jump, findByName: lists.findByNa
 const notices = new Notices({
   isOther: ({ sender }) => sender !== desk,
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
-  authorOf: ({ sender }) => team?.nameOf(names.of(sender)) ?? names.of(sender),
+  authorOf: ({ sender }) => team?.nameOf(names.get(sender)) ?? names.get(sender),
   onOpen: choose,
 });
 activateShortcuts({
@@ -160,15 +160,15 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
     [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
     [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
     [KEY.MESSAGE]: ({ data }) => {
-      roster.written(data);
+      roster.onMessage(data);
       hints.onMessage(data);
-      notices.written(data);
+      notices.onMessage(data);
       catchUp([data.conversation]);
       render();
     },
     [KEY.CASE]: ({ data }) => onCase(data),
     [KEY.CUSTOMER]: ({ data }) => {
-      names.learn({ [data.conversation]: data.displayName });
+      names.update({ [data.conversation]: data.displayName });
       reportErrors(details.onProfileChanged(data.conversation));
     },
     [KEY.TEAM]: ({ data }) => {
@@ -180,7 +180,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       if (data.reader === desk) readByDesk(data.conversation, data.seq);
     },
     [KEY.RESUME]: ({ data }) => {
-      if (data.heads) changes.answered(data);
+      if (data.heads) changes.onResponse(data);
     },
     [KEY.ERASED]: ({ data }) => {
       if (data.conversation === null) reloadAll();
@@ -246,7 +246,7 @@ function onCase(change) {
 function onMention(conversation, entry) {
   const msg = entry.msg || entryText(entry, (user) => team?.nameOf(user) ?? user);
   notices.onMention(conversation, { ...entry, msg });
-  showMention(entry, names.of(conversation), () => navigateTo(conversation));
+  showMention(entry, names.get(conversation), () => navigateTo(conversation));
 }
 
 /** Reload everything: a customer was erased, and the node does not know which one. */
@@ -340,7 +340,7 @@ function chooseWaiting() {
     navigateTo(name);
     focusComposer();
   } else if (!buttons.next.disabled) {
-    showToast(say("desk.all_viewed"), "bad");
+    showToast(t("desk.all_viewed"), "bad");
   }
 }
 
@@ -360,20 +360,20 @@ function show() {
   lists.show(chat.name, inbox.hasMore);
   showSelected(chat.name);
   const { known, people } = presence;
-  const total = known ? say("desk.total", { count: people.size }) : "";
+  const total = known ? t("desk.total", { count: people.size }) : "";
   setText(byId("online-total", HTMLElement), total);
   mentions?.showCount();
   const waiting = lists.waiting.length;
   buttons.next.disabled = !lists.waiting.some((name) => name !== chat.name);
   const isNew = inbox.isLoaded && roster.names.length === 0;
   showEmptyPane({ isOpen: chat.name !== null, isNew, waiting });
-  const title = say("desk.name");
+  const title = t("desk.name");
   document.title = waiting ? `(${waiting}) ${title}` : title;
 }
 
 /** @param {string | null} name */
 function showSelected(name) {
-  const shownName = name === null ? say("desk.nobody") : names.of(name);
+  const shownName = name === null ? t("desk.nobody") : names.get(name);
   const activity = name === null ? "" : typingText(hints.get(name), name);
   setText(byId("selected", HTMLElement), shownName);
   const namesake = name !== null && lists.hasDuplicateName(name) && shownName !== name ? name : "";

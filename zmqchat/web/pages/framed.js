@@ -11,8 +11,8 @@ import { hostPage } from "./customer/visit.js";
 import { byId, make, metaContent } from "./ui/dom.js";
 import { Host, isHosted } from "./customer/host.js";
 import { watchComposition } from "./ui/ime.js";
-import { setShown } from "./ui/visibility.js";
-import { ofBrowser, ofTab } from "./ui/storage.js";
+import { setFrameVisible } from "./ui/visibility.js";
+import { browserStorage, tabStorage } from "./ui/storage.js";
 
 const LANGUAGE = "zmqchat-language"; // storage key of the chosen language
 const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the chat
@@ -36,16 +36,16 @@ async function runHosted(host) {
   const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
-  setShown(isOpen);
+  setFrameVisible(isOpen);
   let shouldFocus = isOpen && hasFocus;
   host.on("open", () => {
-    setShown(true);
+    setFrameVisible(true);
     shouldFocus = true;
     document.body.inert = false;
     requestAnimationFrame(() => focusInput(closeButton));
     hostPage.changed();
   });
-  host.on("close", () => setShown(false));
+  host.on("close", () => setFrameVisible(false));
   // Imported late, because these modules read storage when they load.
   const { applyAppearance } = await import("./customer/appearance.js");
   applyAppearance(look ?? siteAppearance());
@@ -95,14 +95,14 @@ async function runHosted(host) {
  * @param {import("./customer/host.js").Start["kept"]} kept
  */
 function useHostStorage(host, kept) {
-  const areas = { browser: ofBrowser, tab: ofTab };
+  const areas = { browser: browserStorage, tab: tabStorage };
   for (const [area, storage] of Object.entries(areas)) {
     const stored = kept[/** @type {keyof typeof areas} */ (area)];
-    storage.handTo(stored, (key, text) => host.post("keep", { area, key, text }));
+    storage.delegateTo(stored, (key, text) => host.post("keep", { area, key, text }));
   }
   host.on("elsewhere", ({ key, text }) => {
-    const oldValue = ofBrowser.recall(key) || null;
-    ofBrowser.learn(key, text);
+    const oldValue = browserStorage.get(key) || null;
+    browserStorage.cache(key, text);
     // Emulate the event that native storage would fire.
     dispatchEvent(new StorageEvent("storage", { key, oldValue, newValue: text || null }));
   });
@@ -112,7 +112,7 @@ function useHostStorage(host, kept) {
 function addCloseButton(host) {
   const button = make("button", "close", "×");
   button.type = "button";
-  button.setAttribute("data-words-label", "chat.close");
+  button.setAttribute("data-i18n-label", "chat.close");
   document.querySelector(".head")?.append(button);
   const close = () => host.post("close");
   button.addEventListener("click", close);

@@ -12,7 +12,7 @@
  * @typedef {Record<string, string | number>} Values
  */
 
-import { ofBrowser } from "./ui/storage.js";
+import { browserStorage } from "./ui/storage.js";
 
 const STORAGE_KEY = "zmqchat-language";
 
@@ -47,12 +47,12 @@ export function languages() {
 }
 
 /** Return the code of the current language. */
-export function spoken() {
+export function currentLanguage() {
   return language;
 }
 
 /** Return the locale for dates and sorting: the current language with the browser's region. */
-export function localeInUse() {
+export function currentLocale() {
   return locale;
 }
 
@@ -61,7 +61,7 @@ export function localeInUse() {
  * @param {Key} key
  * @param {Values} [values] for the placeholders; `count` also selects the plural form
  */
-export function say(key, values = {}) {
+export function t(key, values = {}) {
   const phrase = overrides[key]?.[language] || phrases[key];
   const form = typeof phrase === "string" ? phrase : pluralForm(phrase, values.count);
   return form.replace(/\{(\w+)\}/g, (_match, name) => formatValue(values[name]));
@@ -71,7 +71,7 @@ export function say(key, values = {}) {
  * Override phrases with a site's custom texts.
  * @param {Partial<Record<Key, Record<string, string>>>} texts by language
  */
-export function sayInstead(texts) {
+export function overridePhrases(texts) {
   overrides = texts;
   translateDocument();
 }
@@ -81,8 +81,8 @@ export function sayInstead(texts) {
  * @param {string} key
  * @returns {string | null} null if there is no translation
  */
-export function sayIfKnown(key) {
-  return key in phrases ? say(/** @type {Key} */ (key)) : null;
+export function translateIfKnown(key) {
+  return key in phrases ? t(/** @type {Key} */ (key)) : null;
 }
 
 /**
@@ -90,7 +90,7 @@ export function sayIfKnown(key) {
  * @param {Intl.DateTimeFormatOptions} options
  * @returns {(moment: Date) => string}
  */
-export function formatted(options) {
+export function dateFormatter(options) {
   let format = new Intl.DateTimeFormat(locale, options);
   watchLanguage(() => {
     format = new Intl.DateTimeFormat(locale, options);
@@ -115,7 +115,7 @@ export async function chooseLanguage(code) {
     if (error instanceof TypeError) return false; // the module could not be fetched
     throw error;
   }
-  ofBrowser.remember(STORAGE_KEY, language);
+  browserStorage.set(STORAGE_KEY, language);
   for (const changed of watchers) changed();
   return true;
 }
@@ -146,7 +146,7 @@ function fallbackLocale(code) {
 }
 
 function initialLanguage() {
-  const codes = [ofBrowser.recall(STORAGE_KEY), ...navigator.languages.map(languageOf)];
+  const codes = [browserStorage.get(STORAGE_KEY), ...navigator.languages.map(languageOf)];
   return codes.find((code) => code in DICTIONARIES) ?? DEFAULT;
 }
 
@@ -157,14 +157,14 @@ function languageOf(tag) {
 
 /** Translate all marked elements of the document. */
 function translateDocument() {
-  for (const element of document.querySelectorAll("[data-words]")) {
-    element.textContent = say(keyIn(element, "data-words"));
+  for (const element of document.querySelectorAll("[data-i18n]")) {
+    element.textContent = t(keyIn(element, "data-i18n"));
   }
-  for (const element of document.querySelectorAll("[data-words-label]")) {
-    element.setAttribute("aria-label", say(keyIn(element, "data-words-label")));
+  for (const element of document.querySelectorAll("[data-i18n-label]")) {
+    element.setAttribute("aria-label", t(keyIn(element, "data-i18n-label")));
   }
-  for (const element of document.querySelectorAll("[data-words-hint]")) {
-    element.setAttribute("placeholder", say(keyIn(element, "data-words-hint")));
+  for (const element of document.querySelectorAll("[data-i18n-placeholder]")) {
+    element.setAttribute("placeholder", t(keyIn(element, "data-i18n-placeholder")));
   }
   document.documentElement.classList.remove(UNTRANSLATED_CLASS);
 }

@@ -2,7 +2,7 @@
 
 import { byId, setText } from "./ui/dom.js";
 import "./ui/theme.js";
-import { say, spoken } from "./i18n.js";
+import { t, currentLanguage } from "./i18n.js";
 
 const PAUSE_MS = 400; // typing pause before the preview updates
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "right", theme: "" };
@@ -22,7 +22,7 @@ form.addEventListener("submit", (event) => event.preventDefault());
 byId("copy", HTMLButtonElement).addEventListener("click", async () => {
   getSelection()?.selectAllChildren(tag); // for manual copying, needed without HTTPS
   await navigator.clipboard?.writeText(tag.textContent ?? "");
-  setText(byId("copied", HTMLElement), navigator.clipboard ? say("look.copied") : "");
+  setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
 });
 fill();
 show();
@@ -41,7 +41,7 @@ function fill() {
 function siteAppearance() {
   const [option] = form.querySelector("select")?.selectedOptions ?? [];
   const { greeting = {}, ...look } = JSON.parse(option?.dataset["look"] ?? "{}");
-  return { ...look, greeting: greeting[spoken()] ?? "" };
+  return { ...look, greeting: greeting[currentLanguage()] ?? "" };
 }
 
 function show() {

@@ -8,9 +8,9 @@ import { clearLocalData } from "./compose/clear-local-data.js";
 import { describeError } from "./net/failures.js";
 import { NO_AUTH, Refused, sendRequest } from "./net/rest.js";
 import { byId } from "./ui/dom.js";
-import { isConfirmed } from "./ui/confirm.js";
+import { confirmDialog } from "./ui/confirm.js";
 import "./ui/theme.js";
-import { say } from "./i18n.js";
+import { t } from "./i18n.js";
 
 const LINK = /^#(open|stop)=(.+)$/;
 const CHAT = "/";
@@ -25,8 +25,8 @@ async function open() {
   const { data } = await callOwnNode({ path: "/api/identity", body: { mail: token } });
   const user = storedIdentity()?.user;
   if (user && user !== data.user) {
-    const answers = { yes: say("mail.replace_yes"), no: say("mail.replace_no") };
-    if (!(await isConfirmed(say("mail.replace_question"), answers))) return;
+    const answers = { yes: t("mail.replace_yes"), no: t("mail.replace_no") };
+    if (!(await confirmDialog(t("mail.replace_question"), answers))) return;
     clearLocalData(user);
   }
   storeIdentity(data);
@@ -57,7 +57,7 @@ function showForm(id, action) {
       await action();
     } catch (error) {
       const isExpired = error instanceof Refused && error.code === "unauthenticated";
-      const text = isExpired ? say("mail.unusable") : describeError(error);
+      const text = isExpired ? t("mail.unusable") : describeError(error);
       byId(`${id}-problem`, HTMLElement).textContent = text;
     }
     button.disabled = false;

@@ -17,11 +17,11 @@ import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { byId, make, setText } from "./ui/dom.js";
 import { milliseconds, recordSamples, showCharts } from "./ops/cluster-charts.js";
-import { KeyedChildren } from "./ui/keyed-list.js";
-import { isConfirmed } from "./ui/confirm.js";
+import { KeyedList } from "./ui/keyed-list.js";
+import { confirmDialog } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
-import { activateSettings } from "./ui/settings.js";
-import { say, watchLanguage } from "./i18n.js";
+import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 1000;
 const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every nth poll
@@ -58,17 +58,17 @@ const ROLES = Object.freeze({
 const problem = byId("problem", HTMLElement);
 const done = byId("done", HTMLElement);
 const filter = byId("find", HTMLInputElement);
-const problems = new KeyedChildren(byId("troubles", HTMLElement), {
+const problems = new KeyedList(byId("troubles", HTMLElement), {
   keyOf: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
-  update: (row, trouble) => setText(row, say(PROBLEM_KEYS[trouble.kind], { ...trouble })),
+  update: (row, trouble) => setText(row, t(PROBLEM_KEYS[trouble.kind], { ...trouble })),
 });
-const nodes = new KeyedChildren(byId("nodes", HTMLElement), {
+const nodes = new KeyedList(byId("nodes", HTMLElement), {
   keyOf: (/** @type {NodeReport} */ { name }) => name,
   make: ({ name }) => makeRow(name, 9, () => drain(name)),
   update: updateNode,
 });
-const sessions = new KeyedChildren(byId("sessions", HTMLElement), {
+const sessions = new KeyedList(byId("sessions", HTMLElement), {
   keyOf: (/** @type {OpenSession & {key: string}} */ { key }) => key,
   make: ({ user }) => makeRow(user, 4, () => kick(user)),
   update: updateSession,
@@ -80,13 +80,13 @@ let connected = [];
 /** @type {import("./net/cluster.js").Waiting} */
 let waiting = { waiting: 0, longestMs: null };
 
-activateSettings();
+activatePreferencesMenu();
 const account = await signedInAgent();
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 const cluster = new Cluster(credentials);
 if (account.role === "admin") await start();
-else watch(() => setText(problem, say("ops.admins_only")));
+else watch(() => setText(problem, t("ops.admins_only")));
 
 async function start() {
   staySignedIn(account, credentials);
@@ -132,7 +132,7 @@ function showOtherNodes() {
     return link;
   });
   const container = byId("elsewhere", HTMLElement);
-  container.replaceChildren(say("ops.elsewhere"), ...links);
+  container.replaceChildren(t("ops.elsewhere"), ...links);
   container.hidden = links.length === 0;
 }
 
@@ -165,15 +165,15 @@ function show() {
  */
 function card(name, value, more = "") {
   const values = [make("dd", "value", value), make("dd", "", more)];
-  return make("div", "", make("dt", "", say(name)), ...values);
+  return make("div", "", make("dt", "", t(name)), ...values);
 }
 
 function longestWait() {
   if (waiting.longestMs === null) return "";
   const minutes = Math.round(waiting.longestMs / 60_000);
-  const inHours = say("ago.hours", { count: Math.round(minutes / 60) });
-  const time = minutes < 120 ? say("ago.minutes", { count: minutes }) : inHours;
-  return say("numbers.longest", { time });
+  const inHours = t("ago.hours", { count: Math.round(minutes / 60) });
+  const time = minutes < 120 ? t("ago.minutes", { count: minutes }) : inHours;
+  return t("numbers.longest", { time });
 }
 
 function showTableHeaders() {
@@ -197,7 +197,7 @@ function showTableHeaders() {
     ["session-heads", sessionColumns],
   ])) {
     const heads = keys.map((key) => {
-      const head = make("th", "", say(key));
+      const head = make("th", "", t(key));
       head.scope = "col";
       return head;
     });
@@ -242,9 +242,9 @@ function updateNode(row, { name, since, status: one }) {
   const started = relativeTime(new Date(since));
   const texts =
     one === null
-      ? [say("ops.is_silent"), "", started, "", "", "", "", "", ""]
+      ? [t("ops.is_silent"), "", started, "", "", "", "", "", ""]
       : [
-          say(STATES[one.state] ?? "ops.draining"),
+          t(STATES[one.state] ?? "ops.draining"),
           one.version,
           started,
           String(one.customers),
@@ -256,7 +256,7 @@ function updateNode(row, { name, since, status: one }) {
         ];
   row.classList.toggle("silent", one === null);
   /** @type {HTMLElement} */ (row.querySelector("button")).hidden = one === null;
-  fill(row, texts, say("ops.drain"), `${say("ops.drain")}: ${name}`);
+  fill(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
 }
 
 function showSessions() {
@@ -277,22 +277,22 @@ function showSessions() {
  * @param {OpenSession} session
  */
 function updateSession(row, { user, role, node, since, waitingBytes }) {
-  const texts = [say(ROLES[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
-  fill(row, texts, say("ops.kick"), `${say("ops.kick")}: ${user}`);
+  const texts = [t(ROLES[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
+  fill(row, texts, t("ops.kick"), `${t("ops.kick")}: ${user}`);
 }
 
 /** @param {string} user */
 async function kick(user) {
-  await act(say("ops.kick_question", { user }), say("ops.kick"), async () => {
+  await act(t("ops.kick_question", { user }), t("ops.kick"), async () => {
     const { sessions: count } = await cluster.kick(user);
-    return say("ops.kicked", { user, count });
+    return t("ops.kicked", { user, count });
   });
 }
 
 /** @param {string} node */
 async function drain(node) {
-  await act(say("ops.drain_question", { node }), say("ops.drain"), async () => {
-    return say("ops.drained", { node: await cluster.drain(node) });
+  await act(t("ops.drain_question", { node }), t("ops.drain"), async () => {
+    return t("ops.drained", { node: await cluster.drain(node) });
   });
 }
 
@@ -302,7 +302,7 @@ async function drain(node) {
  * @param {() => Promise<string>} action returns the success message
  */
 async function act(question, yes, action) {
-  if (!(await isConfirmed(question, { yes, no: say("message.cancel") }))) return;
+  if (!(await confirmDialog(question, { yes, no: t("message.cancel") }))) return;
   try {
     setText(done, await action());
     await read(true);

@@ -7,8 +7,8 @@ import { setFirstPassword, signIn } from "./net/account.js";
 import { byId } from "./ui/dom.js";
 import { describeError } from "./net/failures.js";
 import { Refused } from "./net/rest.js";
-import { activateSettings } from "./ui/settings.js";
-import { say } from "./i18n.js";
+import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { t } from "./i18n.js";
 
 const LINK = /^#link=(.+)$/;
 const DEFAULT_DESTINATION = "/desk";
@@ -19,7 +19,7 @@ const passwordField = byId("password", HTMLInputElement);
 const problem = byId("problem", HTMLElement);
 const button = /** @type {HTMLButtonElement} */ (form.querySelector("button"));
 
-activateSettings();
+activatePreferencesMenu();
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
   if (button.disabled) return; // Enter was pressed twice
@@ -30,7 +30,7 @@ form.addEventListener("submit", async (event) => {
 });
 
 if (new URLSearchParams(location.search).has("disabled")) {
-  problem.textContent = say("status.closed", { reason: say("refused.disabled") });
+  problem.textContent = t("status.closed", { reason: t("refused.disabled") });
 }
 const link = takeLinkFromUrl();
 if (!link || !(await trySignIn({ link }))) nameField.focus();
@@ -89,7 +89,7 @@ function askForPassword(account) {
     } catch (error) {
       save.disabled = false;
       const isBad = error instanceof Refused && error.code === "bad_argument";
-      const text = isBad ? say("first_password.bad") : describeError(error);
+      const text = isBad ? t("first_password.bad") : describeError(error);
       byId("first-problem", HTMLElement).textContent = text;
     }
   });
@@ -105,7 +105,7 @@ function leave() {
  */
 function errorMessage(error, byLink) {
   const refused = byLink && error instanceof Refused && error.code === "sign_in_failed";
-  return refused ? say("sign_in.used_link") : describeError(error);
+  return refused ? t("sign_in.used_link") : describeError(error);
 }
 
 /**

@@ -10,8 +10,8 @@ import { signedInAgent } from "./desk/agent.js";
 import { describeError } from "./net/failures.js";
 import { sendRequest } from "./net/rest.js";
 import { byId, make, setText } from "./ui/dom.js";
-import { activateSettings } from "./ui/settings.js";
-import { formatted, say, watchLanguage } from "./i18n.js";
+import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { dateFormatter, t, watchLanguage } from "./i18n.js";
 
 const PATH = "/api/numbers";
 const SPANS = Object.freeze([1, 7, 30, 90]); // days up to today
@@ -29,18 +29,18 @@ const form = byId("span", HTMLFormElement);
 const from = /** @type {HTMLInputElement} */ (form.elements.namedItem("from"));
 const to = /** @type {HTMLInputElement} */ (form.elements.namedItem("to"));
 const problem = byId("problem", HTMLElement);
-const shortDate = formatted({ dateStyle: "medium", timeZone: "UTC" });
-const dayAndMonth = formatted({ day: "numeric", month: "short", timeZone: "UTC" });
+const shortDate = dateFormatter({ dateStyle: "medium", timeZone: "UTC" });
+const dayAndMonth = dateFormatter({ day: "numeric", month: "short", timeZone: "UTC" });
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Statistics | null} */
 let statistics = null;
 let lastRequestId = 0; // responses to older requests are ignored
 
-activateSettings();
+activatePreferencesMenu();
 const account = await signedInAgent();
 if (account.role === "admin") await start();
-else watch(() => setText(problem, say("numbers.admins_only")));
+else watch(() => setText(problem, t("numbers.admins_only")));
 
 async function start() {
   byId("numbers", HTMLElement).hidden = false;
@@ -54,7 +54,7 @@ async function start() {
   form.addEventListener("change", read);
   setInterval(() => document.hidden || read(), READ_EVERY_MS);
   await read();
-  if (!(first && last)) setText(problem, say("numbers.no_date", { text: wanted[first ? 1 : 0] }));
+  if (!(first && last)) setText(problem, t("numbers.no_date", { text: wanted[first ? 1 : 0] }));
 }
 
 /**
@@ -96,7 +96,7 @@ function daysAgo(days) {
 async function read() {
   if (!form.checkValidity()) return;
   if (from.value > to.value) {
-    setText(problem, say("numbers.backward"));
+    setText(problem, t("numbers.backward"));
     return;
   }
   const span = { from: from.value, to: to.value };
@@ -130,29 +130,29 @@ function show() {
   byId("spans", HTMLElement).replaceChildren(...SPANS.map(spanButton));
   if (statistics === null) return;
   const { total, waiting, longestMs, medianMs, mostMs, unanswered, displayNames } = statistics;
-  const longest = longestMs === null ? "" : say("numbers.longest", { time: duration(longestMs) });
-  const ninety = mostMs === null ? "" : say("numbers.most", { time: duration(mostMs) });
-  const left = unanswered ? say("numbers.unanswered", { count: unanswered }) : "";
+  const longest = longestMs === null ? "" : t("numbers.longest", { time: duration(longestMs) });
+  const ninety = mostMs === null ? "" : t("numbers.most", { time: duration(mostMs) });
+  const left = unanswered ? t("numbers.unanswered", { count: unanswered }) : "";
   byId("totals", HTMLElement).replaceChildren(
-    card(say("numbers.waiting"), say("numbers.count", { count: waiting }), longest),
-    card(say("numbers.first_answer"), medianMs === null ? "–" : duration(medianMs), ninety),
-    card(say("numbers.answers"), say("numbers.count", { count: total.answers }), left),
-    card(say("numbers.conversations"), say("numbers.count", { count: total.conversations }), ""),
-    card(say("numbers.ratings"), shareOfGood(total), ratingText(total)),
+    card(t("numbers.waiting"), t("numbers.count", { count: waiting }), longest),
+    card(t("numbers.first_answer"), medianMs === null ? "–" : duration(medianMs), ninety),
+    card(t("numbers.answers"), t("numbers.count", { count: total.answers }), left),
+    card(t("numbers.conversations"), t("numbers.count", { count: total.conversations }), ""),
+    card(t("numbers.ratings"), shareOfGood(total), ratingText(total)),
   );
   const { days, agents, sites } = statistics;
   showDays(days);
-  const unknown = say("numbers.unknown");
+  const unknown = t("numbers.unknown");
   byId("tables", HTMLElement).replaceChildren(
-    table(say("numbers.by_agent"), agents, (name) => displayNames[name] ?? (name || unknown)),
-    table(say("numbers.by_site"), sites, (name) => name || unknown),
-    table(say("numbers.by_day"), days, formatDate),
+    table(t("numbers.by_agent"), agents, (name) => displayNames[name] ?? (name || unknown)),
+    table(t("numbers.by_site"), sites, (name) => name || unknown),
+    table(t("numbers.by_day"), days, formatDate),
   );
 }
 
 /** @param {number} count of days */
 function spanButton(count) {
-  const text = count === 1 ? say("day.today") : say("numbers.days", { count });
+  const text = count === 1 ? t("day.today") : t("numbers.days", { count });
   const button = make("button", "light", text);
   button.type = "button";
   button.addEventListener("click", () => {
@@ -178,7 +178,7 @@ function shareOfGood({ good, bad }) {
 
 /** @param {Counts} figures */
 function ratingText({ good, bad }) {
-  return good + bad === 0 ? "" : say("numbers.good_and_bad", { good, bad });
+  return good + bad === 0 ? "" : t("numbers.good_and_bad", { good, bad });
 }
 
 /** @param {Counts[]} days */
@@ -188,7 +188,7 @@ function showDays(days) {
   const top = Math.ceil(max / step) * step;
   const lines = [];
   for (let value = 0; value <= top; value += step) {
-    const line = make("span", "line", say("numbers.count", { count: value }));
+    const line = make("span", "line", t("numbers.count", { count: value }));
     line.style.insetBlockEnd = `${(100 * value) / top}%`;
     lines.push(line);
   }
@@ -222,10 +222,10 @@ function stepFor(max) {
 function table(title, rows, formatName) {
   const max = Math.max(1, ...rows.map(({ answers }) => answers));
   const heads = [
-    say("numbers.answers"),
-    say("numbers.conversations"),
-    say("numbers.good"),
-    say("numbers.bad"),
+    t("numbers.answers"),
+    t("numbers.conversations"),
+    t("numbers.good"),
+    t("numbers.bad"),
   ];
   const head = make("tr", "", ...[title, ...heads].map((text) => headCell(text, "col")));
   const body = rows.map(({ name, answers, conversations, good, bad }) => {
@@ -254,7 +254,7 @@ function headCell(text, scope) {
 
 /** @param {number} count */
 function formatCount(count) {
-  return count === 0 ? "–" : say("numbers.count", { count });
+  return count === 0 ? "–" : t("numbers.count", { count });
 }
 
 /** @param {string} date */
@@ -264,7 +264,7 @@ function formatDate(date) {
 
 /** @param {number} ms */
 function duration(ms) {
-  if (ms < 2 * MINUTE_MS) return say("numbers.seconds", { count: Math.round(ms / 1000) });
-  if (ms < 2 * HOUR_MS) return say("ago.minutes", { count: Math.round(ms / MINUTE_MS) });
-  return say("ago.hours", { count: Math.round(ms / HOUR_MS) });
+  if (ms < 2 * MINUTE_MS) return t("numbers.seconds", { count: Math.round(ms / 1000) });
+  if (ms < 2 * HOUR_MS) return t("ago.minutes", { count: Math.round(ms / MINUTE_MS) });
+  return t("ago.hours", { count: Math.round(ms / HOUR_MS) });
 }

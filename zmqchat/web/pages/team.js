@@ -13,10 +13,10 @@ import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
 import { Staff } from "./net/staff.js";
 import { byId, make, metaContent, setText } from "./ui/dom.js";
-import { KeyedChildren } from "./ui/keyed-list.js";
-import { isConfirmed } from "./ui/confirm.js";
-import { activateSettings } from "./ui/settings.js";
-import { say, watchLanguage } from "./i18n.js";
+import { KeyedList } from "./ui/keyed-list.js";
+import { confirmDialog } from "./ui/confirm.js";
+import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 5000;
 
@@ -30,15 +30,15 @@ const fields = {
 };
 const save = byId("save", HTMLButtonElement);
 const rows = { keyOf: (/** @type {Colleague} */ { user }) => user, make: makeRow, update: updateRow };
-const working = new KeyedChildren(byId("working", HTMLElement), rows);
-const disabled = new KeyedChildren(byId("disabled-list", HTMLElement), rows);
+const working = new KeyedList(byId("working", HTMLElement), rows);
+const disabled = new KeyedList(byId("disabled-list", HTMLElement), rows);
 /** @type {Colleague[]} */
 let colleagues = [];
 let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
 
-activateSettings();
+activatePreferencesMenu();
 const account = await signedInAgent();
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
@@ -60,7 +60,7 @@ async function start() {
 
 function showAdminsOnly() {
   const notice = byId("refused", HTMLElement);
-  const render = () => setText(notice, say("team.admins_only"));
+  const render = () => setText(notice, t("team.admins_only"));
   notice.hidden = false;
   watchLanguage(render);
   render();
@@ -116,17 +116,17 @@ function updateRow(row, { user, displayName, role, hasPassword, disabled: isDisa
   const part = (/** @type {string} */ name) => {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
-  const states = { here: say("away.is_not"), away: say("away.is"), gone: say("team.gone") };
+  const states = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
   const isInvited = !hasPassword && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
   setText(part("name"), displayName);
-  setText(part("account"), isOwn ? say("team.own", { name: user }) : user);
-  setText(part("role"), say(`team.${role}`));
+  setText(part("account"), isOwn ? t("team.own", { name: user }) : user);
+  setText(part("role"), t(`team.${role}`));
   const isHere = isOwn && presence === "gone"; // on this page, though not at the desk
-  setText(part("state"), isInvited ? say("team.invited") : isHere ? "" : states[presence]);
-  setText(part("edit"), say("message.edit"));
-  setText(part("link"), say("team.link"));
-  setText(part("switch"), say(isDisabled ? "team.enable" : "team.disable"));
+  setText(part("state"), isInvited ? t("team.invited") : isHere ? "" : states[presence]);
+  setText(part("edit"), t("message.edit"));
+  setText(part("link"), t("team.link"));
+  setText(part("switch"), t(isDisabled ? "team.enable" : "team.disable"));
   part("state").hidden = isDisabled;
   part("edit").hidden = isDisabled;
   part("link").hidden = isDisabled || isOwn || role === "bot";
@@ -148,8 +148,8 @@ function edit(colleague) {
   // To prevent a lockout, admins cannot change their own role or that of the desk account.
   const isFixed = [account.user, metaContent("zmqchat-desk")].includes(fields.user.value);
   fields.role.disabled = isFixed || colleague?.role === "bot";
-  setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? say("team.invite"));
-  setText(save, say(colleague ? "replies.save" : "team.make_link"));
+  setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
+  setText(save, t(colleague ? "replies.save" : "team.make_link"));
   setText(byId("colleague-problem", HTMLElement), "");
   dialog.showModal();
 }
@@ -189,9 +189,9 @@ async function change({ user, displayName, role }, wanted) {
 
 /** @param {Colleague} colleague */
 async function createLink({ user, displayName, hasPassword }) {
-  const question = say("team.link_question", { name: displayName });
-  const answers = { yes: say("team.make_link"), no: say("message.cancel") };
-  if (hasPassword && !(await isConfirmed(question, answers))) return;
+  const question = t("team.link_question", { name: displayName });
+  const answers = { yes: t("team.make_link"), no: t("message.cancel") };
+  if (hasPassword && !(await confirmDialog(question, answers))) return;
   const link = await attempt(() => staff.newLink(user));
   if (link === undefined) return;
   await attempt(read);
@@ -200,12 +200,12 @@ async function createLink({ user, displayName, hasPassword }) {
 
 /** @param {Colleague} colleague */
 async function disableOrEnable({ user, displayName, disabled: isDisabled }) {
-  const question = say("team.disable_question", { name: displayName });
-  const answers = { yes: say("team.disable"), no: say("message.cancel") };
-  if (!isDisabled && !(await isConfirmed(question, answers))) return;
+  const question = t("team.disable_question", { name: displayName });
+  const answers = { yes: t("team.disable"), no: t("message.cancel") };
+  if (!isDisabled && !(await confirmDialog(question, answers))) return;
   if (!(await attempt(() => staff.change(user, { disabled: !isDisabled })))) return;
   await attempt(read);
-  setText(done, say(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }));
+  setText(done, t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }));
   const row = (isDisabled ? working : disabled).child(user);
   /** @type {HTMLElement | null | undefined} */ (row?.querySelector(".switch"))?.focus();
 }
@@ -214,9 +214,9 @@ async function disableOrEnable({ user, displayName, disabled: isDisabled }) {
 function showLink({ user, link, expiresAt }) {
   const name = colleagueOf(user).displayName;
   const address = byId("link-address", HTMLInputElement);
-  setText(byId("link-title", HTMLElement), say("team.link_of", { name }));
+  setText(byId("link-title", HTMLElement), t("team.link_of", { name }));
   const time = fullTime(new Date(expiresAt));
-  setText(byId("link-hint", HTMLElement), say("team.link_hint", { name, time }));
+  setText(byId("link-hint", HTMLElement), t("team.link_hint", { name, time }));
   setText(byId("copied", HTMLElement), "");
   address.value = `${location.origin}/sign-in#link=${link}`;
   byId("link", HTMLDialogElement).showModal();
@@ -227,7 +227,7 @@ async function copyLink() {
   const address = byId("link-address", HTMLInputElement);
   address.select(); // for manual copying, needed without HTTPS
   await navigator.clipboard?.writeText(address.value);
-  setText(byId("copied", HTMLElement), navigator.clipboard ? say("look.copied") : "");
+  setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
 }
 
 /**

@@ -21,7 +21,7 @@ import { describeError } from "../net/failures.js";
 import { isPicture, formatSize } from "../compose/file-kinds.js";
 import { makePicture, updatePicture } from "./picture.js";
 import { saveBlob } from "../compose/download.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /**
  * @param {Message} message
@@ -64,7 +64,7 @@ export function makeFileMarker() {
  */
 export function updateFileMarker(marker, isFile) {
   marker.hidden = !isFile;
-  setText(/** @type {HTMLElement} */ (marker.lastElementChild), `${say("files.one")} `);
+  setText(/** @type {HTMLElement} */ (marker.lastElementChild), `${t("files.one")} `);
 }
 
 /** @param {Attachment} attachment */
@@ -94,7 +94,7 @@ export function updateAttachment(element, attachment) {
 function showProgress(progress, { file, fraction }) {
   progress.hidden = fraction === null;
   progress.value = fraction ?? 0;
-  progress.setAttribute("aria-label", say("files.progress", { name: file.name }));
+  progress.setAttribute("aria-label", t("files.progress", { name: file.name }));
 }
 
 /** @param {Attachment} attachment */
@@ -126,5 +126,5 @@ function makeCard({ file, load }) {
 function updateCard(card, { file }) {
   const [, names, button] = /** @type {HTMLElement[]} */ ([...card.children]);
   setText(/** @type {HTMLElement} */ (names.children[1]), formatSize(file.bytes));
-  button.setAttribute("aria-label", say("files.save_name", { name: file.name }));
+  button.setAttribute("aria-label", t("files.save_name", { name: file.name }));
 }

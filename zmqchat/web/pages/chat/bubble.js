@@ -40,21 +40,21 @@ import {
   updateAttachment,
 } from "./attachment.js";
 import { make, setText } from "../ui/dom.js";
-import { makeFace, updateFace } from "../ui/avatar.js";
+import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { describeRefusal } from "../net/failures.js";
 import { withLinks } from "./links.js";
 import { LOST } from "../compose/unsent.js";
-import { formatted, say, spoken } from "../i18n.js";
+import { dateFormatter, t, currentLanguage } from "../i18n.js";
 
 /** @type {Readonly<Record<DeliveryState, (unsent: Unsent) => string>>} */
 const STATUS_TEXTS = Object.freeze({
-  uploading: () => say("message.uploading"),
-  waiting: () => say("message.waiting"),
-  sending: () => say("message.sending"),
-  unanswered: () => say("message.unanswered"),
+  uploading: () => t("message.uploading"),
+  waiting: () => t("message.waiting"),
+  sending: () => t("message.sending"),
+  unanswered: () => t("message.unanswered"),
   refused: ({ refusal, refusalText }) =>
-    say("message.refused", { reason: describeRefusal(refusal, refusalText) }),
-  lost: () => say("message.lost"),
+    t("message.refused", { reason: describeRefusal(refusal, refusalText) }),
+  lost: () => t("message.lost"),
 });
 
 /** @type {Readonly<Record<string, readonly string[]>>} the actions offered in each state */
@@ -81,7 +81,7 @@ const ACTION_LABELS = Object.freeze({
 export function storedEntry(message, { side, desk, names, files, otherRead }) {
   return {
     key: String(message.seq),
-    author: message.agent === null ? names.of(message.sender) : names.ofAgent(message.agent),
+    author: message.agent === null ? names.get(message.sender) : names.agentLabel(message.agent),
     account: message.sender,
     byDesk: message.sender === desk,
     own: message.sender === side,
@@ -106,7 +106,7 @@ export function unsentEntry(unsent, { desk, agent, names, files }) {
   const state = deliveryState(unsent);
   return {
     key: unsent.clientId,
-    author: agent ?? names.of(unsent.sender),
+    author: agent ?? names.get(unsent.sender),
     account: unsent.sender,
     byDesk: unsent.sender === desk,
     own: true,
@@ -139,8 +139,8 @@ export function addReceipts(entries) {
   const own = entries.filter((entry) => entry.own && entry.seq > 0).reverse();
   const newest = own[0];
   const newestRead = own.find(({ read }) => read);
-  if (newest) newest.note = say("message.sent");
-  if (newestRead) newestRead.note = say("message.read");
+  if (newest) newest.note = t("message.sent");
+  if (newestRead) newestRead.note = t("message.read");
 }
 
 /** @param {Entry} entry */
@@ -148,7 +148,7 @@ export function makeBubble(entry) {
   const byline = make("p", "by", make("bdi", "author"), make("time"));
   const footer = make("p", "foot", make("span", "note"));
   const attachment = entry.attachment ? [makeAttachment(entry.attachment)] : [];
-  return make("li", "message", makeFace(), byline, ...attachment, ...makeText(entry.text), footer);
+  return make("li", "message", makeAvatar(), byline, ...attachment, ...makeText(entry.text), footer);
 }
 
 // Longer texts start collapsed: a message can have thousands of lines.
@@ -208,13 +208,13 @@ export function updateBubble(bubble, entry, continued) {
   bubble.classList.toggle("own", entry.own);
   bubble.classList.toggle("continued", continued);
   const { account, author: shownName } = entry;
-  updateFace(part(bubble, ".avatar"), entry.byDesk ? null : { account, shownName });
+  updateAvatar(part(bubble, ".avatar"), entry.byDesk ? null : { account, shownName });
   const author = part(bubble, ".author");
   setText(author, entry.author);
   author.title = entry.account;
   if (entry.seq > 0) showTime(bubble, entry.moment);
   const more = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
-  if (more) setText(more, say("message.more"));
+  if (more) setText(more, t("message.more"));
   const failed = ["unanswered", "refused", "lost"].includes(entry.state);
   const note = part(bubble, ".note");
   // Only failures are worth interrupting a screen reader.
@@ -240,7 +240,7 @@ const renderKeys = new WeakMap();
 function renderKey(entry, continued) {
   const { account, author, byDesk, clientId, moment, note, own, read, seq, state } = entry;
   const values = [byDesk, own, read, continued, seq, moment.getTime()];
-  return [spoken(), state, clientId, account, author, note, ...values].join("\n");
+  return [currentLanguage(), state, clientId, account, author, note, ...values].join("\n");
 }
 
 /**
@@ -255,7 +255,7 @@ function showActions(footer, actions) {
     footer.append(...actions.map(buttonFor));
   }
   for (const button of footer.querySelectorAll("button")) {
-    setText(button, say(ACTION_LABELS[button.dataset.action ?? ""]));
+    setText(button, t(ACTION_LABELS[button.dataset.action ?? ""]));
   }
 }
 
@@ -278,8 +278,8 @@ function showTime(bubble, moment) {
   bubble.title = dayAndTime(moment);
 }
 
-const timeOfDay = formatted({ timeStyle: "short" });
-const dayAndTime = formatted({ dateStyle: "full", timeStyle: "long" });
+const timeOfDay = dateFormatter({ timeStyle: "short" });
+const dayAndTime = dateFormatter({ dateStyle: "full", timeStyle: "long" });
 
 /**
  * @param {HTMLElement} bubble

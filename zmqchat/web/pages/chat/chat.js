@@ -16,7 +16,7 @@
 import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
 import { Composer } from "../compose/composer.js";
 import { watchDays } from "./days.js";
-import { byId, gathered } from "../ui/dom.js";
+import { byId, coalesced } from "../ui/dom.js";
 import { describeRefusal } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
@@ -25,7 +25,7 @@ import { Thread } from "./thread.js";
 import { firstUnread, interleave, timeline } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { Watermarks } from "./watermarks.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const MAX_UNREAD_TO_LOAD = 500; // loading more to reach the first unread would take too long
 
@@ -45,7 +45,7 @@ export class Chat {
   /** @type {OpenConversation | null} */
   #open = null;
   #answered = false; // whether the user has written since opening the conversation
-  #render = gathered(() => this.#show());
+  #render = coalesced(() => this.#show());
 
   /**
    * @param {object} options
@@ -80,7 +80,7 @@ export class Chat {
       },
       onUnreachable: () => {
         this.#thread.initPosition();
-        onProblem(say("chat.older_failed"));
+        onProblem(t("chat.older_failed"));
       },
     };
     this.#onProblem = onProblem;

@@ -2,10 +2,10 @@
  * Calendar days in the viewer's time zone.
  */
 
-import { formatted, say } from "../i18n.js";
+import { dateFormatter, t } from "../i18n.js";
 
-const thisYear = formatted({ weekday: "long", day: "numeric", month: "long" });
-const otherYear = formatted({ weekday: "long", day: "numeric", month: "long", year: "numeric" });
+const thisYear = dateFormatter({ weekday: "long", day: "numeric", month: "long" });
+const otherYear = dateFormatter({ weekday: "long", day: "numeric", month: "long", year: "numeric" });
 
 /**
  * @param {Date} moment
@@ -20,8 +20,8 @@ export function dayOf(moment) {
 export function formatDay(moment) {
   const now = new Date();
   const yesterday = new Date(now.getFullYear(), now.getMonth(), now.getDate() - 1);
-  if (dayOf(moment) === dayOf(now)) return say("day.today");
-  if (dayOf(moment) === dayOf(yesterday)) return say("day.yesterday");
+  if (dayOf(moment) === dayOf(now)) return t("day.today");
+  if (dayOf(moment) === dayOf(yesterday)) return t("day.yesterday");
   return moment.getFullYear() === now.getFullYear() ? thisYear(moment) : otherYear(moment);
 }
 

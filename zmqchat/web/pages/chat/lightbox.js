@@ -4,7 +4,7 @@
 
 import { make } from "../ui/dom.js";
 import { saveBlob } from "../compose/download.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /**
  * @param {Blob} blob
@@ -15,12 +15,12 @@ export function openLightbox(blob, name, opener) {
   const image = make("img");
   image.src = URL.createObjectURL(blob);
   image.alt = name;
-  const saveButton = button(say("files.save"), "light", () => saveBlob(blob, name));
-  const closeButton = button(say("files.close"), "", () => dialog.close());
+  const saveButton = button(t("files.save"), "light", () => saveBlob(blob, name));
+  const closeButton = button(t("files.close"), "", () => dialog.close());
   const title = make("bdi", "name", name);
   const toolbar = make("div", "answers", title, saveButton, closeButton);
   const dialog = make("dialog", "large", image, toolbar);
-  dialog.setAttribute("aria-label", say("files.picture", { name }));
+  dialog.setAttribute("aria-label", t("files.picture", { name }));
   dialog.addEventListener("click", ({ target }) => {
     if (target === dialog) dialog.close(); // clicked outside the picture
   });

@@ -8,7 +8,7 @@
 import { make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { openLightbox } from "./lightbox.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 const PRELOAD_MARGIN = "600px";
 
@@ -42,7 +42,7 @@ export function makePicture({ name }, load) {
  * @param {Attachment} attachment
  */
 export function updatePicture(button, { file }) {
-  button.setAttribute("aria-label", say("files.picture", { name: file.name }));
+  button.setAttribute("aria-label", t("files.picture", { name: file.name }));
   button.title = file.name;
 }
 
@@ -80,7 +80,7 @@ class Picture {
       if (this.#isNear) this.#show(blob);
       else this.#setState("away", "");
     } catch (error) {
-      this.#setState("failed", say("files.load_failed", { reason: describeError(error) }));
+      this.#setState("failed", t("files.load_failed", { reason: describeError(error) }));
     } finally {
       this.#isLoading = false;
     }
@@ -98,7 +98,7 @@ class Picture {
   onDecodeError() {
     if (this.blob === null) return;
     this.#release();
-    this.#setState("failed", say("files.no_picture"));
+    this.#setState("failed", t("files.no_picture"));
   }
 
   /** @param {Blob} blob */

@@ -5,7 +5,7 @@
  */
 
 import { KEY } from "../net/protocol.js";
-import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
+import { isUserActive, isPageVisible, watchUserInput } from "../ui/visibility.js";
 
 export class ReadReporter {
   #send;
@@ -30,7 +30,7 @@ export class ReadReporter {
     this.#isAtEnd = isAtEnd;
     this.#onSent = onSent;
     document.addEventListener("visibilitychange", () => this.report());
-    if (isAgent) watchActs(() => this.report());
+    if (isAgent) watchUserInput(() => this.report());
   }
 
   /** Forget the last mark sent, after switching conversations or reconnecting. */
@@ -42,9 +42,9 @@ export class ReadReporter {
   report() {
     const position = this.#position();
     if (position === null || position.seq <= this.#sentUpTo) return;
-    if (!isInSight() || !this.#isAtEnd()) return;
+    if (!isPageVisible() || !this.#isAtEnd()) return;
     // A desk may be left open and unattended all day.
-    if (this.#isAgent && !isAttended()) return;
+    if (this.#isAgent && !isUserActive()) return;
     if (!this.#send({ key: KEY.READ, data: position })) return;
     this.#sentUpTo = position.seq;
     this.#onSent?.(position.conversation, position.seq);

@@ -16,7 +16,7 @@ import { CLOSE_KINDS, KEY } from "../net/protocol.js";
 import { StatusLine } from "../net/status.js";
 import { showToast } from "../ui/toasts.js";
 import { fitVisibleArea } from "../ui/visible-area.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /** The desk's account name, as this cluster calls it. */
 export const desk = metaContent("zmqchat-desk");
@@ -141,7 +141,7 @@ function announce(name, text) {
   const isOnline = name === "online";
   if (isOnline && wasLost) showToast(text, "good");
   else if (name === "closed") showToast(text, "bad");
-  else if (wasOnline && !isOnline) showToast(say("status.lost"), "bad");
+  else if (wasOnline && !isOnline) showToast(t("status.lost"), "bad");
   wasLost = !isOnline && (wasLost || wasOnline);
   wasOnline = isOnline;
 }

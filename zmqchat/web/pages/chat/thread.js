@@ -12,11 +12,11 @@
 import { makeBubble, updateBubble } from "./bubble.js";
 import { dayOf, formatDay } from "./days.js";
 import { make, setText } from "../ui/dom.js";
-import { KeyedChildren } from "../ui/keyed-list.js";
-import { formatted, say } from "../i18n.js";
+import { KeyedList } from "../ui/keyed-list.js";
+import { dateFormatter, t } from "../i18n.js";
 
 const NEAR_PX = 100;
-const timeOfDay = formatted({ timeStyle: "short" });
+const timeOfDay = dateFormatter({ timeStyle: "short" });
 
 export class Thread {
   #log;
@@ -51,8 +51,8 @@ export class Thread {
     this.#newest = newest;
     this.#onRead = onRead;
     this.#onOlder = onOlder;
-    /** @type {KeyedChildren<Row>} */
-    this.#rows = new KeyedChildren(this.#list, {
+    /** @type {KeyedList<Row>} */
+    this.#rows = new KeyedList(this.#list, {
       keyOf: (row) => row.key,
       make: makeRow,
       update: updateRow,
@@ -83,8 +83,8 @@ export class Thread {
   show(rows, { hasOlder, loaded }, readUpTo) {
     const anchor = this.#following ? null : this.#firstVisible();
     const top = anchor?.offsetTop ?? 0;
-    setText(this.#older, say("chat.older"));
-    setText(this.#empty, say("chat.empty"));
+    setText(this.#older, t("chat.older"));
+    setText(this.#empty, t("chat.empty"));
     this.#showOlder(hasOlder);
     this.#empty.hidden = !loaded || rows.length > 0;
     this.#rows.show(rows);
@@ -193,7 +193,7 @@ export class Thread {
     }
     const count = this.#unseen.length;
     this.#newest.hidden = count === 0;
-    setText(this.#newest, count === 0 ? "" : say("chat.newer", { count }));
+    setText(this.#newest, count === 0 ? "" : t("chat.newer", { count }));
   }
 
   #goToEnd() {
@@ -281,7 +281,7 @@ function updateRow(item, row) {
   if (row.kind === "message") updateBubble(item, row.entry, row.continued);
   else if (row.kind === "aside") showAside(item, row.aside);
   else if (row.kind === "day") showDay(/** @type {HTMLTimeElement} */ (item.firstChild), row.moment);
-  else setText(item, say("chat.new"));
+  else setText(item, t("chat.new"));
 }
 
 /**

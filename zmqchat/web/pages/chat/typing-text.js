@@ -4,7 +4,7 @@
  * @typedef {import("./typing.js").UserActivity} UserActivity
  */
 
-import { localeInUse, say } from "../i18n.js";
+import { currentLocale, t } from "../i18n.js";
 
 /**
  * Text for agents: the customer's typing first, then the activity of colleagues.
@@ -17,9 +17,9 @@ export function typingText(hints, customer) {
   const typing = others.filter((hint) => hint.typing);
   const viewing = others.filter((hint) => !hint.typing);
   const parts = [];
-  if (hints.some(({ user }) => user === customer)) parts.push(say("typing.customer"));
-  if (typing.length > 0) parts.push(say("typing.agents", { names: formatNames(typing) }));
-  if (viewing.length > 0) parts.push(say("typing.looking", { names: formatNames(viewing) }));
+  if (hints.some(({ user }) => user === customer)) parts.push(t("typing.customer"));
+  if (typing.length > 0) parts.push(t("typing.agents", { names: formatNames(typing) }));
+  if (viewing.length > 0) parts.push(t("typing.looking", { names: formatNames(viewing) }));
   return parts.join(" · ");
 }
 
@@ -28,11 +28,11 @@ export function typingText(hints, customer) {
  * @param {UserActivity[]} hints
  */
 export function deskTypingText(hints) {
-  return hints.some(({ typing }) => typing) ? say("typing.desk") : "";
+  return hints.some(({ typing }) => typing) ? t("typing.desk") : "";
 }
 
 /** @param {UserActivity[]} hints */
 function formatNames(hints) {
   const names = hints.map(({ shownName }) => shownName);
-  return new Intl.ListFormat(localeInUse(), { type: "unit", style: "short" }).format(names);
+  return new Intl.ListFormat(currentLocale(), { type: "unit", style: "short" }).format(names);
 }

@@ -11,10 +11,10 @@
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { isPicture, validateFile, formatSize, typeOf } from "./file-kinds.js";
 import { watchFiles } from "./file-input.js";
-import { KeyedChildren } from "../ui/keyed-list.js";
+import { KeyedList } from "../ui/keyed-list.js";
 import { FILE_TYPES } from "./limits.js";
 import { guardUnload } from "./unload-guard.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const MAX_FILES = 10;
 
@@ -37,8 +37,8 @@ export class AttachmentPreview {
    */
   constructor({ zone, onChanged }) {
     this.#onChanged = onChanged;
-    /** @type {KeyedChildren<SelectedFile>} */
-    this.#rows = new KeyedChildren(byId("tray", HTMLElement), {
+    /** @type {KeyedList<SelectedFile>} */
+    this.#rows = new KeyedList(byId("tray", HTMLElement), {
       keyOf: ({ key }) => key,
       make: (selected) => makeRow(selected, () => this.#remove(selected)),
       update: updateRow,
@@ -89,7 +89,7 @@ export class AttachmentPreview {
     const problems = files.map(validateFile);
     const valid = files.filter((_file, index) => problems[index] === null);
     const selected = [...this.#current, ...valid.map((file) => this.#toSelected(file))];
-    if (selected.length > MAX_FILES) problems.push(say("files.too_many", { most: MAX_FILES }));
+    if (selected.length > MAX_FILES) problems.push(t("files.too_many", { most: MAX_FILES }));
     for (const { url } of selected.slice(MAX_FILES)) URL.revokeObjectURL(url);
     this.#selected.set(this.#conversation, selected.slice(0, MAX_FILES));
     this.#problem.textContent = problems.filter(Boolean).join(" ");
@@ -164,5 +164,5 @@ function makeRow({ file, url }, onRemove) {
 function updateRow(row, { file }) {
   const [, names, remove] = /** @type {HTMLElement[]} */ ([...row.children]);
   setText(/** @type {HTMLElement} */ (names.lastElementChild), formatSize(file.size));
-  remove.setAttribute("aria-label", say("files.remove", { name: file.name }));
+  remove.setAttribute("aria-label", t("files.remove", { name: file.name }));
 }

@@ -5,11 +5,11 @@
  */
 
 import { setText } from "../ui/dom.js";
-import { hasTouchKeyboard, isToSend, meaningOfEnter, watchEnter } from "../ui/enter-key.js";
+import { hasTouchKeyboard, isSendKey, enterAction, watchEnter } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
 import { wellFormed } from "../net/protocol.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const NEAR_LIMIT = 0.9; // show the remaining bytes above this fraction of the limit
 
@@ -48,7 +48,7 @@ export class Composer {
     field.addEventListener("input", () => this.#changed());
     const isComposing = watchComposition(field);
     field.addEventListener("keydown", (event) => {
-      if (!isToSend(event) || isComposing(event)) return;
+      if (!isSendKey(event) || isComposing(event)) return;
       event.preventDefault();
       this.#send();
     });
@@ -129,7 +129,7 @@ export class Composer {
     const isNear = remaining < (1 - NEAR_LIMIT) * MAX_MESSAGE_BYTES;
     setText(this.#remaining, isNear ? remainingText(remaining) : "");
     // The error text is constant, so that it is announced once rather than on every keystroke.
-    const problem = remaining < 0 ? say("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
+    const problem = remaining < 0 ? t("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
     setText(this.#problem, problem);
   }
 
@@ -141,14 +141,14 @@ export class Composer {
 
   /** Label the Enter key of on-screen keyboards. */
   #labelEnter() {
-    this.#field.enterKeyHint = meaningOfEnter() === "send" ? "send" : "enter";
+    this.#field.enterKeyHint = enterAction() === "send" ? "send" : "enter";
   }
 }
 
 /** @param {number} remaining bytes; negative if over the limit */
 function remainingText(remaining) {
-  if (remaining < 0) return say("composer.too_many", { count: -remaining });
-  return say("composer.left", { count: remaining });
+  if (remaining < 0) return t("composer.too_many", { count: -remaining });
+  return t("composer.left", { count: remaining });
 }
 
 /**

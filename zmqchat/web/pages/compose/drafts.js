@@ -7,7 +7,7 @@
  * @typedef {{text: string, sentAs: string}} Draft `sentAs` is the client id, "" until sent
  */
 
-import { ofBrowser } from "../ui/storage.js";
+import { browserStorage } from "../ui/storage.js";
 
 export const MESSAGES = "zmqchat-draft/";
 export const NOTES = "zmqchat-note/";
@@ -64,7 +64,7 @@ export class Drafts {
   save(conversation, text) {
     pending.set(this.#prefix + conversation, { text, sentAs: "" });
     clearTimeout(timer);
-    if (ofBrowser.isElsewhere) flush();
+    if (browserStorage.isDelegated) flush();
     else timer = setTimeout(flush, PAUSE_MS);
   }
 
@@ -96,25 +96,25 @@ export class Drafts {
 
   get isEmpty() {
     flush();
-    return ofBrowser.keys(this.#prefix).length === 0;
+    return browserStorage.keys(this.#prefix).length === 0;
   }
 
   forgetAll() {
     for (const key of pending.keys()) if (key.startsWith(this.#prefix)) pending.delete(key);
-    ofBrowser.forgetAll(this.#prefix);
+    browserStorage.removeAll(this.#prefix);
   }
 }
 
 /** @param {string} key */
 function forget(key) {
   pending.delete(key);
-  ofBrowser.remember(key, "");
+  browserStorage.set(key, "");
 }
 
 function flush() {
   clearTimeout(timer);
   for (const [key, draft] of pending) {
-    ofBrowser.remember(key, draft.text && JSON.stringify(draft));
+    browserStorage.set(key, draft.text && JSON.stringify(draft));
   }
   pending.clear();
 }
@@ -124,7 +124,7 @@ function flush() {
  * @returns {Draft}
  */
 function read(key) {
-  return pending.get(key) ?? parse(ofBrowser.recall(key)) ?? EMPTY;
+  return pending.get(key) ?? parse(browserStorage.get(key)) ?? EMPTY;
 }
 
 /**

@@ -6,7 +6,7 @@
 
 import { MAX_FILE_BYTES, FILE_TYPES } from "./limits.js";
 import { isScalable } from "./downscale.js";
-import { localeInUse, say } from "../i18n.js";
+import { currentLocale, t } from "../i18n.js";
 
 /** Types that a browser shows as pictures. */
 const PICTURES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"]);
@@ -97,10 +97,10 @@ export function fileMetadata(file) {
 export function validateFile(file) {
   const { name, size } = file;
   const type = typeOf(file);
-  if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return say("files.kind", { name });
-  if (size === 0) return say("files.empty", { name });
+  if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return t("files.kind", { name });
+  if (size === 0) return t("files.empty", { name });
   if (size <= MAX_FILE_BYTES || isScalable(type)) return null;
-  return say("files.too_large", { name, size: formatSize(size), most: formatSize(MAX_FILE_BYTES) });
+  return t("files.too_large", { name, size: formatSize(size), most: formatSize(MAX_FILE_BYTES) });
 }
 
 /** @param {number} bytes */
@@ -109,5 +109,5 @@ export function formatSize(bytes) {
   const [amount, unit] =
     kilobytes < KILO ? [kilobytes, "kilobyte"] : [kilobytes / KILO, "megabyte"];
   const options = { style: "unit", unit, maximumFractionDigits: 1 };
-  return new Intl.NumberFormat(localeInUse(), options).format(amount);
+  return new Intl.NumberFormat(currentLocale(), options).format(amount);
 }

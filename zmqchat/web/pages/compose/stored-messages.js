@@ -17,10 +17,10 @@
  * @property {string} refusalText text of that ERROR
  */
 
-import { ofBrowser, ofTab } from "../ui/storage.js";
+import { browserStorage, tabStorage } from "../ui/storage.js";
 
 const PREFIX = "zmqchat-unsent/";
-const STORAGES = [ofTab, ofBrowser];
+const STORAGES = [tabStorage, browserStorage];
 
 export class StoredMessages {
   #prefix;
@@ -43,18 +43,18 @@ export class StoredMessages {
     const saved = JSON.stringify({ ...message, refusal, refusalText });
     const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;
-    ofTab.remember(key, isUploading ? saved : "");
-    ofBrowser.remember(key, isUploading ? "" : saved);
+    tabStorage.set(key, isUploading ? saved : "");
+    browserStorage.set(key, isUploading ? "" : saved);
   }
 
   /** @param {string} clientId */
   remove(clientId) {
-    for (const storage of STORAGES) storage.remember(this.#prefix + clientId, "");
+    for (const storage of STORAGES) storage.set(this.#prefix + clientId, "");
   }
 
   /** Remove all of the user's messages. */
   clear() {
-    for (const storage of STORAGES) storage.forgetAll(this.#prefix);
+    for (const storage of STORAGES) storage.removeAll(this.#prefix);
   }
 
   /** @returns {SavedMessage[]} in the order they were written */
@@ -63,7 +63,7 @@ export class StoredMessages {
     const found = [];
     for (const storage of STORAGES) {
       for (const key of storage.keys(this.#prefix)) {
-        const saved = parse(storage.recall(key));
+        const saved = parse(storage.get(key));
         if (saved?.clientId === this.#clientIdOf(key)) found.push(saved);
       }
     }

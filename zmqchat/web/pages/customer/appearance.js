@@ -14,8 +14,8 @@
  * @typedef {number[]} Rgb 0 to 255
  */
 
-import { preferTheme } from "../ui/theme.js";
-import { sayInstead } from "../i18n.js";
+import { setDefaultTheme } from "../ui/theme.js";
+import { overridePhrases } from "../i18n.js";
 
 const MIN_CONTRAST = 4.5;
 const BLACK = [0, 0, 0];
@@ -25,12 +25,12 @@ const BACKGROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }
 /** @param {Appearance} appearance */
 export function applyAppearance({ colour, name, logo, greeting, theme }) {
   if (colour) applyColour(rgbOf(colour));
-  if (theme) preferTheme(theme);
+  if (theme) setDefaultTheme(theme);
   // Avoid encoding the URL twice.
   if (logo) applyLogo(`url("${encodeURI(logo).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`);
   /** @type {Record<string, string>} */
   const names = name ? { en: name, zh: name } : {};
-  sayInstead({ "service.name": names, "composer.greeting": greeting ?? {} });
+  overridePhrases({ "service.name": names, "composer.greeting": greeting ?? {} });
   for (const element of document.querySelectorAll(".logo")) {
     const { style } = /** @type {HTMLElement} */ (element);
     if (colour && !logo) style.display = "none"; // the default logo would clash with the colour

@@ -6,16 +6,16 @@
 
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { dayOf } from "../chat/days.js";
-import { formatted, say, watchLanguage } from "../i18n.js";
+import { dateFormatter, t, watchLanguage } from "../i18n.js";
 
 const OPENINGS = /name="zmqchat-openings" content="(.*?)"/;
 const WEEK_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unambiguous
 
 const RECHECK_MS = 30_000; // the text depends on the current time
 
-const timeOfDay = formatted({ timeStyle: "short" });
-const weekday = formatted({ weekday: "long" });
-const date = formatted({ day: "numeric", month: "long" });
+const timeOfDay = dateFormatter({ timeStyle: "short" });
+const weekday = dateFormatter({ weekday: "long" });
+const date = dateFormatter({ day: "numeric", month: "long" });
 
 export class Availability {
   #line = byId("availability", HTMLElement);
@@ -65,7 +65,7 @@ export class Availability {
   /** @returns {Aside[]} a notice of when to expect a reply, if no agent is available */
   get asides() {
     if (this.#isAvailable !== false || this.#wroteAt === null) return [];
-    const text = say("here.promise", { back: nextOpeningText(this.#openings) });
+    const text = t("here.promise", { back: nextOpeningText(this.#openings) });
     return [{ key: "promise", kind: "act", title: "", text, moment: this.#wroteAt }];
   }
 
@@ -85,7 +85,7 @@ export class Availability {
   #show() {
     if (this.#isAvailable === null) return;
     this.#line.dataset.here = String(this.#isAvailable);
-    const text = this.#isAvailable ? say("here.now") : nextOpeningText(this.#openings);
+    const text = this.#isAvailable ? t("here.now") : nextOpeningText(this.#openings);
     if (text === this.#line.textContent) return;
     setText(this.#line, text);
     this.#changed();
@@ -96,10 +96,10 @@ export class Availability {
 function nextOpeningText(openings) {
   const now = Date.now();
   const next = openings.find(([, end]) => end > now)?.[0];
-  if (next === undefined || next <= now) return say("here.soon");
+  if (next === undefined || next <= now) return t("here.soon");
   const moment = new Date(next);
   const time = timeOfDay(moment);
-  if (dayOf(moment) === dayOf(new Date(now))) return say("here.today", { time });
+  if (dayOf(moment) === dayOf(new Date(now))) return t("here.today", { time });
   const day = next - now < WEEK_MS ? weekday(moment) : date(moment);
-  return say("here.later", { day, time });
+  return t("here.later", { day, time });
 }

@@ -5,8 +5,8 @@
 
 import { byId, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
-import { ofBrowser } from "../ui/storage.js";
-import { say, watchLanguage } from "../i18n.js";
+import { browserStorage } from "../ui/storage.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the next three values
 const OPEN = "open"; // the form is showing
@@ -17,7 +17,7 @@ const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the conv
 
 /** Reset the form's state for the next user of this browser. */
 export function resetContactForm() {
-  ofBrowser.remember(STATE_KEY, "");
+  browserStorage.set(STATE_KEY, "");
 }
 
 export class ContactForm {
@@ -48,8 +48,8 @@ export class ContactForm {
     this.#name.hidden = !canRename;
     this.#hasName = name !== "";
     // In a frame, the browser may drop the identity within days, leaving only e-mail as a contact.
-    const isEnough = this.#hasName && !ofBrowser.isElsewhere;
-    if (isEnough && !ofBrowser.recall(STATE_KEY)) ofBrowser.remember(STATE_KEY, ASKED_NAME);
+    const isEnough = this.#hasName && !browserStorage.isDelegated;
+    if (isEnough && !browserStorage.get(STATE_KEY)) browserStorage.set(STATE_KEY, ASKED_NAME);
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#submit();
@@ -69,7 +69,7 @@ export class ContactForm {
   /** Show the form after a customer message, if it is still unanswered. */
   onCustomerMessage() {
     if (this.#isAnswered || !(this.#isAway || this.#canRename)) return;
-    ofBrowser.remember(STATE_KEY, OPEN);
+    browserStorage.set(STATE_KEY, OPEN);
     this.#show();
   }
 
@@ -77,7 +77,7 @@ export class ContactForm {
   setEmail(email) {
     if (!this.#email.value) this.#email.value = email;
     this.#knownEmail = email;
-    if (email && this.#hasName) ofBrowser.remember(STATE_KEY, ASKED_EMAIL);
+    if (email && this.#hasName) browserStorage.set(STATE_KEY, ASKED_EMAIL);
     this.#show();
   }
 
@@ -90,15 +90,15 @@ export class ContactForm {
   }
 
   get #isAnswered() {
-    const asked = ofBrowser.recall(STATE_KEY);
+    const asked = browserStorage.get(STATE_KEY);
     if (this.#isAway && !this.#knownEmail) return asked === ASKED_EMAIL;
     return asked === ASKED_NAME || asked === ASKED_EMAIL || !this.#canRename;
   }
 
   #show() {
-    const isAsked = ofBrowser.recall(STATE_KEY) === OPEN && !this.#isAnswered;
+    const isAsked = browserStorage.get(STATE_KEY) === OPEN && !this.#isAnswered;
     this.#form.hidden = !(this.#isForced || isAsked);
-    setText(byId("reach-words", HTMLElement), say(this.#isAway ? "reach.away" : "reach.here"));
+    setText(byId("reach-words", HTMLElement), t(this.#isAway ? "reach.away" : "reach.here"));
   }
 
   #expand() {
@@ -108,7 +108,7 @@ export class ContactForm {
 
   #close() {
     this.#form.classList.remove(EXPANDED);
-    ofBrowser.remember(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
+    browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
     this.#isForced = false;
     this.#show();
     if (!matchMedia(TOUCH).matches) byId("text", HTMLTextAreaElement).focus();

@@ -12,7 +12,7 @@
 
 import { KEY } from "../net/protocol.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { isInSight } from "../ui/visibility.js";
+import { isPageVisible } from "../ui/visibility.js";
 import { Unread } from "./unread.js";
 
 export class HostEvents {
@@ -67,7 +67,7 @@ export class HostEvents {
   }
 
   reportUnread() {
-    const count = isInSight() ? 0 : this.#unread.count;
+    const count = isPageVisible() ? 0 : this.#unread.count;
     if (count === this.#reportedCount) return;
     this.#reportedCount = count;
     this.#host.post("unread", { count });

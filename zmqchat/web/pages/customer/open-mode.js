@@ -5,7 +5,7 @@
  */
 
 import { Refused, Unreachable } from "../net/rest.js";
-import { ofTab } from "../ui/storage.js";
+import { tabStorage } from "../ui/storage.js";
 
 const NAME = "zmqchat-name";
 
@@ -24,7 +24,7 @@ export class OpenModeSignIn {
 
   /** The returning customer, or null. */
   get current() {
-    const user = ofTab.recall(NAME);
+    const user = tabStorage.get(NAME);
     return user ? { user, displayName: user } : null;
   }
 
@@ -41,11 +41,11 @@ export class OpenModeSignIn {
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error; // if unreachable, the connection retries
     }
-    ofTab.remember(NAME, name);
+    tabStorage.set(NAME, name);
     return { user: name, displayName: name };
   }
 
   forget() {
-    ofTab.remember(NAME, "");
+    tabStorage.set(NAME, "");
   }
 }

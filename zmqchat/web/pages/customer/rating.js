@@ -6,14 +6,14 @@
 import { byId, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { KEY } from "../net/protocol.js";
-import { ofBrowser } from "../ui/storage.js";
-import { say, watchLanguage } from "../i18n.js";
+import { browserStorage } from "../ui/storage.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const DISMISSED_KEY = "zmqchat-rating-closed"; // "yes" until the customer writes again
 
 /** Forget that the form was dismissed, so that it can be shown again. */
 export function resetRatingDismissal() {
-  ofBrowser.remember(DISMISSED_KEY, "");
+  browserStorage.set(DISMISSED_KEY, "");
 }
 
 export class RatingForm {
@@ -48,7 +48,7 @@ export class RatingForm {
       if (this.#rating) this.#rate(this.#rating);
     });
     byId("rating-skip", HTMLButtonElement).addEventListener("click", () => {
-      ofBrowser.remember(DISMISSED_KEY, "yes");
+      browserStorage.set(DISMISSED_KEY, "yes");
       this.#form.hidden = true;
       if (!hasTouchKeyboard()) byId("text", HTMLTextAreaElement).focus();
     });
@@ -68,7 +68,7 @@ export class RatingForm {
     this.#rating = rating;
     this.#stored = msg;
     this.#hasAsked ||= mayRate && rating === null;
-    this.#form.hidden = !mayRate || !this.#hasAsked || ofBrowser.recall(DISMISSED_KEY) !== "";
+    this.#form.hidden = !mayRate || !this.#hasAsked || browserStorage.get(DISMISSED_KEY) !== "";
     this.#show();
   }
 
@@ -93,7 +93,7 @@ export class RatingForm {
       thumb.setAttribute("aria-pressed", String(rating === this.#rating));
     }
     const thanks = isSent ? "rating.sent" : "rating.thanks";
-    setText(byId("rating-words", HTMLElement), say(isRated ? thanks : "rating.question"));
+    setText(byId("rating-words", HTMLElement), t(isRated ? thanks : "rating.question"));
     const hadFocus = this.#comment.contains(document.activeElement);
     this.#comment.hidden = !isRated || isSent;
     if (hadFocus && isSent) byId("text", HTMLTextAreaElement).focus();

@@ -6,11 +6,11 @@
  */
 
 import { make } from "../ui/dom.js";
-import { formatted, say } from "../i18n.js";
+import { dateFormatter, t } from "../i18n.js";
 
 const PAGE_SIZE = 100;
 
-const formatTime = formatted({ dateStyle: "medium", timeStyle: "short" });
+const formatTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
 
 /**
  * Load the complete history and save it as a download.
@@ -27,14 +27,14 @@ export async function downloadTranscript(api, { user, displayName }) {
     hasMore = page.hasMore;
   }
   const lines = messages.map(({ createTime, sender, agent, msg, file }) => {
-    const author = sender === user ? displayName : (agent ?? say("service.name"));
+    const author = sender === user ? displayName : (agent ?? t("service.name"));
     const text = file && file.name !== msg ? `${msg} [${file.name}]` : msg;
     return [formatTime(new Date(createTime)), `${author}: ${text}\n`].join("  ");
   });
   const url = URL.createObjectURL(new Blob(lines, { type: "text/plain;charset=utf-8" }));
   const link = make("a");
   link.href = url;
-  link.download = `${say("service.name")}.txt`;
+  link.download = `${t("service.name")}.txt`;
   link.click();
   setTimeout(() => URL.revokeObjectURL(url), 60_000); // the browser may read it later
 }

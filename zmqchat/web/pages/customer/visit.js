@@ -10,7 +10,7 @@
  */
 
 import { wellFormed } from "../net/protocol.js";
-import { metaContent, shortened } from "../ui/dom.js";
+import { metaContent, truncate } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 
 const MAX_FIELD_LENGTH = 64; // characters
@@ -103,8 +103,8 @@ function userDetails(user) {
 /** @param {PageLocation} page */
 function describeVisit({ title, address }) {
   return {
-    title: shortened(wellFormed(title), MAX_TITLE_LENGTH),
-    address: address.startsWith("http") ? shortened(address, MAX_URL_LENGTH) : "",
+    title: truncate(wellFormed(title), MAX_TITLE_LENGTH),
+    address: address.startsWith("http") ? truncate(address, MAX_URL_LENGTH) : "",
     site: (new URLSearchParams(location.search).get("site") ?? "").slice(0, MAX_FIELD_LENGTH),
     language: navigator.language.slice(0, MAX_FIELD_LENGTH),
     timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",

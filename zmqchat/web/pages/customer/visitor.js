@@ -14,7 +14,7 @@
 
 import { Refused, Unreachable } from "../net/rest.js";
 import { metaContent } from "../ui/dom.js";
-import { ofBrowser } from "../ui/storage.js";
+import { browserStorage } from "../ui/storage.js";
 
 const IDENTITY = "zmqchat-identity";
 const DROPPED = "zmqchat-identity-dropped"; // the cookie must not bring it back
@@ -50,12 +50,12 @@ export class VisitorSignIn {
 
   /** Restore the identity from the cookie if storage was cleared, or set a missing cookie. */
   async restore() {
-    if (ofBrowser.isElsewhere) return;
+    if (browserStorage.isDelegated) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";
     if (this.#identity) {
       if (!hasCookie) this.#cookie("keep");
     } else if (hasCookie) {
-      const identity = await this.#cookie(ofBrowser.recall(DROPPED) ? "drop" : "use");
+      const identity = await this.#cookie(browserStorage.get(DROPPED) ? "drop" : "use");
       if (identity) this.#store(identity);
     }
   }
@@ -98,9 +98,9 @@ export class VisitorSignIn {
   async forget() {
     this.#identity = null;
     this.#credentials.setBearerToken("");
-    ofBrowser.remember(IDENTITY, "");
-    if (ofBrowser.isElsewhere) return;
-    ofBrowser.remember(DROPPED, "yes");
+    browserStorage.set(IDENTITY, "");
+    if (browserStorage.isDelegated) return;
+    browserStorage.set(DROPPED, "yes");
     await this.#cookie("drop");
   }
 
@@ -123,13 +123,13 @@ export class VisitorSignIn {
    */
   #storeWithCookie(identity) {
     const stored = this.#store(identity);
-    if (!ofBrowser.isElsewhere) this.#cookie("keep");
+    if (!browserStorage.isDelegated) this.#cookie("keep");
     return stored;
   }
 
   /** @param {Identity} identity */
   #store(identity) {
-    ofBrowser.remember(DROPPED, "");
+    browserStorage.set(DROPPED, "");
     this.#identity = storeIdentity(identity);
     this.#credentials.setBearerToken(identity.token);
     return this.#identity;
@@ -145,14 +145,14 @@ export function storeIdentity({ token, user, displayName, expiresAt }) {
   const now = Date.now();
   const renewAt = now + Math.min(RENEW_AFTER_MS, (expiresAt - now) / 2);
   const identity = { token, user, displayName, renewAt };
-  ofBrowser.remember(IDENTITY, JSON.stringify(identity));
+  browserStorage.set(IDENTITY, JSON.stringify(identity));
   return identity;
 }
 
 /** @returns {StoredIdentity | null} */
 export function storedIdentity() {
   try {
-    const { token, user, displayName, renewAt } = JSON.parse(ofBrowser.recall(IDENTITY));
+    const { token, user, displayName, renewAt } = JSON.parse(browserStorage.get(IDENTITY));
     const texts = [token, user, displayName];
     const isValid = texts.every((text) => typeof text === "string" && text !== "");
     return isValid && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;

@@ -9,9 +9,9 @@
 import { goToSignIn, signOut, currentAccount } from "../net/account.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
-import { isConfirmed } from "../ui/confirm.js";
+import { confirmDialog } from "../ui/confirm.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 const RETRY_MS = 2000;
 const RENEW_MS = 3600_000;
@@ -104,7 +104,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
     } catch (error) {
       if (error instanceof Unreachable) {
         button.disabled = false;
-        problem.textContent = say("desk.still_signed_in");
+        problem.textContent = t("desk.still_signed_in");
         return;
       }
       if (!(error instanceof Refused)) throw error; // Refused: the cookie is already invalid
@@ -136,8 +136,8 @@ export function showForAdmins() {
  */
 async function confirmSignOut(hasUnsent, waiting) {
   const reasons = [];
-  if (hasUnsent) reasons.push(say("chat.unsent"));
-  if (waiting > 0) reasons.push(say("desk.left_waiting", { count: waiting }));
-  const answers = { yes: say("desk.sign_out_anyway"), no: say("chat.stay") };
-  return reasons.length === 0 || (await isConfirmed(reasons.join(" "), answers));
+  if (hasUnsent) reasons.push(t("chat.unsent"));
+  if (waiting > 0) reasons.push(t("desk.left_waiting", { count: waiting }));
+  const answers = { yes: t("desk.sign_out_anyway"), no: t("chat.stay") };
+  return reasons.length === 0 || (await confirmDialog(reasons.join(" "), answers));
 }

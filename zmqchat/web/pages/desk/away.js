@@ -9,7 +9,7 @@ import { byId, setText } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { setAway } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const IDLE_MS = 10 * 60_000;
 const INPUT_EVENTS = Object.freeze(["keydown", "pointerdown", "wheel"]);
@@ -73,7 +73,7 @@ export class AwayStatus {
 
   async #toggle() {
     const isAway = !this.#isAway;
-    if (await this.#set(isAway, isAway)) showToast(say(isAway ? "away.left" : "away.back"), "good");
+    if (await this.#set(isAway, isAway)) showToast(t(isAway ? "away.left" : "away.back"), "good");
   }
 
   #restartIdleTimer() {
@@ -104,7 +104,7 @@ export class AwayStatus {
   #show() {
     setAway(this.#isAway);
     this.#button.setAttribute("aria-pressed", String(this.#isAway));
-    setText(this.#button, say(this.#isAway ? "away.is" : "away.is_not"));
-    this.#button.title = say("away.hint");
+    setText(this.#button, t(this.#isAway ? "away.is" : "away.is_not"));
+    this.#button.title = t("away.hint");
   }
 }

@@ -11,7 +11,7 @@ import { byId, make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { showError } from "../ui/toasts.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 export class CaseBar {
   #api;
@@ -72,14 +72,14 @@ export class CaseBar {
     if (current === null) return;
     const isDone = current.status === "done";
     this.#urgent.setAttribute("aria-pressed", String(current.urgent));
-    setText(this.#urgent, say(current.urgent ? "case.urgent" : "case.mark_urgent"));
+    setText(this.#urgent, t(current.urgent ? "case.urgent" : "case.mark_urgent"));
     setText(this.#assignee, this.#assigneeText(current));
-    setText(this.#done, say(isDone ? "case.reopen" : "case.done"));
-    setText(this.#wait, say("case.wait"));
+    setText(this.#done, t(isDone ? "case.reopen" : "case.done"));
+    setText(this.#wait, t("case.wait"));
     this.#wait.hidden = isDone || current.waitingSince !== null;
     this.#take.hidden = this.#give.hidden = this.#team === null;
     if (this.#team === null) return;
-    setText(this.#take, say(this.#team.isMine(current) ? "case.give_back" : "case.take"));
+    setText(this.#take, t(this.#team.isMine(current) ? "case.give_back" : "case.take"));
     this.#showColleagues(this.#team);
   }
 
@@ -99,23 +99,23 @@ export class CaseBar {
 
   /** @param {Case} current */
   #assigneeText(current) {
-    if (current.status === "done") return say("case.is_done");
-    if (this.#team?.isMine(current)) return say("case.is_mine");
+    if (current.status === "done") return t("case.is_done");
+    if (this.#team?.isMine(current)) return t("case.is_mine");
     const name = this.#team?.assigneeName(current);
-    return name ? say("case.is_of", { name }) : "";
+    return name ? t("case.is_of", { name }) : "";
   }
 
   /** @param {Team} team */
   #showColleagues(team) {
     const rows = team.others.map(({ user, displayName, here }) => {
-      return [user, here ? displayName : say("case.away", { name: displayName })];
+      return [user, here ? displayName : t("case.away", { name: displayName })];
     });
     this.#give.disabled = rows.length === 0;
-    const wanted = JSON.stringify([say("case.give"), ...rows]);
+    const wanted = JSON.stringify([t("case.give"), ...rows]);
     if (wanted === this.#colleagues || document.activeElement === this.#give) return;
     this.#colleagues = wanted;
     this.#give.replaceChildren(
-      ...[["", say("case.give")], ...rows].map(([user, label]) => {
+      ...[["", t("case.give")], ...rows].map(([user, label]) => {
         const option = make("option", "", label);
         option.value = user;
         return option;

@@ -45,7 +45,7 @@ export class Changes {
   }
 
   /** @param {Changed} changed */
-  answered({ heads, time, complete }) {
+  onResponse({ heads, time, complete }) {
     if (!this.#asking.isPending) return;
     this.#asking.stop();
     this.#since = time;

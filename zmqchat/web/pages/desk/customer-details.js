@@ -13,11 +13,11 @@
 import { fullTime } from "./relative-time.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
-import { isConfirmed } from "../ui/confirm.js";
+import { confirmDialog } from "../ui/confirm.js";
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { showError } from "../ui/toasts.js";
-import { localeInUse, say } from "../i18n.js";
+import { currentLocale, t } from "../i18n.js";
 
 const MAX_EARLIER = 5;
 
@@ -67,8 +67,8 @@ export class CustomerDetails {
     this.#block.hidden = details === null;
     this.#showNoMail(isOnline ? "" : emailOf(details));
     const isBlocked = details?.blocked ?? false;
-    setText(byId("customer-blocked", HTMLElement), isBlocked ? say("details.blocked") : "");
-    setText(this.#block, say(isBlocked ? "details.unblock" : "details.block"));
+    setText(byId("customer-blocked", HTMLElement), isBlocked ? t("details.blocked") : "");
+    setText(this.#block, t(isBlocked ? "details.unblock" : "details.block"));
     const parts = details === null ? [] : makeSections(details, isOnline, earlier);
     // Replace only on a change: the agent may be selecting text to copy.
     const shown = [...this.#container.children];
@@ -83,7 +83,7 @@ export class CustomerDetails {
   #showNoMail(email) {
     const container = byId("no-mail", HTMLElement);
     container.hidden = email === "" || container.dataset["sends"] === "yes";
-    const text = make("p", "", `${say("details.no_mail")} `, mailTo(email));
+    const text = make("p", "", `${t("details.no_mail")} `, mailTo(email));
     if (!text.isEqualNode(container.firstChild)) container.replaceChildren(text);
   }
 
@@ -97,9 +97,9 @@ export class CustomerDetails {
 
   async #toggleBlock() {
     const [name, isBlocked] = [this.#name, this.#details?.blocked];
-    const question = say("details.block_question", { name: this.#shownName });
-    const answers = { yes: say("details.block_yes"), no: say("details.block_no") };
-    if (!isBlocked && !(await isConfirmed(question, answers))) return;
+    const question = t("details.block_question", { name: this.#shownName });
+    const answers = { yes: t("details.block_yes"), no: t("details.block_no") };
+    if (!isBlocked && !(await confirmDialog(question, answers))) return;
     try {
       const act = isBlocked ? "unblock" : "block";
       this.#onCase({ conversation: name, ...(await this.#api.act(name, { act, seen: null })) });
@@ -117,22 +117,22 @@ export class CustomerDetails {
  */
 function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnline, earlier) {
   const { title, address = "", site = "", language = "", browser = "", system = "" } = visit;
-  const device = browser && system ? say("details.on", { browser, system }) : browser || system;
+  const device = browser && system ? t("details.on", { browser, system }) : browser || system;
   const ended = earlier.slice(0, MAX_EARLIER).map(({ createTime, agent }) => {
-    return make("div", "", say("details.done_by", { day: fullTime(new Date(createTime)), agent }));
+    return make("div", "", t("details.done_by", { day: fullTime(new Date(createTime)), agent }));
   });
   return [
     ...makeSection("", [
-      [say("details.email"), mailTo(email)],
-      [say(isOnline ? "details.on_page" : "details.was_on_page"), pageLink(title || address, address)],
-      [say("details.site"), site],
-      [say("details.language"), languageName(language)],
-      [say("details.device"), device],
-      [say("details.time"), timeIn(visit.timeZone ?? "")],
-      [say("details.earlier"), ended.length ? make("div", "", ...ended) : ""],
+      [t("details.email"), mailTo(email)],
+      [t(isOnline ? "details.on_page" : "details.was_on_page"), pageLink(title || address, address)],
+      [t("details.site"), site],
+      [t("details.language"), languageName(language)],
+      [t("details.device"), device],
+      [t("details.time"), timeIn(visit.timeZone ?? "")],
+      [t("details.earlier"), ended.length ? make("div", "", ...ended) : ""],
     ]),
-    ...makeSection(say("details.proven"), factRows(proven)),
-    ...makeSection(say("details.said"), factRows(said)),
+    ...makeSection(t("details.proven"), factRows(proven)),
+    ...makeSection(t("details.said"), factRows(said)),
   ];
 }
 
@@ -155,7 +155,7 @@ function makeSection(title, rows) {
  * @returns {Row[]}
  */
 function factRows({ email = "", fields = {} }) {
-  return [[say("details.email"), mailTo(email)], ...Object.entries(fields)];
+  return [[t("details.email"), mailTo(email)], ...Object.entries(fields)];
 }
 
 /** @param {Details | null} details */
@@ -186,14 +186,14 @@ function pageLink(text, address) {
 function languageName(code) {
   /** @type {Intl.DisplayNamesOptions} */
   const options = { type: "language", languageDisplay: "standard" };
-  return code && tryFormat(() => new Intl.DisplayNames(localeInUse(), options).of(code) ?? code);
+  return code && tryFormat(() => new Intl.DisplayNames(currentLocale(), options).of(code) ?? code);
 }
 
 /** @param {string} timeZone such as "Europe/Zurich"; untrusted */
 function timeIn(timeZone) {
   /** @type {Intl.DateTimeFormatOptions} */
   const options = { weekday: "short", hour: "numeric", minute: "numeric", timeZone };
-  return timeZone && tryFormat(() => new Date().toLocaleTimeString(localeInUse(), options));
+  return timeZone && tryFormat(() => new Date().toLocaleTimeString(currentLocale(), options));
 }
 
 /**

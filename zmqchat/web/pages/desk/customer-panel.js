@@ -9,9 +9,9 @@
 import { fullTime, showTime } from "./relative-time.js";
 import { typingText } from "../chat/typing-text.js";
 import { byId, setText } from "../ui/dom.js";
-import { makeFace, updateFace } from "../ui/avatar.js";
+import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { Refused, Unreachable } from "../net/rest.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /** @type {Readonly<Record<"online" | "unknown" | "offline", import("../i18n.js").Key>>} */
 const PRESENCE = Object.freeze({
@@ -24,7 +24,7 @@ export class CustomerPanel {
   #api;
   #sources;
   #changed;
-  #avatar = makeFace();
+  #avatar = makeAvatar();
   #name = "";
   /** @type {Message | null} the oldest stored message */
   #oldest = null;
@@ -51,18 +51,18 @@ export class CustomerPanel {
     byId("customer-known", HTMLElement).hidden = name === null;
     if (name === null) return;
     const { names, hints, roster } = this.#sources;
-    const shownName = names.of(name);
+    const shownName = names.get(name);
     const presence = this.#sources.presence.people.get(name) ?? "offline";
     const summary = roster.summary(name);
     const colleagues = hints.get(name).filter(({ user }) => user !== name);
     const activity = typingText(colleagues, name);
     this.#loadOldest(name, summary);
-    updateFace(this.#avatar, { account: name, shownName });
+    updateAvatar(this.#avatar, { account: name, shownName });
     byId("customer-face", HTMLElement).dataset.presence = presence;
     setText(byId("customer-name", HTMLElement), shownName);
-    setText(byId("customer-presence", HTMLElement), say(PRESENCE[presence]));
+    setText(byId("customer-presence", HTMLElement), t(PRESENCE[presence]));
     setText(byId("customer-account", HTMLElement), name);
-    setText(byId("customer-doing", HTMLElement), activity || say("customer.nobody_else"));
+    setText(byId("customer-doing", HTMLElement), activity || t("customer.nobody_else"));
     this.#showMessages(summary);
   }
 
@@ -76,7 +76,7 @@ export class CustomerPanel {
     const isPurged = firstSeq > 1;
     setText(
       byId("customer-first-label", HTMLElement),
-      isPurged ? say("customer.oldest") : say("customer.first"),
+      isPurged ? t("customer.oldest") : t("customer.first"),
     );
     const count = Math.max(0, lastSeq - firstSeq + 1); // seqs have no gaps
     setText(byId("customer-messages", HTMLElement), String(count));

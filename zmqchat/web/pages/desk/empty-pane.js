@@ -1,7 +1,7 @@
 /** The placeholder shown while no conversation is open. It suggests what to do next. */
 
 import { byId, setText } from "../ui/dom.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /**
  * @param {object} state
@@ -12,8 +12,8 @@ import { say } from "../i18n.js";
 export function showEmptyPane({ isOpen, isNew, waiting }) {
   byId("nobody", HTMLElement).hidden = isOpen;
   byId("first-steps", HTMLElement).hidden = !isNew;
-  const other = say(isNew ? "first.title" : "desk.choose");
-  const text = waiting ? say("desk.waiting_count", { count: waiting }) : other;
+  const other = t(isNew ? "first.title" : "desk.choose");
+  const text = waiting ? t("desk.waiting_count", { count: waiting }) : other;
   setText(byId("nobody-words", HTMLElement), text);
   byId("open-waiting", HTMLElement).hidden = waiting === 0;
 }

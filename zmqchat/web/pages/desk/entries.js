@@ -10,23 +10,23 @@
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /** @type {Readonly<Record<CaseEntry["kind"], (names: {agent: string, name: string}) => string>>} */
 const LABELS = Object.freeze({
-  take: (names) => say("entry.take", names),
-  give: (names) => say("entry.give", names),
-  give_back: (names) => say("entry.give_back", names),
-  done: (names) => say("entry.done", names),
-  reopen: (names) => say("entry.reopen", names),
-  wait: (names) => say("entry.wait", names),
-  block: (names) => say("entry.block", names),
-  unblock: (names) => say("entry.unblock", names),
-  urgent: (names) => say("entry.urgent", names),
-  not_urgent: (names) => say("entry.not_urgent", names),
-  note: (names) => say("entry.note", names),
-  good: (names) => say("entry.good", names),
-  bad: (names) => say("entry.bad", names),
+  take: (names) => t("entry.take", names),
+  give: (names) => t("entry.give", names),
+  give_back: (names) => t("entry.give_back", names),
+  done: (names) => t("entry.done", names),
+  reopen: (names) => t("entry.reopen", names),
+  wait: (names) => t("entry.wait", names),
+  block: (names) => t("entry.block", names),
+  unblock: (names) => t("entry.unblock", names),
+  urgent: (names) => t("entry.urgent", names),
+  not_urgent: (names) => t("entry.not_urgent", names),
+  note: (names) => t("entry.note", names),
+  good: (names) => t("entry.good", names),
+  bad: (names) => t("entry.bad", names),
 });
 
 /**

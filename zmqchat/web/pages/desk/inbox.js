@@ -114,7 +114,7 @@ export class Inbox {
   }
 
   #startFullLoad() {
-    this.#roster.beginReading(this.#discardOld);
+    this.#roster.startFullLoad(this.#discardOld);
     this.#fromStart = this.#atEnd = false;
     this.#isFullLoad = true;
     this.#priorityLists = ["waiting", "mine"];
@@ -123,7 +123,7 @@ export class Inbox {
   }
 
   #finishFullLoad() {
-    const removed = this.#roster.endReading();
+    const removed = this.#roster.finishFullLoad();
     if (this.#discardOld) for (const name of removed) this.#names.forget(name);
     this.#isFullLoad = this.#discardOld = false;
   }
@@ -143,7 +143,7 @@ export class Inbox {
   /** @param {import("../net/api.js").HeadPage} page */
   #merge({ heads, displayNames }) {
     for (const head of heads) this.#roster.merge(head);
-    this.#names.learn(displayNames);
+    this.#names.update(displayNames);
     this.#changed();
   }
 }

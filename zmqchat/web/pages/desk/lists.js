@@ -20,7 +20,7 @@ import { Filter } from "./filter.js";
 import { PeopleList } from "./people.js";
 import { typingText } from "../chat/typing-text.js";
 import { matcher } from "../ui/search-text.js";
-import { localeInUse, say } from "../i18n.js";
+import { currentLocale, t } from "../i18n.js";
 
 const MAX_LINE_CHARS = 120; // as much as fits in a row
 const MAX_NAME_MATCHES = 5;
@@ -101,19 +101,19 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#waiting();
-    const left = others > 0 ? say("desk.with_colleagues", { count: others }) : "";
+    const left = others > 0 ? t("desk.with_colleagues", { count: others }) : "";
     const empty = {
-      waiting: `${say("desk.nobody_waits")} ${left}`,
-      mine: say("desk.nothing_mine"),
-      online: known ? say("desk.nobody_online") : "",
-      all: say("desk.nobody_wrote"),
+      waiting: `${t("desk.nobody_waits")} ${left}`,
+      mine: t("desk.nothing_mine"),
+      online: known ? t("desk.nobody_online") : "",
+      all: t("desk.nobody_wrote"),
     };
     const unfiltered = this.#buildLists(waiting);
-    const accepts = (/** @type {string} */ name) => this.#filter.accepts(names.of(name), name);
+    const accepts = (/** @type {string} */ name) => this.#filter.accepts(names.get(name), name);
     for (const name of LISTS) {
       this.#shown[name] = unfiltered[name].filter(accepts);
       const more = hasMore && name === "all";
-      const notFound = say(more ? "people.none_found_yet" : "people.none_found");
+      const notFound = t(more ? "people.none_found_yet" : "people.none_found");
       const emptyText = this.#filter.isEmpty ? empty[name] : notFound;
       const below = name === "waiting" ? left : "";
       const footer = this.#shown[name].length > 0 ? below : emptyText;
@@ -135,7 +135,7 @@ export class Lists {
     const [number, label] = /** @type {HTMLElement[]} */ ([...badge.children]);
     badge.hidden = count === 0;
     setText(number, String(count));
-    setText(label, say("desk.mine_waiting", { count }));
+    setText(label, t("desk.mine_waiting", { count }));
   }
 
   /**
@@ -143,7 +143,7 @@ export class Lists {
    * @param {string} name of the account
    */
   hasDuplicateName(name) {
-    return (this.#nameCounts.get(this.#sources.names.of(name)) ?? 0) > 1;
+    return (this.#nameCounts.get(this.#sources.names.get(name)) ?? 0) > 1;
   }
 
   /** @param {string} text @returns {string[]} the first few accounts with a matching name */
@@ -151,7 +151,7 @@ export class Lists {
     const { roster, presence, names } = this.#sources;
     const matches = matcher(text);
     return [...new Set([...roster.names, ...presence.people.keys()])]
-      .filter((name) => matches(names.of(name)))
+      .filter((name) => matches(names.get(name)))
       .slice(0, MAX_NAME_MATCHES);
   }
 
@@ -221,9 +221,9 @@ export class Lists {
    */
   #buildLists(waiting) {
     const { roster, presence, names, mentions } = this.#sources;
-    const { compare } = new Intl.Collator(localeInUse());
+    const { compare } = new Intl.Collator(currentLocale());
     const silent = [...presence.people.keys()].filter((name) => !roster.has(name));
-    silent.sort((left, right) => compare(names.of(left), names.of(right)));
+    silent.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
     const waits = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? null;
@@ -257,7 +257,7 @@ export class Lists {
   #countNames(accounts) {
     this.#nameCounts.clear();
     for (const name of accounts) {
-      const shownName = this.#sources.names.of(name);
+      const shownName = this.#sources.names.get(name);
       this.#nameCounts.set(shownName, (this.#nameCounts.get(shownName) ?? 0) + 1);
     }
   }
@@ -269,9 +269,9 @@ export class Lists {
    */
   #person(name, list) {
     const { roster, presence, names, hints, team, mentions } = this.#sources;
-    const shownName = names.of(name);
+    const shownName = names.get(name);
     const { newest, lastTime, case: known } = roster.summary(name);
-    const mine = list === "waiting" ? say("case.is_mine") : ""; // as opposed to unassigned
+    const mine = list === "waiting" ? t("case.is_mine") : ""; // as opposed to unassigned
     const assignee = this.#isMine(name) ? mine : (team?.assigneeName(known) ?? "");
     const viewing = this.#colleaguesAt(name).filter((hint) => !hint.typing);
     const typing = hints.get(name).filter((hint) => hint.typing);
@@ -301,6 +301,6 @@ export class Lists {
     const text = start.replace(/\s+/g, " ");
     if (sender !== this.#desk) return text;
     const isNamed = agent !== null && agent !== this.#desk;
-    return say("people.by", { name: isNamed ? agent : say("people.desk"), text });
+    return t("people.by", { name: isNamed ? agent : t("people.desk"), text });
   }
 }

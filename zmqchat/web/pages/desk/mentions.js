@@ -14,10 +14,10 @@
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused } from "../net/rest.js";
 import { byId, setText } from "../ui/dom.js";
-import { ofBrowser } from "../ui/storage.js";
-import { isAttended, isInSight, watchActs } from "../ui/visibility.js";
+import { browserStorage } from "../ui/storage.js";
+import { isUserActive, isPageVisible, watchUserInput } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 import { mentionsIn } from "./note-form.js";
 
 const PREFIX = "zmqchat-opened/";
@@ -54,7 +54,7 @@ export class Mentions {
     addEventListener("storage", ({ key }) => {
       if (key === this.#key) this.#drop(this.#opened()); // in another tab
     });
-    watchActs(() => this.#openIfViewed());
+    watchUserInput(() => this.#openIfViewed());
   }
 
   /** Handle a new connection: events may have been missed. */
@@ -91,7 +91,7 @@ export class Mentions {
   /** Mark the visible conversation as opened if the agent is active. */
   #openIfViewed() {
     const shown = this.#shown();
-    if (shown !== null && isInSight() && isAttended()) this.open(shown);
+    if (shown !== null && isPageVisible() && isUserActive()) this.open(shown);
   }
 
   /** @param {string} conversation the one that the agent is viewing */
@@ -126,7 +126,7 @@ export class Mentions {
     const count = this.#unopened.size;
     this.#badge.hidden = count === 0;
     const label = /** @type {HTMLElement} */ (this.#badge.firstElementChild);
-    setText(label, say("desk.mentions", { count }));
+    setText(label, t("desk.mentions", { count }));
   }
 
   /** @param {string} conversation of an erased customer */
@@ -162,7 +162,7 @@ export class Mentions {
     if (kind === "give") return to === this.#account.user;
     if (kind !== "note") return false;
     const others = this.#colleagues().filter(({ user }) => user !== author);
-    return mentionsIn(msg, [this.#account, ...others]).told.includes(this.#account);
+    return mentionsIn(msg, [this.#account, ...others]).mentioned.includes(this.#account);
   }
 
   /** @param {number[]} ids */
@@ -177,12 +177,12 @@ export class Mentions {
 
   /** @returns {number[]} ids of entries */
   #opened() {
-    return ofBrowser.recall(this.#key).split(" ").filter(Boolean).map(Number);
+    return browserStorage.get(this.#key).split(" ").filter(Boolean).map(Number);
   }
 
   /** @param {number[]} ids */
   #saveOpened(ids) {
-    ofBrowser.remember(this.#key, ids.join(" "));
+    browserStorage.set(this.#key, ids.join(" "));
   }
 }
 
@@ -192,6 +192,6 @@ export class Mentions {
  * @param {() => void} onOpen
  */
 export function showMention({ kind, agent }, name, onOpen) {
-  const text = say(kind === "give" ? "desk.assigned" : "desk.mentioned", { agent, name });
+  const text = t(kind === "give" ? "desk.assigned" : "desk.mentioned", { agent, name });
   showToast(text, "good", onOpen);
 }

@@ -6,18 +6,18 @@
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  *
- * @typedef {{name: string, fitting: string[]}} Unresolved matches zero or several colleagues
+ * @typedef {{name: string, candidates: string[]}} Unresolved matches zero or several colleagues
  */
 
 import { Drafts, NOTES } from "../compose/drafts.js";
 import { newClientId } from "../compose/client-id.js";
 import { describeError } from "../net/failures.js";
 import { byId, setText } from "../ui/dom.js";
-import { isToSend } from "../ui/enter-key.js";
+import { isSendKey } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { fold } from "../ui/search-text.js";
 import { showToast, showError } from "../ui/toasts.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 const LETTER = /[^\P{L}\p{Script=Han}]|\p{N}/u; // Chinese has no spaces between words
 const ADDRESS = /[^\P{L}\p{Script=Han}]|[\p{N}_.+-]/u; // before the @ of an e-mail address
@@ -56,7 +56,7 @@ export class NoteForm {
     });
     const isComposing = watchComposition(this.#field);
     this.#field.addEventListener("keydown", (event) => {
-      if (!isToSend(event) || isComposing(event)) return;
+      if (!isSendKey(event) || isComposing(event)) return;
       event.preventDefault();
       this.#add();
     });
@@ -125,16 +125,16 @@ export class NoteForm {
    * @param {string} msg
    */
   #confirm(conversation, msg) {
-    const { told, unclear } = mentionsIn(msg, this.#colleagues());
-    const here = told.filter((one) => one.here);
-    const away = told.filter((one) => !one.here);
+    const { mentioned, unresolved } = mentionsIn(msg, this.#colleagues());
+    const here = mentioned.filter((one) => one.here);
+    const away = mentioned.filter((one) => !one.here);
     /** @type {[string, "good" | "bad"][]} */
-    const results = unclear.map((one) => [warningText(one), "bad"]);
-    if (here.length > 0) results.push([say("note.told", { names: namesOf(here) }), "good"]);
-    if (away.length > 0) results.push([say("note.away", { names: namesOf(away) }), "bad"]);
+    const results = unresolved.map((one) => [warningText(one), "bad"]);
+    if (here.length > 0) results.push([t("note.told", { names: namesOf(here) }), "good"]);
+    if (away.length > 0) results.push([t("note.away", { names: namesOf(away) }), "bad"]);
     for (const [text, kind] of results) showToast(text, kind);
     if (conversation !== this.#name) return;
-    this.#hint(say("note.added"), ...results.map(([text]) => text));
+    this.#hint(t("note.added"), ...results.map(([text]) => text));
   }
 
   /** Warn about unknown or ambiguous mentions while the note can still be edited. */
@@ -142,14 +142,14 @@ export class NoteForm {
     const text = this.#field.value;
     const finished = text.replace(/[^\s@＠]+$/, ""); // the last word is being typed
     const colleagues = this.#colleagues();
-    const [now, before] = [text, finished].map((one) => mentionsIn(one, colleagues).unclear);
+    const [now, before] = [text, finished].map((one) => mentionsIn(one, colleagues).unresolved);
     const names = before.map(({ name }) => name);
     this.#hint(...now.filter(({ name }) => names.includes(name)).map(warningText));
   }
 
   /** @param {...string} sentences none for the usual hint */
   #hint(...sentences) {
-    const text = sentences.length > 0 ? sentences.join(" ") : say("note.hint");
+    const text = sentences.length > 0 ? sentences.join(" ") : t("note.hint");
     setText(byId("note-hint", HTMLElement), text);
   }
 }
@@ -159,23 +159,23 @@ export class NoteForm {
  * @template {{user: string, displayName: string}} Person
  * @param {string} msg
  * @param {Person[]} people the author's colleagues
- * @returns {{told: Person[], unclear: Unresolved[]}}
+ * @returns {{mentioned: Person[], unresolved: Unresolved[]}}
  */
 export function mentionsIn(msg, people) {
   /** @type {Set<Person>} */
-  const told = new Set();
+  const mentioned = new Set();
   /** @type {Unresolved[]} */
-  const unclear = [];
+  const unresolved = [];
   for (const { index = 0 } of msg.matchAll(/[@＠]/g)) {
     const text = msg.slice(index + 1);
     const [name] = /^[^\s@＠,.;:!?，。！？；：、]*/.exec(text) ?? [""];
     if (name === "" || ADDRESS.test(fold(msg.slice(0, index)).slice(-1))) continue;
     const exact = longestMatches(text, people, ({ user, displayName }) => [user, displayName]);
     const found = exact.length > 0 ? exact : longestMatches(text, people, firstName);
-    if (exact.length > 0 || found.length === 1) for (const one of found) told.add(one);
-    else unclear.push({ name, fitting: found.map(({ displayName }) => displayName) });
+    if (exact.length > 0 || found.length === 1) for (const one of found) mentioned.add(one);
+    else unresolved.push({ name, candidates: found.map(({ displayName }) => displayName) });
   }
-  return { told: [...told], unclear };
+  return { mentioned: [...mentioned], unresolved };
 }
 
 /**
@@ -201,10 +201,10 @@ function firstName({ displayName }) {
   return displayName.trim().split(/\s+/).slice(0, 1);
 }
 
-/** @param {Unresolved} unclear */
-function warningText({ name, fitting }) {
-  if (fitting.length === 0) return say("note.nobody", { name: `@${name}` });
-  return say("note.several", { name: `@${name}`, names: fitting.join(", ") });
+/** @param {Unresolved} unresolved */
+function warningText({ name, candidates }) {
+  if (candidates.length === 0) return t("note.nobody", { name: `@${name}` });
+  return t("note.several", { name: `@${name}`, names: candidates.join(", ") });
 }
 
 /** @param {Colleague[]} colleagues */

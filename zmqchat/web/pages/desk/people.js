@@ -24,10 +24,10 @@
 import { showTime, waitingTime } from "./relative-time.js";
 import { makeFileMarker, updateFileMarker } from "../chat/attachment.js";
 import { make, setText } from "../ui/dom.js";
-import { makeFace, updateFace } from "../ui/avatar.js";
+import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { VirtualList } from "./virtual-list.js";
-import { SteadyOrder } from "./stable-order.js";
-import { say } from "../i18n.js";
+import { StableOrder } from "./stable-order.js";
+import { t } from "../i18n.js";
 
 const MAX_BADGE_COUNT = 99;
 const LONG_WAIT_MS = 10 * 60_000; // longer waits are highlighted
@@ -50,7 +50,7 @@ export class PeopleList {
     const list = make("ul", "people");
     this.#more.type = "button";
     panel.append(list, this.#footer, this.#more);
-    this.#order = new SteadyOrder(panel, onRelease);
+    this.#order = new StableOrder(panel, onRelease);
     this.#list = new VirtualList(panel, list, {
       make: makeRow,
       update: (item, name) => updateRow(item, personOf(name)),
@@ -70,11 +70,11 @@ export class PeopleList {
    * @param {boolean} how.hasMore whether there are more than these
    */
   show(names, { selected, footer, hasMore }) {
-    const shown = this.#order.of(names);
+    const shown = this.#order.arrange(names);
     this.#list.show(shown, selected);
     const isEmptySoon = names.length === 0 && shown.length > 0; // frozen rows are still visible
     setText(this.#footer, isEmptySoon ? "" : footer);
-    setText(this.#more, say("people.more"));
+    setText(this.#more, t("people.more"));
     this.#more.hidden = !hasMore;
   }
 
@@ -99,7 +99,7 @@ function makeRow() {
   const row = make(
     "button",
     "person",
-    make("span", "face", makeFace(), make("span", "presence")),
+    make("span", "face", makeAvatar(), make("span", "presence")),
     make("span", "first", who, make("time", "when")),
     make("span", "second", makeFileMarker(), make("bdi", "line"), make("bdi", "tag"), unread),
   );
@@ -137,8 +137,8 @@ function updateRow(item, person) {
 function updatePresence(portrait, { name, shownName, presence }) {
   const [avatar, mark] = /** @type {HTMLElement[]} */ ([...portrait.children]);
   const label = PRESENCE_KEYS[presence];
-  updateFace(avatar, { account: name, shownName });
-  setText(mark, label === null ? "" : say(label));
+  updateAvatar(avatar, { account: name, shownName });
+  setText(mark, label === null ? "" : t(label));
 }
 
 /**
@@ -159,9 +159,9 @@ function updateFirstLine(line, { name, shownName, hasDuplicateName, time, waitin
 
 /** @param {Person} person */
 function tagText({ isUrgent, from, hasDraft, isDone, assignee }) {
-  const own = hasDraft ? say("people.draft") : isDone ? say("people.done") : assignee;
-  const state = from ? say("people.from", { name: from }) : own;
-  return [isUrgent ? say("case.urgent") : "", state].filter(Boolean).join(" · ");
+  const own = hasDraft ? t("people.draft") : isDone ? t("people.done") : assignee;
+  const state = from ? t("people.from", { name: from }) : own;
+  return [isUrgent ? t("case.urgent") : "", state].filter(Boolean).join(" · ");
 }
 
 /**
@@ -180,5 +180,5 @@ function updateSecondLine(line, person) {
   text.classList.toggle("doing", typingLabel !== "");
   mark.hidden = unread === 0;
   setText(number, unread > MAX_BADGE_COUNT ? `${MAX_BADGE_COUNT}+` : String(unread));
-  setText(label, unread > 0 ? ` ${say("presence.unread")}` : "");
+  setText(label, unread > 0 ? ` ${t("presence.unread")}` : "");
 }

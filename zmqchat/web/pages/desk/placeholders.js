@@ -17,7 +17,7 @@ const INLINE_NAME = /[,，]?[ \t]*[{｛]+\s*name\s*[}｝]+/giu;
  * @param {string} text
  * @param {{name: string, agent: string}} names `name` is "" where it is unknown
  */
-export function filledIn(text, { name, agent }) {
+export function fillPlaceholders(text, { name, agent }) {
   const isKnown = name !== "" && !GENERATED.test(name);
   const template = isKnown ? text : withoutName(text);
   return template.replace(PLACEHOLDER, (_match, /** @type {string} */ key) =>

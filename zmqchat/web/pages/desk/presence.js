@@ -56,7 +56,7 @@ export class Presence {
 
   /** @param {PresenceChange} change */
   async onChange(change) {
-    this.#names.learn(change.displayNames);
+    this.#names.update(change.displayNames);
     if (this.#version === null) {
       this.#buffered.push(change);
     } else if (change.listVersion === this.#version + 1) {
@@ -83,7 +83,7 @@ export class Presence {
     const node = this.#node;
     const { names, unknown, displayNames, listVersion } = await this.#readList(node);
     if (node !== this.#node) return; // switched nodes; another load follows
-    this.#names.learn(displayNames);
+    this.#names.update(displayNames);
     this.people = new Map(names.map((name) => [name, "online"]));
     for (const name of unknown) this.people.set(name, "unknown");
     this.known = true;

@@ -1,15 +1,15 @@
 /** Formats times as short relative labels. */
 
-import { formatted, say } from "../i18n.js";
+import { dateFormatter, t } from "../i18n.js";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const REFRESH_MS = 30_000;
 
-const day = formatted({ month: "short", day: "numeric" });
-const dayOfAnotherYear = formatted({ year: "numeric", month: "numeric", day: "numeric" });
-const dayAndTime = formatted({ dateStyle: "medium", timeStyle: "short" });
+const day = dateFormatter({ month: "short", day: "numeric" });
+const dayOfAnotherYear = dateFormatter({ year: "numeric", month: "numeric", day: "numeric" });
+const dayAndTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
 
 /**
  * @param {Date} date
@@ -17,9 +17,9 @@ const dayAndTime = formatted({ dateStyle: "medium", timeStyle: "short" });
  */
 export function relativeTime(date, now = Date.now()) {
   const elapsedMs = now - date.getTime(); // negative with clock skew
-  if (elapsedMs < MINUTE_MS) return say("ago.now");
-  if (elapsedMs < HOUR_MS) return say("ago.minutes", { count: Math.floor(elapsedMs / MINUTE_MS) });
-  if (elapsedMs < DAY_MS) return say("ago.hours", { count: Math.floor(elapsedMs / HOUR_MS) });
+  if (elapsedMs < MINUTE_MS) return t("ago.now");
+  if (elapsedMs < HOUR_MS) return t("ago.minutes", { count: Math.floor(elapsedMs / MINUTE_MS) });
+  if (elapsedMs < DAY_MS) return t("ago.hours", { count: Math.floor(elapsedMs / HOUR_MS) });
   const sameYear = date.getFullYear() === new Date(now).getFullYear();
   return sameYear ? day(date) : dayOfAnotherYear(date);
 }
@@ -27,7 +27,7 @@ export function relativeTime(date, now = Date.now()) {
 /** @param {Date} since */
 export function waitingTime(since) {
   const isNow = Date.now() - since.getTime() < MINUTE_MS;
-  return isNow ? relativeTime(since) : say("ago.waits", { time: relativeTime(since) });
+  return isNow ? relativeTime(since) : t("ago.waits", { time: relativeTime(since) });
 }
 
 /**

@@ -10,8 +10,8 @@ import { byId, make } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { watchComposition } from "../ui/ime.js";
 import { matcher } from "../ui/search-text.js";
-import { say } from "../i18n.js";
-import { filledIn } from "./placeholders.js";
+import { t } from "../i18n.js";
+import { fillPlaceholders } from "./placeholders.js";
 import { editReplies } from "./reply-editor.js";
 
 const CHINESE = /\p{Script=Han}/u;
@@ -104,7 +104,7 @@ export class ReplyPicker {
       return option;
     });
     const isFirst = this.#isRead && this.#all.length === 0;
-    const last = make("li", "edit", say(isFirst ? "replies.none" : "replies.edit"));
+    const last = make("li", "edit", t(isFirst ? "replies.none" : "replies.edit"));
     last.id = `reply-${options.length}`;
     last.setAttribute("role", "option");
     last.setAttribute("aria-selected", String(this.#activeIndex === options.length));
@@ -158,7 +158,7 @@ export class ReplyPicker {
       this.edit();
       return;
     }
-    this.#put(filledIn(this.#textOf(reply), this.#names()));
+    this.#put(fillPlaceholders(this.#textOf(reply), this.#names()));
   }
 
   /** @param {{en: string, zh: string}} texts */

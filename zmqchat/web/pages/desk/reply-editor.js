@@ -7,8 +7,8 @@
 
 import { describeError } from "../net/failures.js";
 import { make } from "../ui/dom.js";
-import { isConfirmed } from "../ui/confirm.js";
-import { languages, say } from "../i18n.js";
+import { confirmDialog } from "../ui/confirm.js";
+import { languages, t } from "../i18n.js";
 
 /** @type {Readonly<Reply>} */
 const NEW = Object.freeze({ name: "", en: "", zh: "" });
@@ -23,22 +23,22 @@ export async function editReplies(api) {
   const saved = make("p");
   saved.setAttribute("role", "status");
   const choice = make("select");
-  choice.setAttribute("aria-label", say("replies.title"));
+  choice.setAttribute("aria-label", t("replies.title"));
   const [name, en, zh] = [make("input"), make("textarea"), make("textarea")];
   name.maxLength = 64;
   name.required = true;
-  const save = button(say("replies.save"), "");
-  const remove = button(say("replies.delete"), "light");
-  const close = button(say("replies.close"), "light");
+  const save = button(t("replies.save"), "");
+  const remove = button(t("replies.delete"), "light");
+  const close = button(t("replies.close"), "light");
   close.type = "button";
   remove.type = "button";
   const form = make(
     "form",
     "reply-editor",
-    make("h2", "", say("replies.title")),
-    make("p", "", say("replies.hint", { name: "{name}", agent: "{agent}" })),
+    make("h2", "", t("replies.title")),
+    make("p", "", t("replies.hint", { name: "{name}", agent: "{agent}" })),
     choice,
-    labelled(say("replies.name"), name),
+    labelled(t("replies.name"), name),
     labelled(languages().en, en),
     labelled(languages().zh, zh),
     problem,
@@ -46,7 +46,7 @@ export async function editReplies(api) {
     make("div", "answers", remove, close, save),
   );
   const dialog = make("dialog", "", form);
-  dialog.setAttribute("aria-label", say("replies.title"));
+  dialog.setAttribute("aria-label", t("replies.title"));
   /** @type {Reply[]} */
   let replies = [];
   let shown = NEW;
@@ -55,8 +55,8 @@ export async function editReplies(api) {
   const mayLeave = async () => {
     const values = [name.value, en.value, zh.value];
     const isSaved = [shown.name, shown.en, shown.zh].every((text, at) => text === values[at]);
-    const answers = { yes: say("replies.discard"), no: say("chat.stay") };
-    return isSaved || (await isConfirmed(say("replies.unsaved"), answers));
+    const answers = { yes: t("replies.discard"), no: t("chat.stay") };
+    return isSaved || (await confirmDialog(t("replies.unsaved"), answers));
   };
   const leave = async () => {
     if (await mayLeave()) dialog.close();
@@ -68,7 +68,7 @@ export async function editReplies(api) {
   };
   const read = async () => {
     replies = await api.replies();
-    const rows = [say("replies.new"), ...replies.map((reply) => reply.name)];
+    const rows = [t("replies.new"), ...replies.map((reply) => reply.name)];
     const options = rows.map((label, index) => new Option(label, String(index - 1)));
     choice.replaceChildren(...options);
     show();
@@ -108,12 +108,12 @@ export async function editReplies(api) {
     const isTaken = replies.some((reply) => reply.name === texts.name.trim());
     const isEmpty = !(texts.en.trim() || texts.zh.trim());
     saved.textContent = "";
-    problem.textContent = isEmpty ? say("replies.empty") : "";
-    if (isTaken && texts.name.trim() !== insteadOf) problem.textContent = say("replies.taken");
+    problem.textContent = isEmpty ? t("replies.empty") : "";
+    if (isTaken && texts.name.trim() !== insteadOf) problem.textContent = t("replies.taken");
     if (problem.textContent) return;
     attempt(async () => {
       await api.saveReply({ ...texts, insteadOf });
-      saved.textContent = say("replies.saved", { name: name.value });
+      saved.textContent = t("replies.saved", { name: name.value });
     });
   });
   document.body.append(dialog);

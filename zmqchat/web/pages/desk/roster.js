@@ -42,7 +42,7 @@ export class Roster {
    * Start a full load.
    * @param {boolean} [discardOld] discard the current data, which may be wrong rather than stale
    */
-  beginReading(discardOld = false) {
+  startFullLoad(discardOld = false) {
     this.#received = new Map();
     this.#discardOld = discardOld;
   }
@@ -51,7 +51,7 @@ export class Roster {
    * Finish a full load.
    * @returns {string[]} the removed conversations
    */
-  endReading() {
+  finishFullLoad() {
     const [known, received] = [this.#summaries, this.#received ?? this.#summaries];
     const removed = [...known.keys()].filter((name) => !received.has(name));
     this.#summaries = received;
@@ -95,7 +95,7 @@ export class Roster {
   }
 
   /** @param {Message} message */
-  written(message) {
+  onMessage(message) {
     const { conversation, seq, createTime } = message;
     const before = seq === 1 ? 0 : null; // before the first one there is nothing to read
     const deskReadSeq = isByDesk(message) ? seq : before;

@@ -14,7 +14,7 @@ import { describeError } from "../net/failures.js";
 import { excerpt } from "./highlight.js";
 import { watchComposition } from "../ui/ime.js";
 import { Refused } from "../net/rest.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const EXCERPT_CHARS = 140;
 
@@ -120,11 +120,11 @@ export class Search {
     const requestId = this.#requestId;
     this.#failure = null;
     this.#result.setAttribute("aria-busy", "true");
-    setText(this.#status, say("search.running"));
+    setText(this.#status, t("search.running"));
     try {
       const page = await this.#api.search(this.#query, this.#next ?? undefined);
       if (requestId !== this.#requestId) return;
-      this.#names.learn(page.displayNames);
+      this.#names.update(page.displayNames);
       this.#showCustomers(page.customers);
       this.#list.append(...page.hits.map((hit) => this.#item(hit)));
       this.#count += page.hits.length;
@@ -144,14 +144,14 @@ export class Search {
     if (this.#result.hidden || this.#result.ariaBusy === "true") return;
     const count = this.#count;
     const people = this.#list.childElementCount - count;
-    const others = people > 0 ? say("search.customers", { count: people }) : say("search.nothing");
-    const found = count > 0 ? say("search.found", { count }) : others;
-    const soFar = this.#next === null ? found : say("search.found_so_far", { count });
-    const text = this.#isComplete ? soFar : `${soFar} ${say("search.incomplete")}`;
+    const others = people > 0 ? t("search.customers", { count: people }) : t("search.nothing");
+    const found = count > 0 ? t("search.found", { count }) : others;
+    const soFar = this.#next === null ? found : t("search.found_so_far", { count });
+    const text = this.#isComplete ? soFar : `${soFar} ${t("search.incomplete")}`;
     setText(this.#status, this.#failure ? searchErrorText(this.#failure) : text);
     this.#status.classList.toggle("problem", this.#failure !== null);
     this.#more.hidden = this.#next === null && this.#failure === null;
-    setText(this.#more, this.#failure ? say("message.retry") : say("people.more"));
+    setText(this.#more, this.#failure ? t("message.retry") : t("people.more"));
   }
 
   /**
@@ -169,7 +169,7 @@ export class Search {
    * @param {string} detail distinguishes customers with the same name
    */
   #person(name, detail) {
-    const shown = make("span", "first", make("bdi", "name", this.#names.of(name)));
+    const shown = make("span", "first", make("bdi", "name", this.#names.get(name)));
     return makeHit(name, 0, shown, make("bdi", "by", detail));
   }
 
@@ -180,11 +180,11 @@ export class Search {
     updateFileMarker(fileIcon, Boolean(file));
     const time = make("time", "when");
     showTime(time, createTime);
-    const by = sender === conversation ? "" : (agent ?? say("people.desk"));
+    const by = sender === conversation ? "" : (agent ?? t("people.desk"));
     return makeHit(
       conversation,
       seq,
-      make("span", "first", make("bdi", "name", this.#names.of(conversation)), time),
+      make("span", "first", make("bdi", "name", this.#names.get(conversation)), time),
       make("bdi", "by", by),
       make("bdi", "text", fileIcon, ...excerpt(msg, this.#query, EXCERPT_CHARS)),
     );
@@ -231,5 +231,5 @@ function makeHit(conversation, seq, ...parts) {
 /** @param {unknown} error */
 function searchErrorText(error) {
   const isVague = error instanceof Refused && error.code === "bad_argument";
-  return isVague ? say("search.too_vague") : describeError(error);
+  return isVague ? t("search.too_vague") : describeError(error);
 }

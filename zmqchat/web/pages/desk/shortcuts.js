@@ -11,7 +11,7 @@
 import { byId, make, setText } from "../ui/dom.js";
 import { watchComposition } from "../ui/ime.js";
 import { Switch } from "../ui/switches.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /** @type {Readonly<Record<string, Action>>} */
 const ACTIONS = Object.freeze({
@@ -29,15 +29,15 @@ const FIELDS = ["input", "textarea", "select", "[contenteditable]"].join();
 
 /** @type {() => [string[], string][]} rows of the help dialog: keys and description */
 const HELP = () => [
-  [["Alt", "J"], say("shortcuts.next")],
-  [["Alt", "K"], say("shortcuts.previous")],
-  [["Alt", "U"], say("shortcuts.waiting")],
-  [["Alt", "T"], say("shortcuts.take")],
-  [["Alt", "E"], say("shortcuts.done")],
-  [["Alt", "N"], say("shortcuts.note")],
-  [["Ctrl", "K"], say("shortcuts.search")],
-  [["Esc"], say("shortcuts.escape")],
-  [["?"], say("shortcuts.help")],
+  [["Alt", "J"], t("shortcuts.next")],
+  [["Alt", "K"], t("shortcuts.previous")],
+  [["Alt", "U"], t("shortcuts.waiting")],
+  [["Alt", "T"], t("shortcuts.take")],
+  [["Alt", "E"], t("shortcuts.done")],
+  [["Alt", "N"], t("shortcuts.note")],
+  [["Ctrl", "K"], t("shortcuts.search")],
+  [["Esc"], t("shortcuts.escape")],
+  [["?"], t("shortcuts.help")],
 ];
 
 const enabled = new Switch("shortcuts", true);
@@ -68,11 +68,11 @@ function combination({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) 
 }
 
 function showHelp() {
-  const close = make("button", "", say("shortcuts.close"));
+  const close = make("button", "", t("shortcuts.close"));
   close.type = "submit";
-  const title = make("h2", "", say("shortcuts.title"));
+  const title = make("h2", "", t("shortcuts.title"));
   title.id = "shortcuts-title";
-  const state = make("p", "", enabled.isOn ? say("shortcuts.on") : say("shortcuts.off"));
+  const state = make("p", "", enabled.isOn ? t("shortcuts.on") : t("shortcuts.off"));
   const rows = HELP().map(([keys, label]) => row(keys, label));
   const form = make("form", "shortcuts", title, make("dl", "", ...rows), state, close);
   form.method = "dialog";

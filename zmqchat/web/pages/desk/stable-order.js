@@ -5,7 +5,7 @@
 
 const HELD_MS = 60_000; // idle time after which the order is released
 
-export class SteadyOrder {
+export class StableOrder {
   #heldUntil = -Infinity;
   /** @type {number | undefined} */
   #timer;
@@ -44,7 +44,7 @@ export class SteadyOrder {
    * @param {string[]} keys in sorted order
    * @returns {string[]} in display order
    */
-  of(keys) {
+  arrange(keys) {
     if (this.#order.length === 0 || performance.now() >= this.#heldUntil) {
       this.#order = keys;
     } else {

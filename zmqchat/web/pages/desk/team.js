@@ -8,7 +8,7 @@
  * @typedef {import("../net/protocol.js").Case} Case
  */
 
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 export class Team {
   /** @type {Map<string, Colleague>} by account */
@@ -59,13 +59,13 @@ export class Team {
   async reload() {
     for (const colleague of await this.#read()) this.#colleagues.set(colleague.user, colleague);
     const bots = [...this.#colleagues.values()].filter(({ role }) => role === "bot");
-    this.#names.learnBots(bots.map(({ displayName }) => displayName));
+    this.#names.setBots(bots.map(({ displayName }) => displayName));
     this.#changed();
   }
 
   /** @param {string} user */
   nameOf(user) {
-    return this.#names.ofAgent(this.#colleagues.get(user)?.displayName ?? user);
+    return this.#names.agentLabel(this.#colleagues.get(user)?.displayName ?? user);
   }
 
   /** @param {Case | null} known */
@@ -90,6 +90,6 @@ export class Team {
     const assignee = known?.assignee ?? "";
     if (assignee === this.#own || !this.#colleagues.has(assignee)) return "";
     const name = this.nameOf(assignee);
-    return this.#holders.has(assignee) ? name : say("case.away", { name });
+    return this.#holders.has(assignee) ? name : t("case.away", { name });
   }
 }

@@ -5,7 +5,7 @@
  * scrolling never loses the focus. Visible rows stay put when rows above are added or removed.
  */
 
-import { KeyedChildren } from "../ui/keyed-list.js";
+import { KeyedList } from "../ui/keyed-list.js";
 
 const ROW_REM = 4.25; // row height, as in people.css
 const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
@@ -43,8 +43,8 @@ export class VirtualList {
   constructor(panel, list, { make, update }) {
     this.#panel = panel;
     this.#list = list;
-    /** @type {KeyedChildren<string>} */
-    this.#rows = new KeyedChildren(list, {
+    /** @type {KeyedList<string>} */
+    this.#rows = new KeyedList(list, {
       keyOf: (key) => key,
       make,
       update: (item, key) => {

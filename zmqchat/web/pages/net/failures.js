@@ -3,7 +3,7 @@
  */
 
 import { RateLimited, Refused, QueryTimeout, Unreachable } from "./rest.js";
-import { say, sayIfKnown } from "../i18n.js";
+import { t, translateIfKnown } from "../i18n.js";
 
 const INVALID = "bad_argument";
 
@@ -14,10 +14,10 @@ const INVALID = "bad_argument";
 export function describeError(error) {
   if (error instanceof RateLimited) {
     const count = Math.ceil(error.retryAfterS);
-    return count > 0 ? say("failed.limited", { count }) : say("failed.limited_a_while");
+    return count > 0 ? t("failed.limited", { count }) : t("failed.limited_a_while");
   }
   if (error instanceof QueryTimeout) return describeRefusal("query_timeout", error.message);
-  if (error instanceof Unreachable) return say("failed.unreachable");
+  if (error instanceof Unreachable) return t("failed.unreachable");
   if (error instanceof Refused) return describeRefusal(error.code, error.message);
   throw error;
 }
@@ -27,10 +27,10 @@ export function describeError(error) {
  * @param {string} text the server's error text
  */
 export function describeRefusal(code, text) {
-  const message = sayIfKnown(`refused.${code}`);
+  const message = translateIfKnown(`refused.${code}`);
   if (code !== INVALID || message === null) return message ?? text;
   const field = /(\w+): expected/.exec(text)?.[1]; // the first invalid field
-  return sayIfKnown(`refused.${code}.${field}`) ?? (text ? `${message}: ${text}` : message);
+  return translateIfKnown(`refused.${code}.${field}`) ?? (text ? `${message}: ${text}` : message);
 }
 
 /**
@@ -39,6 +39,6 @@ export function describeRefusal(code, text) {
  * @param {string} text the server's explanation, if any
  */
 export function describeClose(cause, text) {
-  const known = sayIfKnown(`closed.${cause}`) ?? sayIfKnown(`refused.${cause}`);
-  return known ?? (text || say("closed.other", { code: cause }));
+  const known = translateIfKnown(`closed.${cause}`) ?? translateIfKnown(`refused.${cause}`);
+  return known ?? (text || t("closed.other", { code: cause }));
 }

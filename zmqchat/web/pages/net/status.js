@@ -9,14 +9,14 @@
 import { setText } from "../ui/dom.js";
 import { describeClose } from "./failures.js";
 import { CLOSE_KINDS } from "./protocol.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 /** @type {{[Name in State["name"]]: (state: any) => string}} */
 const STATUS_TEXTS = {
-  connecting: () => say("status.connecting"),
-  online: () => say("status.online"),
-  waiting: ({ delayMs }) => say("status.waiting", { count: Math.ceil(delayMs / 1000) }),
-  closed: ({ cause, text }) => say("status.closed", { reason: describeClose(cause, text) }),
+  connecting: () => t("status.connecting"),
+  online: () => t("status.online"),
+  waiting: ({ delayMs }) => t("status.waiting", { count: Math.ceil(delayMs / 1000) }),
+  closed: ({ cause, text }) => t("status.closed", { reason: describeClose(cause, text) }),
 };
 
 /** @type {Readonly<Record<CloseKind, Key | null>>} labels of the reconnect button */
@@ -90,8 +90,8 @@ export class StatusLine {
   #render() {
     const reconnect = this.#closeKind === null ? null : this.#labels[this.#closeKind];
     this.#reconnect.hidden = reconnect === null;
-    setText(this.#reconnect, reconnect === null ? "" : say(reconnect));
+    setText(this.#reconnect, reconnect === null ? "" : t(reconnect));
     setText(this.#line, this.text);
-    this.#line.title = this.#state.name === "online" ? say("status.node", this.#state) : "";
+    this.#line.title = this.#state.name === "online" ? t("status.node", this.#state) : "";
   }
 }

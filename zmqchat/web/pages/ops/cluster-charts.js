@@ -8,7 +8,7 @@
 
 import { lineChart, network } from "../ui/charts.js";
 import { byId, make } from "../ui/dom.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 const MAX_SAMPLES = 120; // values per chart
 
@@ -44,7 +44,7 @@ function chart({ name, values, format }) {
   const newest = format(values[values.length - 1] ?? 0);
   const drawing = make("div", "line", lineChart(values, MAX_SAMPLES));
   drawing.setAttribute("aria-hidden", "true");
-  return make("div", "chart", make("p", "", say(name), make("strong", "", newest)), drawing);
+  return make("div", "chart", make("p", "", t(name), make("strong", "", newest)), drawing);
 }
 
 /** @param {NodeReport[]} reports */

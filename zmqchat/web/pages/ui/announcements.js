@@ -1,7 +1,7 @@
 /** Shows announcements on top of the page until the user closes them. */
 
 import { byId, make } from "./dom.js";
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 /** @type {Set<number>} one may arrive again after a failover to another node */
 const shownIds = new Set();
@@ -12,8 +12,8 @@ export function showAnnouncement({ id, msg }) {
   shownIds.add(id);
   const close = make("button", "quiet", "×");
   close.type = "button";
-  close.dataset.wordsLabel = "announcement.close"; // follows later language changes
-  close.setAttribute("aria-label", say("announcement.close"));
+  close.dataset.i18nLabel = "announcement.close"; // follows later language changes
+  close.setAttribute("aria-label", t("announcement.close"));
   const notice = make("div", "announcement", make("p", "", msg), close);
   close.addEventListener("click", () => notice.remove());
   byId("announcements", HTMLElement).append(notice);

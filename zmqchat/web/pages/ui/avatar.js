@@ -4,7 +4,7 @@ import { make, setText } from "./dom.js";
 
 const HUES = 6;
 
-export function makeFace() {
+export function makeAvatar() {
   const avatar = make("span", "avatar");
   avatar.setAttribute("aria-hidden", "true"); // the name is shown next to it
   return avatar;
@@ -14,7 +14,7 @@ export function makeFace() {
  * @param {HTMLElement} avatar
  * @param {{account: string, shownName: string} | null} person null for the desk
  */
-export function updateFace(avatar, person) {
+export function updateAvatar(avatar, person) {
   avatar.dataset.hue = person === null ? "desk" : String(hueOf(person.account));
   setText(avatar, person === null ? "" : firstLetter(person.shownName));
 }

@@ -7,7 +7,7 @@ import { make } from "./dom.js";
  * @param {{yes: string, no: string}} answers button labels
  * @returns {Promise<boolean>} false also for Escape
  */
-export function isConfirmed(text, { yes, no }) {
+export function confirmDialog(text, { yes, no }) {
   const form = make(
     "form",
     "question",

@@ -4,7 +4,7 @@
  * @typedef {import("../net/protocol.js").Names} Names
  */
 
-import { say } from "../i18n.js";
+import { t } from "../i18n.js";
 
 export class DisplayNames {
   /** @type {Map<string, string>} */
@@ -20,14 +20,14 @@ export class DisplayNames {
   }
 
   /** @param {Names | undefined} names */
-  learn(names = {}) {
+  update(names = {}) {
     const fresh = Object.entries(names).filter(([name, shown]) => this.#names.get(name) !== shown);
     for (const [name, shown] of fresh) this.#names.set(name, shown);
     if (fresh.length > 0) for (const changed of this.#watchers) changed();
   }
 
   /** @param {string[]} names display names of all bots */
-  learnBots(names) {
+  setBots(names) {
     if (names.join("\n") === this.#bots.join("\n")) return;
     this.#bots = names;
     for (const changed of this.#watchers) changed();
@@ -37,15 +37,15 @@ export class DisplayNames {
    * @param {string} shownName of an agent
    * @returns {string} the name, with a label if it belongs to a known bot
    */
-  ofAgent(shownName) {
-    return this.#bots.includes(shownName) ? say("desk.bot", { name: shownName }) : shownName;
+  agentLabel(shownName) {
+    return this.#bots.includes(shownName) ? t("desk.bot", { name: shownName }) : shownName;
   }
 
   /**
    * @param {string} account
    * @returns {string} the display name, or the account name if none is known
    */
-  of(account) {
+  get(account) {
     return this.#names.get(account) ?? account;
   }
 

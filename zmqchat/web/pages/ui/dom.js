@@ -57,7 +57,7 @@ const graphemes = Intl.Segmenter
  * @param {string} text
  * @param {number} maxLength in code points, as the server counts them
  */
-export function shortened(text, maxLength) {
+export function truncate(text, maxLength) {
   if (text.length <= maxLength) return text;
   let [result, left] = ["", maxLength];
   for (const next of graphemes(text)) {
@@ -85,7 +85,7 @@ export function metaContent(name) {
  * @param {() => void} action
  * @returns {() => void}
  */
-export function gathered(action) {
+export function coalesced(action) {
   const frameMs = 16;
   /** @type {number | undefined} */
   let timer;

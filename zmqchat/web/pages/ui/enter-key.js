@@ -7,7 +7,7 @@
  * @typedef {"send" | "line"} EnterAction
  */
 
-import { ofBrowser } from "./storage.js";
+import { browserStorage } from "./storage.js";
 
 const STORAGE_KEY = "zmqchat-enter";
 
@@ -24,15 +24,15 @@ export function hasTouchKeyboard() {
 }
 
 /** @returns {EnterAction} */
-export function meaningOfEnter() {
-  const choice = ofBrowser.recall(STORAGE_KEY);
+export function enterAction() {
+  const choice = browserStorage.get(STORAGE_KEY);
   if (choice === "send" || choice === "line") return choice;
   return hasTouchKeyboard() ? "line" : "send";
 }
 
 /** @param {string} action "send" or "line" */
 export function setEnterAction(action) {
-  ofBrowser.remember(STORAGE_KEY, action);
+  browserStorage.set(STORAGE_KEY, action);
   notifyWatchers();
 }
 
@@ -45,10 +45,10 @@ export function watchEnter(changed) {
  * Whether a key press means "send". The caller must check for IME composition.
  * @param {KeyboardEvent} event
  */
-export function isToSend(event) {
+export function isSendKey(event) {
   if (event.key !== "Enter") return false;
   if (event.ctrlKey || event.metaKey) return true;
-  return !event.shiftKey && !event.altKey && meaningOfEnter() === "send";
+  return !event.shiftKey && !event.altKey && enterAction() === "send";
 }
 
 function notifyWatchers() {

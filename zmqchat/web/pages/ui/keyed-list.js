@@ -6,7 +6,7 @@
  *
  * @template T
  */
-export class KeyedChildren {
+export class KeyedList {
   #parent;
   #keyOf;
   #make;

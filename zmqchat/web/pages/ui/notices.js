@@ -9,12 +9,12 @@
  */
 
 import { canChime, chime } from "./chime.js";
-import { byId, setText, shortened } from "./dom.js";
+import { byId, setText, truncate } from "./dom.js";
 import { notify } from "./notifications.js";
 import { tryClaim } from "./tab-lock.js";
-import { isInSight } from "./visibility.js";
+import { isPageVisible } from "./visibility.js";
 import { Switch } from "./switches.js";
-import { say, watchLanguage } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
 const BURST_MS = 3000;
 const CLAIM_MS = 10_000; // long enough for every tab to receive and handle a message
@@ -56,7 +56,7 @@ export class Notices {
   }
 
   /** @param {Message} message */
-  written(message) {
+  onMessage(message) {
     const { conversation, seq, createTime } = message;
     if (seq <= (this.#newest.get(conversation) ?? 0)) return; // duplicate
     this.#newest.set(conversation, seq);
@@ -78,7 +78,7 @@ export class Notices {
 
   /** @param {string} conversation */
   #isViewing(conversation) {
-    return this.#isOpen(conversation) && isInSight() && document.hasFocus();
+    return this.#isOpen(conversation) && isPageVisible() && document.hasFocus();
   }
 
   /** @param {Message} message already seen, so no other tab should alert */
@@ -107,7 +107,7 @@ export class Notices {
   async #notify(message) {
     const { id, conversation, msg } = message;
     if (!(await tryClaim(`${id}/notification`, CLAIM_MS))) return;
-    const options = { body: shortened(msg, MAX_CHARS), tag: conversation, icon: "/pages/icon.svg" };
+    const options = { body: truncate(msg, MAX_CHARS), tag: conversation, icon: "/pages/icon.svg" };
     await notify(this.#authorOf(message), options, () => this.#onOpen(conversation));
   }
 }
@@ -120,7 +120,7 @@ function mayNotify() {
 function activateNotifications() {
   const problem = byId("notifications-problem", HTMLElement);
   let isBlocked = false;
-  const showProblem = () => setText(problem, isBlocked ? say("settings.notifications_blocked") : "");
+  const showProblem = () => setText(problem, isBlocked ? t("settings.notifications_blocked") : "");
   const checkbox = notifications.bind("notifications", async (isOn) => {
     isBlocked = isOn && (await Notification.requestPermission()) !== "granted";
     if (isBlocked) checkbox.checked = notifications.isOn = false;

@@ -22,13 +22,13 @@ class SafeStorage {
    * @param {Record<string, string>} stored the delegate's current values
    * @param {(key: string, text: string) => void} delegate called on each change; "" deletes
    */
-  handTo(stored, delegate) {
+  delegateTo(stored, delegate) {
     this.#memory = new Map(Object.entries(stored));
     this.#delegate = delegate;
   }
 
   /** Whether storage is delegated. An unloading page can no longer reach the delegate. */
-  get isElsewhere() {
+  get isDelegated() {
     return this.#delegate !== null;
   }
 
@@ -37,7 +37,7 @@ class SafeStorage {
    * @param {string} key
    * @param {string} text "" if it was deleted
    */
-  learn(key, text) {
+  cache(key, text) {
     this.#memory.delete(key);
     if (text !== "") this.#memory.set(key, text);
   }
@@ -46,7 +46,7 @@ class SafeStorage {
    * @param {string} key
    * @returns {string} "" if nothing is stored
    */
-  recall(key) {
+  get(key) {
     return this.#memory.get(key) ?? this.#tryStorage((storage) => storage.getItem(key)) ?? "";
   }
 
@@ -54,9 +54,9 @@ class SafeStorage {
    * @param {string} key
    * @param {string} text "" deletes the key
    */
-  remember(key, text) {
+  set(key, text) {
     if (this.#delegate !== null) {
-      this.learn(key, text);
+      this.cache(key, text);
       this.#delegate(key, text);
       return;
     }
@@ -78,8 +78,8 @@ class SafeStorage {
   }
 
   /** @param {string} prefix of the keys to delete */
-  forgetAll(prefix) {
-    for (const key of this.keys(prefix)) this.remember(key, "");
+  removeAll(prefix) {
+    for (const key of this.keys(prefix)) this.set(key, "");
   }
 
   /**
@@ -98,5 +98,5 @@ class SafeStorage {
   }
 }
 
-export const ofTab = new SafeStorage(() => sessionStorage);
-export const ofBrowser = new SafeStorage(() => localStorage);
+export const tabStorage = new SafeStorage(() => sessionStorage);
+export const browserStorage = new SafeStorage(() => localStorage);

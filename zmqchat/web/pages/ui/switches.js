@@ -1,7 +1,7 @@
 /** An on/off preference, saved in this browser. */
 
 import { byId } from "./dom.js";
-import { ofBrowser } from "./storage.js";
+import { browserStorage } from "./storage.js";
 
 export class Switch {
   #key;
@@ -17,12 +17,12 @@ export class Switch {
   }
 
   get isOn() {
-    const stored = ofBrowser.recall(this.#key);
+    const stored = browserStorage.get(this.#key);
     return stored === "" ? this.#default : stored === "on";
   }
 
   set isOn(isOn) {
-    ofBrowser.remember(this.#key, isOn ? "on" : "off");
+    browserStorage.set(this.#key, isOn ? "on" : "off");
   }
 
   /**

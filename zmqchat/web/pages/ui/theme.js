@@ -1,6 +1,6 @@
 /** The light or dark theme: the user's saved choice, or else the default. */
 
-import { ofBrowser } from "./storage.js";
+import { browserStorage } from "./storage.js";
 
 const STORAGE_KEY = "zmqchat-theme";
 
@@ -16,18 +16,18 @@ let defaultTheme = "system"; // the site may change the default
 apply(chosenTheme());
 
 export function chosenTheme() {
-  const choice = ofBrowser.recall(STORAGE_KEY);
+  const choice = browserStorage.get(STORAGE_KEY);
   return choice in MEDIA ? choice : defaultTheme;
 }
 
 /** @param {string} theme "system", "light" or "dark" */
 export function chooseTheme(theme) {
-  ofBrowser.remember(STORAGE_KEY, theme === defaultTheme ? "" : theme);
+  browserStorage.set(STORAGE_KEY, theme === defaultTheme ? "" : theme);
   apply(theme);
 }
 
 /** @param {string} theme the default for users without a saved choice */
-export function preferTheme(theme) {
+export function setDefaultTheme(theme) {
   defaultTheme = theme;
   apply(chosenTheme());
 }

@@ -10,7 +10,7 @@ let shown = true;
 let lastInputAt = -Infinity;
 let isAvailable = true; // not away from the desk
 
-export function isInSight() {
+export function isPageVisible() {
   return shown && document.visibilityState === "visible";
 }
 
@@ -18,14 +18,14 @@ export function isInSight() {
  * Record that the host page showed or hid this frame.
  * @param {boolean} visible
  */
-export function setShown(visible) {
+export function setFrameVisible(visible) {
   if (shown === visible) return;
   shown = visible;
   document.dispatchEvent(new Event("visibilitychange")); // makes listeners check again
 }
 
 /** Whether the page has the focus and recent user input. */
-export function isAttended() {
+export function isUserActive() {
   return isAvailable && document.hasFocus() && performance.now() - lastInputAt < ACTIVE_MS;
 }
 
@@ -40,7 +40,7 @@ export function recordActivity() {
 }
 
 /** @param {() => void} onInput */
-export function watchActs(onInput) {
+export function watchUserInput(onInput) {
   for (const type of INPUT_EVENTS) {
     document.addEventListener(
       type,

@@ -3,16 +3,16 @@
  */
 
 import { byId, make } from "./dom.js";
-import { setEnterAction, meaningOfEnter } from "./enter-key.js";
+import { setEnterAction, enterAction } from "./enter-key.js";
 import "./ime.js";
 import { chooseTheme, chosenTheme } from "./theme.js";
-import { chooseLanguage, languages, say, spoken, watchLanguage } from "../i18n.js";
+import { chooseLanguage, languages, t, currentLanguage, watchLanguage } from "../i18n.js";
 
 const button = byId("settings-button", HTMLButtonElement);
 const panel = byId("settings", HTMLElement);
 
 /** Fill in the menu and attach its event handlers. */
-export function activateSettings() {
+export function activatePreferencesMenu() {
   addLanguages();
   addTranslated();
   watchLanguage(addTranslated);
@@ -29,7 +29,7 @@ export function activateSettings() {
 }
 
 function addLanguages() {
-  addChoices("languages", languages(), spoken(), async (code) => {
+  addChoices("languages", languages(), currentLanguage(), async (code) => {
     if (!(await chooseLanguage(code))) addLanguages(); // reselect the current language
   });
 }
@@ -40,21 +40,21 @@ function addTranslated() {
 }
 
 function addEnter() {
-  const actions = { send: say("settings.enter_send"), line: say("settings.enter_line") };
-  addChoices("enter-key", actions, meaningOfEnter(), setEnterAction);
+  const actions = { send: t("settings.enter_send"), line: t("settings.enter_line") };
+  addChoices("enter-key", actions, enterAction(), setEnterAction);
 }
 
 function addThemes() {
   const themes = {
-    system: say("settings.theme_system"),
-    light: say("settings.theme_light"),
-    dark: say("settings.theme_dark"),
+    system: t("settings.theme_system"),
+    light: t("settings.theme_light"),
+    dark: t("settings.theme_dark"),
   };
   addChoices("themes", themes, chosenTheme(), chooseTheme);
 }
 
 /** Close the menu, for items that lead elsewhere on the page. */
-export function closeSettings() {
+export function closePreferencesMenu() {
   show(false);
 }
 
