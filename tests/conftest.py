@@ -28,7 +28,7 @@ import pytest
 
 from tests.support import mysql
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
-from tests.support.processes import PATIENCE_S, of_threads, shared_pids
+from tests.support.processes import PATIENCE_S, read_thread_files, shared_pids
 
 T = TypeVar("T")
 
@@ -81,7 +81,7 @@ def _left(remaining: Callable[[], set[Any]]) -> set[Any]:
 
 def _children() -> set[int]:
     """Return the ids of this process's children, on Linux."""
-    return {int(pid) for text in of_threads("self", "children") for pid in text.split()}
+    return {int(pid) for text in read_thread_files("self", "children") for pid in text.split()}
 
 
 def _command(pid: int) -> str:

@@ -155,7 +155,7 @@ def test_the_test_library_imports_no_tests() -> None:
             assert not used, f"{module} imports {used}"
 
 
-TORNADOS_INSIDE = "zmqchat.web.server"  # the only package that may use Tornado internals
+TORNADO_INTERNALS_PACKAGE = "zmqchat.web.server"  # the only package that may use Tornado internals
 
 
 @functools.cache
@@ -175,7 +175,7 @@ def private_names(class_: type) -> set[str]:
     sorted(
         name
         for name in MODULES
-        if package_of(name) in ("web", "node") and not name.startswith(TORNADOS_INSIDE)
+        if package_of(name) in ("web", "node") and not name.startswith(TORNADO_INTERNALS_PACKAGE)
     ),
 )
 def test_private_names_of_tornado_are_used_in_one_place(module: str) -> None:
@@ -195,7 +195,7 @@ def test_private_names_of_tornado_are_used_in_one_place(module: str) -> None:
 def test_log_lines_of_tornado_are_matched_in_one_place() -> None:
     """Their text may change with any version."""
     for module, file in MODULES.items():
-        if not module.startswith(TORNADOS_INSIDE):
+        if not module.startswith(TORNADO_INTERNALS_PACKAGE):
             assert "tornado.log" not in imported(file), module
             assert not re.search(r"""["']tornado\b""", file.read_text()), f"{module}: a logger"
 

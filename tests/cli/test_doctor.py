@@ -49,7 +49,7 @@ def cluster(tmp_path: Path) -> Iterator[ClusterProcesses]:
             }
         ],
     ) as cluster:
-        cluster.await_whole()
+        cluster.await_all_joined()
         cluster.database.chmod(0o600)
         yield cluster
 

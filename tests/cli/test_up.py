@@ -17,7 +17,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, Process, of_threads, wait_until
+from tests.support.processes import (
+    PATIENCE_S,
+    ROOT,
+    ZMQCHAT,
+    Process,
+    read_thread_files,
+    wait_until,
+)
 from zmqchat.cli.supervisor import Backoff, Times, describe_exit
 from zmqchat.cli.up import stages
 from zmqchat.config import Config, Forwarder, Mesh, Node
@@ -83,7 +90,7 @@ def await_end(process: Process) -> None:
     wait_until(
         lambda: not any(map(is_alive, pids(process))),
         "the end of all children",
-        state=lambda: process.last_words,
+        state=lambda: process.output_tail,
     )
 
 
@@ -275,7 +282,7 @@ def await_restart(up: Process, name: str, number: int) -> None:
     wait_until(
         lambda: len([line for line in lines_from(up, name) if " ready: " in line]) == number,
         f"life {number} of {name}",
-        state=lambda: up.last_words,
+        state=lambda: up.output_tail,
     )
 
 
@@ -466,13 +473,13 @@ def real_up(tmp_path: Path) -> Iterator[Process]:
     wait_until(
         lambda: not any(map(is_alive, children)),
         "the end of the nodes",
-        state=lambda: process.last_words,
+        state=lambda: process.output_tail,
     )
 
 
 def children_of(pid: int) -> list[int]:
     """Return the ids of a process's children."""
-    return [int(child) for text in of_threads(pid, "children") for child in text.split()]
+    return [int(child) for text in read_thread_files(pid, "children") for child in text.split()]
 
 
 @pytest.mark.cluster
@@ -482,7 +489,7 @@ def test_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
     wait_until(
         lambda: real_up.output.count(" ready: http://") == 3,
         "the node to be back",
-        state=lambda: real_up.last_words,
+        state=lambda: real_up.output_tail,
     )
     os.killpg(real_up.pid, signal.SIGINT)
     assert real_up.wait() == 0

@@ -14,7 +14,7 @@ import zmq
 from tests.mesh.buses import ANY_PORT, KEYS, Mesh, Node, Stranger, chat, running_forwarder
 from tests.mesh.strangers import HUGE, bind_anywhere, raw_socket, watching_losses
 from tests.support.client import until
-from tests.support.processes import PATIENCE_S, of_threads, wait_until
+from tests.support.processes import PATIENCE_S, read_thread_files, wait_until
 from zmqchat.errors import StartError
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
@@ -65,7 +65,7 @@ def _await_threads(pid: int, states: str) -> None:
     """Wait until the threads of a process are in these states."""
 
     def seen() -> str:
-        return "".join(stat.rpartition(") ")[2][0] for stat in of_threads(pid, "stat"))
+        return "".join(stat.rpartition(") ")[2][0] for stat in read_thread_files(pid, "stat"))
 
     wait_until(lambda: seen() == states, f"threads in the states {states}", state=seen)
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.traffic import Asked
+from tests.pages.traffic import RequestLog
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import ChatPage, DeskPage, Windows, steer, unpin
 from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
@@ -64,7 +64,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     Messages written during a node failure appear exactly once on both sides.
     """
     windows.expect_outage()
-    operator, asked = Operator(cluster), Asked()
+    operator, asked = Operator(cluster), RequestLog()
     add = ("user", "add", "anna", "--display-name", "Anna", "--password-stdin")
     operator.run(*add, typed=f"{PASSWORD}\n")
     first, second, third = cluster.urls
@@ -87,7 +87,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     desk.sees("is anybody there?")
 
     # Kill the node that served the desk, the only one that knows its cookie.
-    texts = ["is anybody there?", *die_while_talking(cluster, "n1", desk, visitor)]
+    texts = ["is anybody there?", *kill_while_sending(cluster, "n1", desk, visitor)]
     assert set(asked.proofs(f"{first}/chatMsg/getWeb")) == {None}  # only the cookie
     (renewal,) = {
         proof for url in (second, third) for proof in asked.proofs(f"{url}/chatMsg/getWeb")
@@ -103,7 +103,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     expect(told).to_be_visible()
 
     # The visitor's node dies.
-    texts += die_while_talking(cluster, "n2", visitor, desk)
+    texts += kill_while_sending(cluster, "n2", visitor, desk)
     visitor.page.reload()
     visitor.sees(texts[-1])
     assert sorted(visitor.texts()) == sorted(texts)
@@ -130,7 +130,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     visitor.sees("still here")
 
 
-def die_while_talking(
+def kill_while_sending(
     cluster: ClusterProcesses, name: str, mover: ChatPage, other: ChatPage
 ) -> list[str]:
     """Kill a page's node while it is sending; return the texts that both pages end up showing."""

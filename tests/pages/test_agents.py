@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.pages.test_appearance import watch_toasts
-from tests.pages.traffic import CASE, MESSAGE, Asked, Traffic, wait_for
+from tests.pages.traffic import CASE, MESSAGE, RequestLog, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows, steer
 from tests.support.browser.staff import Staff, fill_in
 from tests.support.client import DESK
@@ -24,7 +24,7 @@ class Shift:
 
     def __init__(self, windows: Windows, staff: Staff) -> None:
         self.agent = staff.hire("Anna")
-        self.asked = Asked()
+        self.asked = RequestLog()
         self.traffic = Traffic()
         self._windows = windows
         self._staff = staff
@@ -48,7 +48,7 @@ def shift(windows: Windows, staff: Staff) -> Shift:
     return Shift(windows, staff)
 
 
-def a_customer(windows: Windows, staff: Staff, name: str, text: str) -> CustomerPage:
+def new_customer(windows: Windows, staff: Staff, name: str, text: str) -> CustomerPage:
     """Open a customer page on the second node and write to the desk."""
     customer = windows.customer(staff.urls[1])
     customer.enter(name)
@@ -68,7 +68,7 @@ def test_desk_redirects_to_sign_in_and_back(shift: Shift, windows: Windows, staf
 
 def test_an_agent_writes_for_the_desk(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The sender is the desk account; the agent's name appears on the page and the message."""
-    customer = a_customer(windows, staff, "Mona", "anybody?")
+    customer = new_customer(windows, staff, "Mona", "anybody?")
     desk = shift.open()
     expect(desk.agent).to_have_text("Anna")
     desk.select("Mona")
@@ -100,7 +100,7 @@ def test_customer_who_arrived_while_offline_has_a_display_name(
     desk = shift.open()
     wait_for(desk, 1, lambda: shift.asked.proofs("/api/conversations"))
     shift.traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE}
-    a_customer(windows, staff, "Tess", "anybody?").page.close()
+    new_customer(windows, staff, "Tess", "anybody?").page.close()
     before = len(shift.asked.proofs("/api/conversations"))
     shift.traffic.wires[0].close()
     wait_for(desk, before + 1, lambda: shift.asked.proofs("/api/conversations"))
@@ -110,7 +110,7 @@ def test_customer_who_arrived_while_offline_has_a_display_name(
 
 def test_done_before_the_last_message_arrives(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The customer stays in the waiting list, and the agent is notified."""
-    tim = a_customer(windows, staff, "Tim", "my tent leaks")
+    tim = new_customer(windows, staff, "Tim", "my tent leaks")
     desk = shift.open()
     desk.select("Tim")
     desk.sees("my tent leaks")
@@ -125,7 +125,7 @@ def test_done_before_the_last_message_arrives(shift: Shift, windows: Windows, st
 
 def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The node is notified; drafts are discarded only after confirmation."""
-    a_customer(windows, staff, "Olga", "anybody?")
+    new_customer(windows, staff, "Olga", "anybody?")
     desk = shift.open()
     desk.select("Olga")
     desk.box.fill("a draft")
@@ -145,7 +145,7 @@ def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
 
 def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The agent is warned and can cancel."""
-    a_customer(windows, staff, "Otto", "anybody?")
+    new_customer(windows, staff, "Otto", "anybody?")
     desk = shift.open()
     desk.select("Otto")
     desk.page.get_by_role("button", name="Take", exact=True).click()
@@ -162,7 +162,7 @@ def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, st
 def test_sign_out_in_another_tab_clears_conversations(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
-    a_customer(windows, staff, "Pia", "only for the desk")
+    new_customer(windows, staff, "Pia", "only for the desk")
     desk = shift.open()
     desk.select("Pia")
     desk.sees("only for the desk")
@@ -182,7 +182,7 @@ def test_another_tab_signed_in_again(
 ) -> None:
     """All tabs learn the token of the newer cookie, so their buttons keep working."""
     customer = f"Ugo {where}"
-    a_customer(windows, staff, customer, "hello")
+    new_customer(windows, staff, customer, "hello")
     desk = shift.open()
     # The other node receives no cookie.
     desk.page.route(f"{staff.urls[1]}/api/**", lambda route: route.abort())
@@ -244,8 +244,8 @@ def test_erased_customer_disappears_from_the_desk(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
     """The conversation is removed from the page and the lists, along with its draft."""
-    user = a_customer(windows, staff, "Paul", "forget me").identity["user"]
-    a_customer(windows, staff, "Quen", "not me")
+    user = new_customer(windows, staff, "Paul", "forget me").identity["user"]
+    new_customer(windows, staff, "Quen", "not me")
     desk = shift.open()
     desk.select("Paul")
     desk.sees("forget me")
@@ -266,10 +266,10 @@ def test_unspecified_erasure_reloads_the_lists(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
     """Customers who are no longer listed are removed."""
-    rosi = a_customer(windows, staff, "Rosi", "forget me")
+    rosi = new_customer(windows, staff, "Rosi", "forget me")
     user = rosi.identity["user"]
     rosi.page.close()
-    a_customer(windows, staff, "Saul", "not me").page.close()
+    new_customer(windows, staff, "Saul", "not me").page.close()
     desk = shift.open()
     staff.cluster.start("n3")  # it has seen none of the earlier messages
     steer(desk.page, staff.cluster.url_of["n3"])
@@ -292,7 +292,7 @@ def test_two_customers_with_the_same_name(shift: Shift, windows: Windows, staff:
 
     Each sees who answers, and keeps their identity on return.
     """
-    customers = [a_customer(windows, staff, "Wang Fang", f"from {number}") for number in range(2)]
+    customers = [new_customer(windows, staff, "Wang Fang", f"from {number}") for number in range(2)]
     desk = shift.open()
     expect(desk.person("Wang Fang")).to_have_count(2)
     for number, customer in enumerate(customers):
@@ -312,7 +312,7 @@ def test_two_customers_with_the_same_name(shift: Shift, windows: Windows, staff:
 
 def test_customers_see_agent_availability(shift: Shift, windows: Windows, staff: Staff) -> None:
     """A customer who writes while no agent is available gets a receipt notice."""
-    customer = a_customer(windows, staff, "Nora", "hello")
+    customer = new_customer(windows, staff, "Nora", "hello")
     said = customer.page.locator("#availability")
     desk = shift.open()
     expect(said).to_have_text("We're here")
@@ -341,7 +341,7 @@ def test_break_applies_to_all_pages_of_an_agent(
     """Another open page follows the break until the agent becomes active there."""
     desk = shift.open()
     away = desk.page.locator("#away")
-    customer = a_customer(windows, staff, "Nils", "hello")
+    customer = new_customer(windows, staff, "Nils", "hello")
     expect(customer.page.locator("#availability")).to_have_text("We're here")  # as broadcast to all
     desk.page.evaluate(AS_ANOTHER_PAGE)
     expect(away).to_have_text("Away")

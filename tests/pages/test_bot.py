@@ -33,10 +33,10 @@ def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
     with Process(tmp_path / "bot.log", bot) as process:
         process.expect(f"{NAME} is here")
         yield
-        assert process.returncode is None, process.last_words
+        assert process.returncode is None, process.output_tail
 
 
-def a_customer(windows: Windows, staff: Staff, name: str) -> CustomerPage:
+def new_customer(windows: Windows, staff: Staff, name: str) -> CustomerPage:
     """Open a customer page on a different node than the bot's."""
     customer = windows.customer(staff.urls[1])
     customer.enter(name)
@@ -46,7 +46,7 @@ def a_customer(windows: Windows, staff: Staff, name: str) -> CustomerPage:
 @pytest.mark.usefixtures("_bot")
 def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> None:
     """It hands over when it has no answer, and is silent while an agent has the conversation."""
-    vera = a_customer(windows, staff, "Vera")
+    vera = new_customer(windows, staff, "Vera")
     vera.say("When are you open?")
     vera.sees(HOURS)
     expect(vera.page.locator("#availability")).not_to_have_text("We're here")
@@ -61,7 +61,7 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     desk.say("Oh no! Does it rain in?")
     vera.sees("Oh no! Does it rain in?")
     vera.say("Yes, so when are you open?")
-    wim = a_customer(windows, staff, "Wim")
+    wim = new_customer(windows, staff, "Wim")
     wim.say("When are you open?")
     wim.sees(HOURS)
     assert vera.texts().count(HOURS) == 1

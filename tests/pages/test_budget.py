@@ -12,7 +12,7 @@ from tests.support.browser.pages import ChatPage, Windows
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-MOST_BYTES = 100_000  # transfer size of a page with everything it loads
+MAX_PAGE_BYTES = 100_000  # transfer size of a page with everything it loads
 
 
 class Wire:
@@ -66,7 +66,7 @@ def test_a_page_is_light_and_loads_nothing_from_elsewhere(
     open_page(windows, urls[0], kind, wire)
     assert wire.requests > 10
     assert wire.hosts == {urlsplit(urls[0]).netloc}
-    assert wire.bytes <= MOST_BYTES, f"{wire.bytes} bytes in {wire.requests} requests"
+    assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes in {wire.requests} requests"
 
 
 @pytest.mark.parametrize("kind", ["customer", "desk"])

@@ -17,7 +17,7 @@ from tests.support.browser.staff import Staff, staffed
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def a_customer(windows: Windows, url: str, name: str, text: str) -> CustomerPage:
+def new_customer(windows: Windows, url: str, name: str, text: str) -> CustomerPage:
     """Open a customer page and write to the desk."""
     customer = windows.customer(url)
     customer.enter(name)
@@ -43,8 +43,8 @@ ZOE, YAN = "Zoe Trail", "Yan Trail"
 
 def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     """The longest-waiting customer is listed first; both agents see assignments and notes."""
-    zoe = a_customer(windows, staff.urls[0], ZOE, "my tent leaks")
-    a_customer(windows, staff.urls[1], YAN, "do you ship to Norway?").page.close()
+    zoe = new_customer(windows, staff.urls[0], ZOE, "my tent leaks")
+    new_customer(windows, staff.urls[1], YAN, "do you ship to Norway?").page.close()
     anna, ben = [
         staff.desk(windows, staff.hire(name), node=node)
         for node, name in enumerate(("Anna", "Ben"))
@@ -115,7 +115,7 @@ def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff:
 
 def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
     """All agents see the assignee, and that another agent needs to answer."""
-    a_customer(windows, staff.urls[0], "Olga Trail", "hello").page.close()
+    new_customer(windows, staff.urls[0], "Olga Trail", "hello").page.close()
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.open_tab("Waiting")
@@ -128,7 +128,7 @@ def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) ->
 
 def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
     """An open list assigns at once; a closed one on Tab or Enter, without reopening."""
-    a_customer(windows, staff.urls[0], "Kay Trail", "hello").page.close()
+    new_customer(windows, staff.urls[0], "Kay Trail", "hello").page.close()
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.open_tab("All")
@@ -150,7 +150,7 @@ def test_next_customer_skips_those_being_viewed(
     """Agents get different customers, and see each other in the list."""
     with staffed(tmp_path_factory.mktemp("next")) as staff:  # no other customers wait
         for name in ("Uma Next", "Una Next", "Udo Next"):
-            a_customer(windows, staff.urls[0], name, "hello").page.close()
+            new_customer(windows, staff.urls[0], name, "hello").page.close()
         desks = [staff.desk(windows, staff.hire(name)) for name in ("Anna", "Ben", "Cleo")]
         for desk in desks:
             desk.open_tab("Waiting")
@@ -170,7 +170,7 @@ def test_next_customer_skips_those_being_viewed(
 def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     """They are inserted before any newer draft, in their own conversation."""
     for name in ("Ivo Trail", "Ida Trail"):
-        a_customer(windows, staff.urls[0], name, "hello")
+        new_customer(windows, staff.urls[0], name, "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Ivo Trail")
     asked: list[Route] = []
@@ -206,7 +206,7 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
 
     It uses the language of the customer's last message.
     """
-    xiu = a_customer(windows, staff.urls[0], "Xiu", "hello")
+    xiu = new_customer(windows, staff.urls[0], "Xiu", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Xiu")
     desk.box.press_sequentially("/")
@@ -240,7 +240,7 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
 def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) -> None:
     """A toast appears, and the row stays bold until opened, even after a reload."""
     for name in ("Mia Peak", "Max Peak"):
-        a_customer(windows, staff.urls[0], name, "hello").page.close()
+        new_customer(windows, staff.urls[0], name, "hello").page.close()
     greta_name = staff.hire("Greta")
     ben, greta = staff.desk(windows, staff.hire("Ben")), staff.desk(windows, greta_name, node=1)
     ben.open_tab("All")
@@ -272,7 +272,7 @@ def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) 
 
 def test_missed_assignment_event_is_recovered(windows: Windows, staff: Staff) -> None:
     """A later event reports more entries than the page has, so the page fetches them."""
-    a_customer(windows, staff.urls[0], "Lou Peak", "hello").page.close()
+    new_customer(windows, staff.urls[0], "Lou Peak", "hello").page.close()
     traffic = Traffic(lets_in=lambda _wire, event: event["key"] != CASE)
     gero = staff.desk(windows, staff.hire("Gero"), prepare=traffic.prepare)
     gero.open_tab("All")
@@ -293,7 +293,7 @@ def test_missed_assignment_event_is_recovered(windows: Windows, staff: Staff) ->
 
 def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> None:
     """An answer moves no line of the conversation, and no toast covers a button."""
-    a_customer(windows, staff.urls[0], "Emma Schmidt-Wolkenstein-Hohenfels", "hello").page.close()
+    new_customer(windows, staff.urls[0], "Emma Schmidt-Wolkenstein-Hohenfels", "hello").page.close()
     staff.hire("Dora")
     windows.context = {"viewport": {"width": 1024, "height": 768}}
     desk = staff.desk(windows, staff.hire("Anna"))
@@ -319,8 +319,8 @@ def test_agent_must_send_mail_manually_without_a_mail_server(
     windows: Windows, staff: Staff
 ) -> None:
     """Applies to customers who left an address; a reload closes nothing."""
-    ina = a_customer(windows, staff.urls[0], "Ina Peak", "hello")
-    ina.open_reach()
+    ina = new_customer(windows, staff.urls[0], "Ina Peak", "hello")
+    ina.open_contact_form()
     ina.page.locator("#reach-email").fill("ina@example.com")
     ina.page.locator("#reach-email").press("Enter")
     expect(ina.page.locator("#reach")).to_be_hidden()
@@ -339,7 +339,7 @@ def test_agent_must_send_mail_manually_without_a_mail_server(
 
 def test_earlier_conversations(windows: Windows, staff: Staff) -> None:
     """A conversation that was just closed or was reopened does not count as earlier."""
-    kim = a_customer(windows, staff.urls[0], "Kim Peak", "hello")
+    kim = new_customer(windows, staff.urls[0], "Kim Peak", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.open_tab("All")
     desk.select("Kim Peak")

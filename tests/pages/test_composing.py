@@ -12,7 +12,7 @@ from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-AN_INPUT_METHODS_KEY = 229
+IME_KEY = 229
 
 
 @pytest.fixture
@@ -24,7 +24,7 @@ def customer(windows: Windows, urls: list[str], request: pytest.FixtureRequest) 
     return page
 
 
-def press_enter(customer: CustomerPage, key_code: int = AN_INPUT_METHODS_KEY) -> None:
+def press_enter(customer: CustomerPage, key_code: int = IME_KEY) -> None:
     """Dispatch an Enter as Safari reports it, outside any composition."""
     customer.box.evaluate(
         """(box, keyCode) => box.dispatchEvent(new KeyboardEvent("keydown",
@@ -68,7 +68,7 @@ def test_enter_that_picks_a_candidate(customer: CustomerPage) -> None:
             "type": "rawKeyDown",
             "key": "Enter",
             "code": "Enter",
-            "windowsVirtualKeyCode": AN_INPUT_METHODS_KEY,
+            "windowsVirtualKeyCode": IME_KEY,
         },
     )
     expect(customer.box).to_have_attribute("data-composing", "true")

@@ -10,7 +10,7 @@ import jwt
 import pytest
 from playwright.sync_api import Locator, expect
 
-from tests.pages.traffic import Asked
+from tests.pages.traffic import RequestLog
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.sites import SECRET, Shop, Widget, shop_and_cluster, signed_in_desk, who
 from tests.support.browser.staff import Staff
@@ -70,7 +70,7 @@ def test_visit_details_can_be_disabled(windows: Windows, tmp_path: Path) -> None
     auth = {"mode": "accounts"}
     windows.expect_outage()
     with ClusterProcesses(tmp_path, nodes=1, auth=auth, support={"visits": False}) as cluster:
-        asked = Asked()
+        asked = RequestLog()
         customer = windows.customer(cluster.urls[0], prepare=asked.prepare)
         customer.say("hello")
         customer.sees("hello")
@@ -143,7 +143,7 @@ def test_contact_form_appears_when_no_agent_is_available(windows: Windows, staff
     )
     customer.page.reload()
     customer.sees("anybody there?")
-    customer.open_reach()
+    customer.open_contact_form()
     expect(customer.name).to_have_value("Mia")
     expect(address).to_have_value("mia@example.com")
     customer.name.fill("Mia M.")

@@ -25,7 +25,7 @@ ERASED = 12
 ORDER = """list => [...list.querySelectorAll(".person")].map((row) => row.dataset.name)"""
 
 
-def a_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
+def new_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
     """Open a customer page and send a message."""
     customer = windows.customer(url)
     customer.enter(name)
@@ -44,9 +44,9 @@ def order(desk: DeskPage) -> list[str]:
 def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
     """With its sender, its age and the unread count from the cluster's read marks."""
     desk = windows.desk(urls[0])
-    a_customer(windows, urls[1], "Zita")
+    new_customer(windows, urls[1], "Zita")
     desk.select("Zita")
-    adam = a_customer(windows, urls[1], "Adam", "one", "two\nthree")
+    adam = new_customer(windows, urls[1], "Adam", "one", "two\nthree")
     row = desk.person("Adam")
     expect(row.locator(".line")).to_have_text("two three")
     expect(row.locator(".unread")).to_have_text("2 unread")
@@ -65,7 +65,7 @@ def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
 
 def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -> None:
     windows.expect_outage()  # skipping two hours times out the connection
-    a_customer(windows, urls[1], "Boris", "hello")
+    new_customer(windows, urls[1], "Boris", "hello")
     desk = windows.desk(urls[0], prepare=lambda page: page.clock.install())
     desk.open_tab("All")
     when = desk.person("Boris").locator("time")
@@ -78,7 +78,7 @@ def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -
 
 def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[str]) -> None:
     """Reordering is paused while the user is about to click a row."""
-    people = {name: a_customer(windows, urls[1], name, "hi") for name in ("Cid", "Dan", "Eva")}
+    people = {name: new_customer(windows, urls[1], name, "hi") for name in ("Cid", "Dan", "Eva")}
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     expect(desk.person("Eva")).to_be_visible()
@@ -95,7 +95,7 @@ def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[s
 def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
     """One row is in the tab order, arrows move, and Enter opens; the filter leads into the list."""
     for name in ("Gus", "Fay"):
-        a_customer(windows, urls[1], name, f"from {name}")
+        new_customer(windows, urls[1], name, f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     rows = desk.page.get_by_role("tabpanel").locator(".person")
@@ -118,7 +118,7 @@ def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
 def test_the_filter(windows: Windows, urls: list[str]) -> None:
     """Matches parts of names, ignoring case and accents, and waits for IME composition."""
     for name in ("Müller", "王小明"):
-        a_customer(windows, urls[1], name, f"from {name}")
+        new_customer(windows, urls[1], name, f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     field = desk.page.get_by_role("searchbox", name="Filter by name")
@@ -146,7 +146,7 @@ def test_the_filter(windows: Windows, urls: list[str]) -> None:
 
 def test_customer_details(windows: Windows, urls: list[str]) -> None:
     """Account, first and last message, how many, and whether they are online: nothing more."""
-    hugo = a_customer(windows, urls[1], "Hugo", "one", "two")
+    hugo = new_customer(windows, urls[1], "Hugo", "one", "two")
     desk = windows.desk(urls[0])
     desk.select("Hugo")
     known = desk.page.get_by_role("complementary", name="Customer")
@@ -162,8 +162,8 @@ def test_customer_details(windows: Windows, urls: list[str]) -> None:
 
 def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None:
     """After an unspecified erasure, all data older than the response is discarded."""
-    a_customer(windows, urls[1], "Irma")
-    a_customer(windows, urls[1], "Ines", "one", "two", "three")
+    new_customer(windows, urls[1], "Irma")
+    new_customer(windows, urls[1], "Ines", "one", "two", "three")
     traffic = Traffic()
     desk = windows.desk(urls[0], prepare=traffic.prepare)
     desk.select("Irma")
@@ -221,7 +221,7 @@ def fill(database: Path) -> None:
     connection.close()
 
 
-def all_of_them(windows: Windows, url: str) -> DeskPage:
+def open_full_list(windows: Windows, url: str) -> DeskPage:
     """Open the desk with the whole list."""
     desk = windows.desk(url)
     desk.open_tab("All")
@@ -237,7 +237,7 @@ def all_of_them(windows: Windows, url: str) -> DeskPage:
 @pytest.mark.long
 def test_thousands_of_conversations(windows: Windows, crowded: str) -> None:
     """Scrolling is smooth, few rows are in the DOM, and all can be reached."""
-    desk = all_of_them(windows, crowded)
+    desk = open_full_list(windows, crowded)
     panel = desk.page.locator("#all-panel")
     work = Work(desk.page)
     spent = [work.done_ms()]
@@ -299,6 +299,6 @@ def test_scroll_position_is_stable_when_rows_reorder(windows: Windows, crowded: 
     row = desk.person("customer 48")
     place = "row => Math.round(row.getBoundingClientRect().top)"
     before = row.evaluate(place)
-    a_customer(windows, crowded, "customer 2345", "hello")
+    new_customer(windows, crowded, "customer 2345", "hello")
     expect(count).to_have_text(f"{known + 1}+")
     assert row.evaluate(place) == before

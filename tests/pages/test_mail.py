@@ -48,7 +48,7 @@ def test_reply_is_mailed_to_a_customer_who_left(
         customer = windows.customer(cluster.urls[0])
         customer.say("Where is my order?")
         customer.sees("Where is my order?")
-        customer.open_reach()
+        customer.open_contact_form()
         customer.page.locator("#reach-email").fill("zoe@example.com")
         customer.page.locator("#reach-email").press("Enter")
         expect(customer.page.locator("#reach")).to_be_hidden()

@@ -74,7 +74,7 @@ def wait_out_the_burst(page: Page) -> None:
     )
 
 
-def a_pair(windows: Windows, urls: list[str], name: str) -> tuple[CustomerPage, DeskPage]:
+def open_pair(windows: Windows, urls: list[str], name: str) -> tuple[CustomerPage, DeskPage]:
     """Open both pages and interact with each."""
     customer = windows.customer(urls[1], prepare=prepare)
     customer.enter(name)
@@ -95,7 +95,7 @@ def ask_for_notifications(page: Page) -> None:
 
 def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     """None for a visible conversation or for own messages; a setting turns it off."""
-    customer, desk = a_pair(windows, urls, "Nadia")
+    customer, desk = open_pair(windows, urls, "Nadia")
     customer.say("seen")
     desk.sees("seen")
     leave(desk.page)
@@ -123,7 +123,7 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
 def test_unselected_conversation_notifies_on_a_focused_page(
     windows: Windows, urls: list[str]
 ) -> None:
-    other, desk = a_pair(windows, urls, "Oleg")
+    other, desk = open_pair(windows, urls, "Oleg")
     a_pair_of = windows.customer(urls[1])
     a_pair_of.enter("Olga N")
     a_pair_of.say("over here")
@@ -136,7 +136,7 @@ def test_notification_permission_is_requested_only_on_click(
     windows: Windows, urls: list[str]
 ) -> None:
     """Notifications show sender and text and open the conversation; a denial is reported."""
-    customer, desk = a_pair(windows, urls, "Pavel")
+    customer, desk = open_pair(windows, urls, "Pavel")
     assert desk.page.evaluate("window.asked") == 0
     ask_for_notifications(desk.page)
     leave(desk.page)
@@ -207,7 +207,7 @@ def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
 
 def test_title_shows_the_unread_count(windows: Windows, urls: list[str]) -> None:
     """In any language; the count clears once the messages are seen."""
-    customer, desk = a_pair(windows, urls, "Sven")
+    customer, desk = open_pair(windows, urls, "Sven")
     customer.page.evaluate(
         """() => {
             window.hidden_ = true;

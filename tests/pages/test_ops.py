@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.test_appearance import is_accessible
-from tests.pages.test_budget import MOST_BYTES, Wire
+from tests.pages.test_budget import MAX_PAGE_BYTES, Wire
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.staff import Staff, staffed
 from zmqchat.protocol.client_events import Role
@@ -31,7 +31,7 @@ def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
         user = customer.identity["user"]
         row = page.get_by_role("region", name="Who is connected").get_by_role("row", name=user)
         expect(row.get_by_role("cell").nth(1)).to_have_text(re.compile("^n[123]$"))
-        assert wire.bytes <= MOST_BYTES, f"{wire.bytes} bytes"
+        assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes"
         row.get_by_role("button").click()
         page.get_by_role("dialog").get_by_role("button", name="Disconnect").click()
         expect(page.get_by_text(f"Ended a connection of {user}.")).to_be_visible()

@@ -181,7 +181,7 @@ def test_dismissed_rating_prompt_returns_only_after_a_new_message(
     expect(rating).to_be_visible()
 
 
-def lay_over(page: Page) -> None:
+def overlay_keyboard(page: Page) -> None:
     """Make the keyboard overlay a page."""
     page.add_init_script(OVERLAY)
 
@@ -196,7 +196,7 @@ def bottom(page: Page) -> Any:
 def test_keyboard_overlays_the_page(windows: Windows, urls: list[str]) -> None:
     """The page ends where the keyboard begins, and regains its height when it closes."""
     windows.context = {"viewport": PHONE, **TOUCH}
-    customer = talk(windows, urls[0], "Sepp P", 9, prepare=lay_over)
+    customer = talk(windows, urls[0], "Sepp P", 9, prepare=overlay_keyboard)
     height = PHONE["height"]
     assert bottom(customer.page) == (height, 0)
     customer.page.evaluate("visualViewport.cover(340)")
@@ -213,7 +213,7 @@ def test_keyboard_overlays_the_page(windows: Windows, urls: list[str]) -> None:
 def test_pinch_zoom_does_not_resize_the_page(windows: Windows, urls: list[str]) -> None:
     """The user wants to see only part of the page."""
     windows.context = {"viewport": PHONE, **TOUCH}
-    customer = talk(windows, urls[0], "Toni P", 1, prepare=lay_over)
+    customer = talk(windows, urls[0], "Toni P", 1, prepare=overlay_keyboard)
     customer.page.evaluate("visualViewport.scale = 2; visualViewport.cover(380)")
     assert bottom(customer.page) == (PHONE["height"], 0)
 

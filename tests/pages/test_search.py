@@ -38,7 +38,7 @@ def desk(windows: Windows, urls: list[str]) -> DeskPage:
     return windows.desk(urls[0])
 
 
-def a_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
+def new_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
     """Open a customer page and write to the desk."""
     customer = windows.customer(url)
     customer.enter(name)
@@ -50,8 +50,8 @@ def a_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPa
 
 def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """The hit is highlighted and opens the message; Escape returns to the lists."""
-    a_customer(windows, urls[1], "Wei", "我在北京工作", "and something else")
-    a_customer(windows, urls[1], "Xaver", "hello")
+    new_customer(windows, urls[1], "Wei", "我在北京工作", "and something else")
+    new_customer(windows, urls[1], "Xaver", "hello")
     desk.select("Xaver")
     search = SearchBox(desk.page)
     search.find("北京")
@@ -74,7 +74,7 @@ def test_customer_is_found_by_email_address(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
     """The address is searchable shortly after it was entered, and opens the conversation."""
-    customer = a_customer(windows, urls[1], "Tomas", "hello from Tomas")
+    customer = new_customer(windows, urls[1], "Tomas", "hello from Tomas")
     customer.page.evaluate(
         """() => fetch("/api/customers/Tomas", {
           method: "POST",
@@ -97,7 +97,7 @@ def test_customer_is_found_by_email_address(
 
 def test_hit_on_an_old_message(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """History loads around it and onward to the newest, preserving the scroll position."""
-    customer = a_customer(windows, urls[1], "Yara", "a needle in the hay")
+    customer = new_customer(windows, urls[1], "Yara", "a needle in the hay")
     write_many(customer, "Yara", 350)
     desk.select("Yara")
     desk.sees("number 350")
@@ -117,7 +117,7 @@ def test_hit_on_an_old_message(windows: Windows, urls: list[str], desk: DeskPage
 
 def test_results_are_paginated(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Arrow keys move between hits and back to the field."""
-    customer = a_customer(windows, urls[1], "Zeno")
+    customer = new_customer(windows, urls[1], "Zeno")
     write_many(customer, "Zeno", 40)
     search = SearchBox(desk.page)
     search.find("number")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.pages.traffic import Asked
+from tests.pages.traffic import RequestLog
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff, fill_in
@@ -27,7 +27,7 @@ class SignIn:
         self.url = staff.urls[0]
         self.name = staff.hire("Anna")
         self.link = staff.link(self.name)
-        self.asked = Asked()
+        self.asked = RequestLog()
         self._windows = windows
 
     def open(self, query: str = "", *, fragment: str = "") -> Page:

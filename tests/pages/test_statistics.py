@@ -9,8 +9,8 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.pages.test_appearance import is_accessible
-from tests.pages.test_budget import MOST_BYTES, Wire
-from tests.pages.test_cases import a_customer, press
+from tests.pages.test_budget import MAX_PAGE_BYTES, Wire
+from tests.pages.test_cases import new_customer, press
 from tests.pages.traffic import Traffic
 from tests.support.browser.pages import ADDRESSES, PHONE_WIDTH_PX, DeskPage, Windows, unpin
 from tests.support.browser.staff import Staff
@@ -29,7 +29,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Staff) -> None:
     """It is requested on closing and can be changed; the prompt goes with the next message."""
-    customer = a_customer(windows, staff.urls[0], "Wim", "where is my tent?")
+    customer = new_customer(windows, staff.urls[0], "Wim", "where is my tent?")
     question = customer.page.get_by_text("How did we do?")
     petra = staff.desk(windows, staff.hire("Petra", role=Role.ADMIN), node=1)
     petra.select("Wim")
@@ -123,7 +123,7 @@ def test_statistics_page_is_light_and_accessible(windows: Windows, staff: Staff)
     page.get_by_role("button", name="30 days").click()
     rows = page.get_by_role("region", name="By day").get_by_role("row")
     expect(rows).to_have_count(31)
-    assert wire.bytes <= MOST_BYTES, f"{wire.bytes} bytes"
+    assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes"
     is_accessible(page)
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 760})
     is_accessible(page)

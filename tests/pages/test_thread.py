@@ -170,7 +170,7 @@ def test_opens_at_the_first_unread_message(windows: Windows, urls: list[str]) ->
     expect(desk.person("Delia")).to_have_attribute("data-unread", "false")
 
 
-def hold_standing(page: Page, name: str, held: list[Route]) -> None:
+def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
     """Delay the response with a conversation's read marks."""
     page.route(f"**/api/conversations/{name}", held.append)
 
@@ -188,7 +188,7 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     desk.select("Egon")
     write_many(customer, "Edda", 60)
     held: list[Route] = []
-    hold_standing(desk.page, "Edda", held)
+    hold_read_marks(desk.page, "Edda", held)
     divider, middle = desk.page.locator(".new"), desk.bubble("number 30")
 
     def becomes_known() -> None:
@@ -228,7 +228,7 @@ def test_a_phone_that_shows_the_lists_meanwhile(windows: Windows, urls: list[str
     write_many(customer, "Fred", 40)
     held: list[Route] = []
     windows.context = {"viewport": {"width": PHONE_WIDTH_PX, "height": 760}}
-    desk = windows.desk(urls[1], prepare=lambda page: hold_standing(page, "Fred", held))
+    desk = windows.desk(urls[1], prepare=lambda page: hold_read_marks(page, "Fred", held))
     desk.select("Fred")
     desk.sees("number 40")
     wait_for(desk, 1, held)

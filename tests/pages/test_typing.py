@@ -17,7 +17,7 @@ FORGOTTEN_MS = 6000
 REPEATED_MS = 4000
 
 
-def a_customer(
+def new_customer(
     windows: Windows, url: str, name: str, traffic: Traffic | None = None
 ) -> CustomerPage:
     """Open a customer page and send one message."""
@@ -30,7 +30,7 @@ def a_customer(
 
 def test_each_side_sees_the_other_type(windows: Windows, urls: list[str]) -> None:
     """Shown in the list and the conversation until the message arrives, and announced once."""
-    customer = a_customer(windows, urls[0], "Uma")
+    customer = new_customer(windows, urls[0], "Uma")
     desk = windows.desk(urls[1])
     desk.select("Uma")
     line = customer.page.locator("#typing")
@@ -50,7 +50,7 @@ def test_each_side_sees_the_other_type(windows: Windows, urls: list[str]) -> Non
 
 def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
     """Agents on two nodes see who else is viewing or answering, but never themselves."""
-    customer = a_customer(windows, staff.urls[0], "Vincent")
+    customer = new_customer(windows, staff.urls[0], "Vincent")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.select("Vincent")
     bob = staff.desk(windows, staff.hire("Bob"), node=1)
@@ -66,7 +66,7 @@ def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
     bob.box.blur()
     expect(anna.page.locator("#typing")).to_have_text("Bob looking on")
     expect(customer.page.locator("#typing")).to_have_text("")
-    a_customer(windows, staff.urls[0], "Wanda")
+    new_customer(windows, staff.urls[0], "Wanda")
     bob.select("Wanda")
     expect(anna.page.locator("#typing")).to_have_text("")
     expect(anna.person("Wanda")).to_contain_text("Bob looking on")
@@ -76,7 +76,7 @@ def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
 
 def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> None:
     """For example when the sender's node dies; the user's own other tabs are ignored."""
-    customer = a_customer(windows, urls[0], "Ursula")
+    customer = new_customer(windows, urls[0], "Ursula")
     traffic = Traffic()
     desk = windows.desk(urls[1], prepare=traffic.prepare)
     desk.select("Ursula")

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import APIResponse, Page, Route, expect
 
 from tests.pages.test_unsent import DENY
-from tests.pages.traffic import MESSAGE, Asked, Event, Traffic, Wire, wait_for
+from tests.pages.traffic import MESSAGE, Event, RequestLog, Traffic, Wire, wait_for
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import ADDRESSES, CustomerPage, Windows, unpin
 from tests.support.browser.staff import Staff
@@ -38,7 +38,7 @@ class Visit:
     """A page with recorded requests and traffic."""
 
     def __init__(self, windows: Windows, url: str) -> None:
-        self.asked = Asked()
+        self.asked = RequestLog()
         self.traffic = Traffic()
         self.script: str | None = None
         self._windows = windows
@@ -68,7 +68,7 @@ def bearer(customer: CustomerPage) -> str:
     return f"Bearer {customer.identity['token']}"
 
 
-def begins_anew(customer: CustomerPage, former: str) -> None:
+def starts_over(customer: CustomerPage, former: str) -> None:
     """Wait until the page has a new visitor, and check that no data of the previous one remains."""
     customer.page.wait_for_function(
         "(user) => !(localStorage['zmqchat-identity'] ?? user).includes(user)", arg=former
@@ -155,7 +155,7 @@ def test_invalid_identity_is_discarded(visit: Visit, staff: Staff, how: str) -> 
     user = customer.identity["user"]
     customer.page.reload()
     expect(customer.page.get_by_text(GONE)).to_be_visible()
-    begins_anew(customer, user)
+    starts_over(customer, user)
     visit.traffic.lets_out = lambda _wire, _event: True
     customer.say("again")
     customer.sees("again")
@@ -181,7 +181,7 @@ def test_a_conversation_is_forgotten(visit: Visit) -> None:
     expect(question).to_contain_text("have not sent yet will be lost")
     user = customer.identity["user"]
     question.get_by_role("button", name="Forget it").click()
-    begins_anew(customer, user)
+    starts_over(customer, user)
 
 
 def test_another_tab_forgets(visit: Visit) -> None:
@@ -198,8 +198,8 @@ def test_another_tab_forgets(visit: Visit) -> None:
     second.sees("stored")
     user = first.identity["user"]
     second.forget()
-    begins_anew(second, user)
-    begins_anew(first, user)
+    starts_over(second, user)
+    starts_over(first, user)
 
 
 def test_another_tab_saves_a_name(visit: Visit) -> None:
@@ -258,7 +258,7 @@ def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
     customer.sees("stored")
     user = customer.identity["user"]
     staff.erase(user)
-    begins_anew(customer, user)
+    starts_over(customer, user)
     assert visit.traffic.received(ERASED) == [{"conversation": user}]
 
 
@@ -276,7 +276,7 @@ def test_unspecified_erasure(visit: Visit, staff: Staff, who: str) -> None:
     visit.traffic.wires[0].answer({"key": ERASED, "data": {"conversation": None}})
     wait_for(customer, readings + 1, lambda: visit.asked.proofs("getHistoryChat"))
     if who == "this one":
-        begins_anew(customer, user)
+        starts_over(customer, user)
     else:
         customer.sees("stored")
 

@@ -837,7 +837,7 @@ def test_custom_appearance(windows: Windows, shop: Shop) -> None:
 
 
 # The minimum contrast of each colour, both as a background and as text.
-LEAST = """async (colours) => {
+MIN_CONTRAST = """async (colours) => {
     const { contrast, palette, rgbOf } = await import("/pages/customer/appearance.js");
     const grounds = [[241, 242, 245], [27, 29, 35]];
     const read = (text, name) =>
@@ -857,7 +857,7 @@ def test_every_colour_is_readable(windows: Windows, nodes: list[str]) -> None:
     steps = range(0, 256, 51)
     colours = [f"#{r:02x}{g:02x}{b:02x}" for r in steps for g in steps for b in steps]
     page = windows.customer(nodes[0]).page
-    assert page.evaluate(LEAST, colours) >= 4.5
+    assert page.evaluate(MIN_CONTRAST, colours) >= 4.5
 
 
 def test_appearance_preview(windows: Windows, nodes: list[str]) -> None:

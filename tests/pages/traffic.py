@@ -82,7 +82,7 @@ class Traffic:
         return [event["data"] for wire in wires for event in wire.received if event["key"] == key]
 
 
-class Asked:
+class RequestLog:
     """Records a page's REST requests and their credentials."""
 
     def __init__(self) -> None:

@@ -22,11 +22,11 @@ class Person(NamedTuple):
     xsrf: str = ""
 
 
-NOBODY = Person("nobody", {})
+ANONYMOUS = Person("nobody", {})
 
 
 async def ask(
-    url: str, person: Person = NOBODY, body: object = None, **headers: str
+    url: str, person: Person = ANONYMOUS, body: object = None, **headers: str
 ) -> HTTPResponse:
     """GET a URL, or POST to it if there is a body; error responses are returned, not raised."""
     request = HTTPRequest(

@@ -25,7 +25,7 @@ from tests.support.databases import (
     MariaServer,
     MysqlServer,
     Server,
-    dying_with_us,
+    die_with_parent_prefix,
 )
 from tests.support.processes import ROOT, Process, wait_until
 from tests.support.resource import Resource
@@ -69,7 +69,7 @@ class DatabaseCluster(Resource):
             self._set_up_proxy()
             self.start_proxy()
             cleaning.callback(self.kill_proxy)
-            self.await_whole()
+            self.await_all_joined()
             yield
 
     def fresh(self) -> str:
@@ -120,7 +120,7 @@ class DatabaseCluster(Resource):
         ((port,),) = self.run("SELECT @@port")
         return next(member for member in self.members if member.port == port)
 
-    def await_whole(self) -> None:
+    def await_all_joined(self) -> None:
         """Wait until every member has joined."""
         wait_until(
             lambda: self._states() == [self.well] * MEMBERS,
@@ -148,7 +148,7 @@ class DatabaseCluster(Resource):
 
     def start_proxy(self) -> None:
         """Start or restart the proxy; call from the main thread."""
-        argv = (*dying_with_us(), *self._proxy_command())
+        argv = (*die_with_parent_prefix(), *self._proxy_command())
         self.proxy = Process(self.folder / "proxy.log", argv)
 
     def kill_proxy(self) -> None:
@@ -193,7 +193,7 @@ class GroupReplication(DatabaseCluster):
         first.run("SET GLOBAL group_replication_bootstrap_group = OFF")
         for member in joining:
             member.run("START GROUP_REPLICATION")
-        self.await_whole()
+        self.await_all_joined()
         _run_file(first, "router-metadata.sql")
 
     def _set_up_proxy(self) -> None:
@@ -264,7 +264,7 @@ class Galera(DatabaseCluster):
         first.await_ready()
         for member in joining:
             member.start()
-        self.await_whole()
+        self.await_all_joined()
         first.run("CREATE USER haproxy")
 
     def _set_up_proxy(self) -> None:

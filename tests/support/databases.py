@@ -23,7 +23,7 @@ from typing import Any, Self
 import pymysql
 
 from tests.support import mysql
-from tests.support.processes import Process, of_threads, wait_until
+from tests.support.processes import Process, read_thread_files, wait_until
 
 PROGRAM = "/usr/sbin/mariadbd"  # not always on PATH
 INSTALLER = "mariadb-install-db"
@@ -50,7 +50,7 @@ def _program() -> str | None:
     return shutil.which("mariadbd") or shutil.which(PROGRAM)
 
 
-def dying_with_us() -> Sequence[str]:
+def die_with_parent_prefix() -> Sequence[str]:
     """Return a command prefix that kills the command when the thread that started it exits."""
     setpriv = shutil.which("setpriv")
     return (setpriv, "--pdeathsig", "KILL") if setpriv else ()
@@ -119,7 +119,7 @@ class Server(abc.ABC):
 
     def stop(self) -> None:
         assert self.process is not None
-        assert self.process.stop() == 0, self.process.last_words
+        assert self.process.stop() == 0, self.process.output_tail
 
     def kill(self) -> None:
         """Kill the server without warning, if it runs."""
@@ -140,7 +140,7 @@ class Server(abc.ABC):
     def _states(self) -> list[str]:
         """The states of all threads: on a busy machine each stops only when next scheduled."""
         assert self.process is not None
-        return [stat.rpartition(") ")[2][0] for stat in of_threads(self.process.pid, "stat")]
+        return [stat.rpartition(") ")[2][0] for stat in read_thread_files(self.process.pid, "stat")]
 
     def _run(self, port: int, *options: str) -> Process:
         self.process = Process(self.folder / "server.log", (*self._argv(port), *options))
@@ -148,7 +148,7 @@ class Server(abc.ABC):
 
     def _argv(self, port: int) -> Sequence[str]:
         return (
-            *dying_with_us(),
+            *die_with_parent_prefix(),
             *self._command(),
             *_SETTINGS,
             f"--datadir={self.folder / 'data'}",

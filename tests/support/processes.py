@@ -80,7 +80,7 @@ def wait_until(
     return answer
 
 
-def believing() -> ssl.SSLContext:
+def unverified_tls() -> ssl.SSLContext:
     """A client TLS context that accepts any certificate, including test certificates."""
     context = ssl.create_default_context()
     context.check_hostname = False
@@ -88,7 +88,7 @@ def believing() -> ssl.SSLContext:
     return context
 
 
-def of_threads(pid: int | str, name: str) -> list[str]:
+def read_thread_files(pid: int | str, name: str) -> list[str]:
     """Read the /proc file ``name`` for each thread of a process; Linux only."""
     texts = []
     for file in Path(f"/proc/{pid}/task").glob(f"*/{name}"):
@@ -146,7 +146,7 @@ class Process:
             return file.read().decode(errors="replace")
 
     @property
-    def last_words(self) -> str:
+    def output_tail(self) -> str:
         return self.output[-SHOWN_CHARS:]
 
     def expect(self, pattern: str, within_s: float = PATIENCE_S) -> re.Match[str]:
@@ -157,19 +157,19 @@ class Process:
             ended = self.returncode is not None  # check first: it may write just before exiting
             if (match := whole.search(self.output)) is None and ended:
                 raise AssertionError(
-                    f"ended with {self.returncode} before a line {pattern!r}:\n{self.last_words}"
+                    f"ended with {self.returncode} before a line {pattern!r}:\n{self.output_tail}"
                 )
             return match
 
         match = wait_until(
-            found, f"a line {pattern!r}", state=lambda: self.last_words, within_s=within_s
+            found, f"a line {pattern!r}", state=lambda: self.output_tail, within_s=within_s
         )
         assert match is not None
         return match
 
     def cpu_s(self) -> float:
         """CPU seconds that its threads have used, to the nanosecond."""
-        return sum(int(text.split()[0]) for text in of_threads(self.pid, "schedstat")) / 1e9
+        return sum(int(text.split()[0]) for text in read_thread_files(self.pid, "schedstat")) / 1e9
 
     def rss_kib(self) -> int:
         """Resident memory now, in KiB."""
@@ -184,7 +184,7 @@ class Process:
             return self._popen.wait(within_s)
         except subprocess.TimeoutExpired:
             raise AssertionError(
-                f"process {self.pid} still runs after {within_s:g} s:\n{self.last_words}"
+                f"process {self.pid} still runs after {within_s:g} s:\n{self.output_tail}"
             ) from None
 
     def stop(self, within_s: float = PATIENCE_S) -> int:
@@ -284,7 +284,7 @@ class ClusterProcesses(Resource):
         for name in names:
             self._await_ready(name)
 
-    def await_whole(self) -> None:
+    def await_all_joined(self) -> None:
         """Wait until every running node has discovered every other."""
         running = [name for name in self._nodes if self.processes[name].returncode is None]
         others = len(running) - 1
@@ -297,7 +297,7 @@ class ClusterProcesses(Resource):
     def peers_of(self, name: str) -> int:
         """The number of peers that a node reports in its metrics."""
         url = f"{self.url_of[name]}/metrics"
-        with urllib.request.urlopen(url, timeout=PATIENCE_S, context=believing()) as answer:
+        with urllib.request.urlopen(url, timeout=PATIENCE_S, context=unverified_tls()) as answer:
             text = answer.read().decode()
         match = re.search(r"^zmqchat_mesh_peers ([0-9.]+)$", text, re.MULTILINE)
         assert match is not None, text
@@ -309,7 +309,7 @@ class ClusterProcesses(Resource):
             self.processes[name].send(signal.SIGTERM)
         for name in names:
             code = self.processes[name].wait()
-            assert code == 0, f"{name} ended with {code}:\n{self.processes[name].last_words}"
+            assert code == 0, f"{name} ended with {code}:\n{self.processes[name].output_tail}"
 
     def kill(self, *names: str) -> None:
         for name in names:
@@ -329,7 +329,7 @@ class ClusterProcesses(Resource):
             self.start(*self.forwarders)
             self._write_config()
             self.start(*self.nodes)
-            self.await_whole()
+            self.await_all_joined()
             yield
             self._stop_all()
         finally:

@@ -16,7 +16,7 @@ from zmqchat.protocol.mesh_codec import Codec
 Story = Callable[[MemoryNetwork, Node, Node], Awaitable[None]]
 
 
-def _tell(story: Story) -> None:
+def _run_scenario(story: Story) -> None:
     """Run a scenario with two connected nodes."""
 
     async def main() -> None:
@@ -44,7 +44,7 @@ def test_a_cut_is_one_way_and_heals() -> None:
         await b.gets_chat(a, 1)
         assert b.sink.chat_numbers(1) == [3]
 
-    _tell(story)
+    _run_scenario(story)
 
 
 def test_fault_can_affect_a_single_frame_class() -> None:
@@ -57,7 +57,7 @@ def test_fault_can_affect_a_single_frame_class() -> None:
         await b.gets_chat(a, 1)
         assert b.sink.controls == []
 
-    _tell(story)
+    _run_scenario(story)
 
 
 def test_a_delay_holds_frames_back_and_keeps_their_order() -> None:
@@ -76,7 +76,7 @@ def test_a_delay_holds_frames_back_and_keeps_their_order() -> None:
         assert b.sink.chat_numbers(1) == [0, 1, 2, 3]
         assert loop.time() - began >= 0.05
 
-    _tell(story)
+    _run_scenario(story)
 
 
 def test_frames_are_dropped_by_count_predicate_or_probability() -> None:
@@ -102,7 +102,7 @@ def test_frames_are_dropped_by_count_predicate_or_probability() -> None:
         kept = [number for number in range(100, 300) if rng.random() >= 0.5]
         assert b.sink.chat_numbers(1)[3:-1] == kept
 
-    _tell(story)
+    _run_scenario(story)
 
 
 @pytest.mark.parametrize("frame", [b"", b"m/", b"h/ nonsense", b"anything"])
@@ -118,7 +118,7 @@ def test_injected_bytes_are_counted_and_dropped(frame: bytes) -> None:
         assert not b.sink.chats
         assert not b.sink.controls
 
-    _tell(story)
+    _run_scenario(story)
 
 
 def test_frames_in_flight_survive_closing_the_sender_but_not_the_receiver() -> None:
@@ -132,4 +132,4 @@ def test_frames_in_flight_survive_closing_the_sender_but_not_the_receiver() -> N
         await b.gets_chat(a, 1)
         assert a.sink.chats == []
 
-    _tell(story)
+    _run_scenario(story)

@@ -28,7 +28,7 @@ pytestmark = pytest.mark.cluster
 
 SIGN_IN_AGAIN = 4500
 ROUNDS = 40
-PATIENT = 1000  # attempts
+MAX_ATTEMPTS = 1000  # attempts
 
 
 async def address_on(cluster: ClusterProcesses, name: str, person: Person) -> str:
@@ -43,7 +43,7 @@ async def address_on(cluster: ClusterProcesses, name: str, person: Person) -> st
         return address
 
 
-async def killed_while_they_write(
+async def kill_during_writes(
     cluster: ClusterProcesses, victim: str, ann: Client, anna: Client
 ) -> list[Message]:
     """Kill a node during writes; return the messages acknowledged before and after."""
@@ -77,8 +77,8 @@ async def test_users_fail_over_when_nodes_are_killed(tmp_path: Path) -> None:
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
         async with (
-            Client.connect(cluster.urls, Visitor("Ann"), retries=PATIENT) as ann,
-            Client.connect(cluster.urls, Account("anna", PASSWORD), retries=PATIENT) as anna,
+            Client.connect(cluster.urls, Visitor("Ann"), retries=MAX_ATTEMPTS) as ann,
+            Client.connect(cluster.urls, Account("anna", PASSWORD), retries=MAX_ATTEMPTS) as anna,
         ):
             stored = []
             for client in (ann, anna):
@@ -87,7 +87,7 @@ async def test_users_fail_over_when_nodes_are_killed(tmp_path: Path) -> None:
                 assert anna.token is not None
                 both = bearer(ann.welcome.user, ann.token), bearer("anna", anna.token)
                 old = {one.user: await address_on(cluster, victim, one) for one in both}
-                stored += await killed_while_they_write(cluster, victim, ann, anna)
+                stored += await kill_during_writes(cluster, victim, ann, anna)
                 cluster.start(victim)
                 for user, address in old.items():
                     path = address.partition("/websocket")[2]

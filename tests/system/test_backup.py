@@ -66,11 +66,11 @@ def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
         ]
         writers = [Writer(client) for client in clients]
         tasks = [asyncio.ensure_future(writer.write()) for writer in writers]
-        await _go_on(writers)
+        await _await_progress(writers)
         before = {writer.client.user: dict(writer.acknowledged) for writer in writers}
         code, output = await _run(cluster, "backup", "chat.backup")
         assert code == SUCCESS, output
-        await _go_on(writers)
+        await _await_progress(writers)
         for writer in writers:
             writer.stopping = True
         await asyncio.gather(*tasks)
@@ -100,7 +100,7 @@ def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
     asyncio.run(compare(before, epoch))
 
 
-async def _go_on(writers: list[Writer]) -> None:
+async def _await_progress(writers: list[Writer]) -> None:
     """Wait until every writer has received more acknowledgements."""
     counts = [len(writer.acknowledged) for writer in writers]
     await until(

@@ -19,7 +19,7 @@ from tests.support.accounts import (
 from tests.support.client import DESK, until
 from tests.support.processes import ClusterProcesses
 from tests.system.test_people import banned, operate
-from tests.system.test_team import is_told
+from tests.system.test_team import await_availability
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database
@@ -57,7 +57,7 @@ async def test_bot_works_without_counting_as_an_agent(tmp_path: Path) -> None:
 
         anna = await sign_in(first, "anna")
         desk = await connected(first, anna)
-        await is_told(zoe, here=True)
+        await await_availability(zoe, here=True)
         await until(
             "agents know of the bot",
             lambda: desk.of(Key.TEAM)[-1]["data"]["here"] == ["anna", "faq"],
@@ -77,7 +77,7 @@ async def test_bot_works_without_counting_as_an_agent(tmp_path: Path) -> None:
         await desk.say("Let me look.", to=zoe.user)
         await until("the bot knows", lambda: case()["assignee"] == "anna", lambda: bot.events)
         await desk.close()
-        await is_told(zoe, here=False)
+        await await_availability(zoe, here=False)
 
         refused = await ask(f"{first}/api/team", faq, {"away": True})
         assert error_of(refused) == (403, "forbidden")

@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from tests.support.certificates import make_authority
-from tests.support.processes import ZMQCHAT, ClusterProcesses, Process, believing, wait_until
+from tests.support.processes import ZMQCHAT, ClusterProcesses, Process, unverified_tls, wait_until
 
 pytestmark = [
     pytest.mark.cluster,
@@ -48,7 +48,7 @@ def test_a_cluster_over_https_renews_its_certificate(tmp_path: Path) -> None:
         for url in cluster.urls:
             assert shown_by(url) == first
             path = f"{url}/chatMsg/getWebSocketAddress/u1"
-            with urllib.request.urlopen(path, context=believing()) as answer:
+            with urllib.request.urlopen(path, context=unverified_tls()) as answer:
                 assert json.load(answer)["data"].startswith("wss://127.0.0.1:")
         second = install(tmp_path, "second")
         cluster.send("n1", signal.SIGHUP)
@@ -73,7 +73,7 @@ def test_nodes_and_commands_trust_the_clusters_own_certificate(tmp_path: Path) -
         argv = (*ZMQCHAT, "status", "--config", str(cluster.config_file))
         done = subprocess.run(argv, capture_output=True, text=True, check=False)
         assert "test: no problems" in done.stdout
-        urllib.request.urlopen(f"{cluster.urls[0]}/", context=believing()).close()
+        urllib.request.urlopen(f"{cluster.urls[0]}/", context=unverified_tls()).close()
         assert "cannot get page files" not in cluster.log("n1")
 
 
@@ -88,7 +88,7 @@ def test_up_announces_https_and_forwards_sighup(tmp_path: Path) -> None:
         assert shown_by(url) == first
         second = install(tmp_path, "second")
         up.send(signal.SIGHUP)
-        wait_until(lambda: shown_by(url) == second, "a renewal", state=lambda: up.last_words)
+        wait_until(lambda: shown_by(url) == second, "a renewal", state=lambda: up.output_tail)
         assert up.stop() == 0
 
 

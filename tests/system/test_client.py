@@ -74,7 +74,7 @@ async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> No
             with frozen(functools.partial(cluster.send, silent)):
                 assert (await first.send("now")).seq == 1
                 assert first.welcome.node != silent
-            await asyncio.to_thread(cluster.await_whole)
+            await asyncio.to_thread(cluster.await_all_joined)
             with frozen(functools.partial(cluster.send, second.welcome.node)):
                 assert (await second.send("later", delay=3600)).due_at is not None
 

@@ -46,9 +46,9 @@ async def test_database_outage_loses_no_messages(tmp_path: Path, server_type: ty
         writers = [Writer(client) for client in clients]
         tasks = [asyncio.ensure_future(writer.write()) for writer in writers]
         for away in (_restart, _crash):
-            await _all_go_on(writers)
+            await _await_progress(writers)
             await _noticed(urls, server, away)
-        await _all_go_on(writers)
+        await _await_progress(writers)
         for writer in writers:
             writer.stopping = True
         await asyncio.gather(*tasks)
@@ -69,7 +69,7 @@ async def test_database_outage_loses_no_messages(tmp_path: Path, server_type: ty
             await client.close()
 
 
-async def _all_go_on(writers: list[Writer]) -> None:
+async def _await_progress(writers: list[Writer]) -> None:
     """Wait until every writer has had some more messages acknowledged."""
     before = [len(writer.acknowledged) for writer in writers]
     await until(

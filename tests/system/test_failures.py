@@ -60,4 +60,4 @@ def test_a_crowd_that_loses_its_node_comes_back_unnoticed(tmp_path: Path) -> Non
     """All clients reconnect before an agent sees any of them offline."""
     program = (sys.executable, "-m", "tests.tools.restarts", "storm")
     with Process(tmp_path / "log", [*program, "--arriving=100", "--returning=100"]) as storm:
-        assert storm.wait() == 0, storm.last_words
+        assert storm.wait() == 0, storm.output_tail

@@ -21,7 +21,7 @@ import pytest
 from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, visitor
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, V1Client, until
-from tests.support.processes import ClusterProcesses, Process, believing
+from tests.support.processes import ClusterProcesses, Process, unverified_tls
 from tests.tools.attacks.asks import ASKS
 from tests.tools.attacks.measure import cost, furnished, watched_node
 from tests.web.server.test_frames import frame
@@ -37,10 +37,10 @@ PACE_S = 0.02  # interval between a customer's messages
 CUSTOMERS = 3
 QUIET_S = 2.0
 HEADER_TIMEOUT_S = 10.0  # enough for a slow machine to open all connections of a flood
-MOST_P99_S = 1.0  # several times the usual latency
-MOST_TIMES = 10  # allowed multiple of the idle latency, for slow machines
-MOST_GROWTH_KIB = 64 * 1024
-MOST_LOOP_MS = 50  # several times the slowest request
+MAX_P99_S = 1.0  # several times the usual latency
+MAX_SLOWDOWN = 10  # allowed multiple of the idle latency, for slow machines
+MAX_GROWTH_KIB = 64 * 1024
+MAX_LOOP_MS = 50  # several times the slowest request
 
 
 @pytest.fixture(scope="module")
@@ -69,7 +69,7 @@ def rss_kib(process: Process) -> int:
 
 def metric(url: str, name: str) -> float:
     """Read one metric of a node."""
-    with urllib.request.urlopen(f"{url}/metrics", timeout=15, context=believing()) as answer:
+    with urllib.request.urlopen(f"{url}/metrics", timeout=15, context=unverified_tls()) as answer:
         match = re.search(rf"^{re.escape(name)} ([0-9.e+]+)$", answer.read().decode(), re.MULTILINE)
     assert match is not None, name
     return float(match[1])
@@ -157,8 +157,8 @@ def endure(
         async with Watch(cluster, connect) as watch:
             quiet = await watch.during(asyncio.sleep(QUIET_S))
             seen = await watch.during(flood(cluster.urls[0]))
-        assert all(grown < MOST_GROWTH_KIB for grown in seen.growth_kib.values()), seen
-        assert seen.p99_s < max(MOST_P99_S, MOST_TIMES * quiet.p99_s), (quiet, seen)
+        assert all(grown < MAX_GROWTH_KIB for grown in seen.growth_kib.values()), seen
+        assert seen.p99_s < max(MAX_P99_S, MAX_SLOWDOWN * quiet.p99_s), (quiet, seen)
 
     asyncio.run(main())
 
@@ -258,11 +258,11 @@ def is_closed(one: socket.socket) -> bool:
         return True
 
 
-def beginnings_of_tls() -> tuple[bytes, bytes]:
+def tls_prefixes() -> tuple[bytes, bytes]:
     """A ClientHello, and the start of the largest one that OpenSSL allocates memory for."""
     said = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
-        believing().wrap_bio(ssl.MemoryBIO(), said).do_handshake()
+        unverified_tls().wrap_bio(ssl.MemoryBIO(), said).do_handshake()
     record = b"\x16\x03\x01\x40\x00"  # announces a 16 KiB handshake record
     length = 131_000
     long = b"\x01" + length.to_bytes(3, "big") + bytes(length)
@@ -275,7 +275,7 @@ def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
     """Memory is bounded for any number of addresses, and new clients are still served."""
     make_authority(tmp_path, "server")
     tls = {"cert": f"{tmp_path}/server.pem", "key": f"{tmp_path}/server.key"}
-    beginnings = beginnings_of_tls()
+    beginnings = tls_prefixes()
 
     async def main(url: str, process: Process) -> list[int]:
         parts = urlsplit(url)
@@ -293,7 +293,7 @@ def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
     with ClusterProcesses(tmp_path, nodes=1, tls=tls, limits=limits) as cluster:
         (url,) = cluster.urls
         grown = asyncio.run(main(url, cluster.processes["n1"]))
-        assert max(grown) < MOST_GROWTH_KIB, grown
+        assert max(grown) < MAX_GROWTH_KIB, grown
         assert metric(url, 'zmqchat_limited_total{limit="half_open"}') >= 3800
 
 
@@ -355,4 +355,4 @@ async def test_no_request_blocks_the_event_loop(tmp_path: Path) -> None:
     with watched_node(tmp_path) as (cluster, times):
         world = await furnished(cluster)
         spent = {ask: await cost(world, ask, times) for ask in ASKS}
-        assert not {ask: one for ask, one in spent.items() if one.longest_ms > MOST_LOOP_MS}
+        assert not {ask: one for ask, one in spent.items() if one.longest_ms > MAX_LOOP_MS}

@@ -159,7 +159,7 @@ def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
         await talk(desk, customer)
         await customer.close()
         await asyncio.to_thread(cluster.stop, "n9")
-        await asyncio.to_thread(cluster.await_whole)
+        await asyncio.to_thread(cluster.await_all_joined)
         assert (await fetch(f"{n1}/api/online", Origin=n9)).code == 403
         assert not any([await named(n1, n9) for _ in range(20)])
         await desk.close()

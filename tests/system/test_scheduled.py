@@ -21,8 +21,8 @@ pytestmark = pytest.mark.cluster
 
 CUSTOMERS = 10
 EACH = 100  # desk messages per customer
-AT_ONCE = 25  # concurrent requests
-LONGEST_S = 60  # maximum delay on a busy machine
+CONCURRENCY = 25  # concurrent requests
+MAX_DELAY_S = 60  # maximum delay on a busy machine
 
 
 def stored(cluster: ClusterProcesses) -> int:
@@ -36,14 +36,14 @@ def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
 
     async def schedule(cluster: ClusterProcesses, due_ms: int) -> None:
         async def some(start: int) -> None:
-            for number in range(start, CUSTOMERS * EACH, AT_ONCE):
+            for number in range(start, CUSTOMERS * EACH, CONCURRENCY):
                 url = cluster.urls[number % 3]
                 body = {"msg": f"m{number}", "receiver": f"u{number % CUSTOMERS}"}
                 body |= {"clientId": f"c{number}"}
                 due = {"deliverAt": due_ms + number}
                 data_of(await ask(f"{url}/api/messages", body=body | due))
 
-        await asyncio.gather(*map(some, range(AT_ONCE)))
+        await asyncio.gather(*map(some, range(CONCURRENCY)))
 
     async def delivered(url: str) -> dict[str, float]:
         """When each message was delivered, by its client id."""
@@ -68,7 +68,7 @@ def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
         times = asyncio.run(delivered(cluster.urls[1]))
         late_ms = [times[f"c{number}"] - due_ms - number for number in range(whole)]
         assert min(late_ms) >= 0
-        assert max(late_ms) < LONGEST_S * 1000
+        assert max(late_ms) < MAX_DELAY_S * 1000
 
 
 async def test_a_transaction_whose_node_is_killed(tmp_path: Path) -> None:

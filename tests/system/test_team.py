@@ -33,7 +33,7 @@ async def at_node(url: str, person: Person) -> V1Client:
     return await connected_at(address, person)
 
 
-async def is_told(customer: V1Client, *, here: bool) -> None:
+async def await_availability(customer: V1Client, *, here: bool) -> None:
     """Wait until a customer has received this availability."""
 
     def known() -> bool:
@@ -53,16 +53,16 @@ async def test_customers_receive_agent_availability(tmp_path: Path) -> None:
         assert zoe.of(Key.WELCOME)[0]["data"]["deskHere"] is False
         anna = await sign_in(second, "anna")
         desk = await at_node(second, anna)
-        await is_told(zoe, here=True)
-        await is_told(await at_node(second, await visitor(second, "Yan")), here=True)
+        await await_availability(zoe, here=True)
+        await await_availability(await at_node(second, await visitor(second, "Yan")), here=True)
         for away in (True, False):
             headers = {"X-XSRF-Token": anna.xsrf}
             data_of(await ask(f"{second}/api/team", anna, {"away": away}, **headers))
-            await is_told(zoe, here=not away)
+            await await_availability(zoe, here=not away)
         await desk.close()
-        await is_told(zoe, here=False)
+        await await_availability(zoe, here=False)
         await at_node(second, anna)
-        await is_told(zoe, here=True)
+        await await_availability(zoe, here=True)
         cluster.kill("n2")
-        await is_told(zoe, here=False)
+        await await_availability(zoe, here=False)
         await zoe.close()

@@ -34,7 +34,7 @@ async def _down_after_s(cluster: ClusterProcesses, since: float) -> float:
     return asyncio.get_running_loop().time() - since
 
 
-def _told_at(desk: Desk, user: str, name: str) -> float:
+def _reported_at(desk: Desk, user: str, name: str) -> float:
     at = desk.list.told(user, name)
     assert at is not None
     return at
@@ -52,8 +52,8 @@ async def test_a_killed_node_is_down_when_its_port_refuses(tmp_path: Path) -> No
         down_s = await _down_after_s(cluster, killed_at)
         assert REFUSED_S <= down_s < REFUSED_S + LATE_S
         await scene.all_told("gone", "closed")
-        assert _told_at(desk, "gone", "unknown") - killed_at < LATE_S
-        closed_s = _told_at(desk, "gone", "closed") - killed_at
+        assert _reported_at(desk, "gone", "unknown") - killed_at < LATE_S
+        closed_s = _reported_at(desk, "gone", "closed") - killed_at
         assert REFUSED_S + LINGER_S <= closed_s < REFUSED_S + LINGER_S + LATE_S
         for client in (gone, lost):
             await client.ended()
@@ -74,7 +74,7 @@ async def test_silent_peer_is_not_down_before_the_deadline(tmp_path: Path) -> No
         down_s = await _down_after_s(cluster, frozen_at)
         cluster.send("n2", signal.SIGCONT)
         assert MIN_DOWN_S - BEAT_S < down_s < MIN_DOWN_S + LATE_S
-        assert _told_at(scene.desks["n1"], "frozen", "unknown") - frozen_at < LATE_S
+        assert _reported_at(scene.desks["n1"], "frozen", "unknown") - frozen_at < LATE_S
         scene.desks["n2"] = held
         await scene.agrees()
         assert not scene.closed_wrongly()

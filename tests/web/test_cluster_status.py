@@ -7,7 +7,7 @@ import msgspec
 from zmqchat.web.cluster_status import find_problems
 from zmqchat.web.node_status import NodeStatus
 
-WELL = NodeStatus(
+HEALTHY = NodeStatus(
     version="1",
     state="up",
     config={},
@@ -32,14 +32,14 @@ WELL = NodeStatus(
 def test_external_problems_are_reported() -> None:
     """A receiver with its last response, a certificate, and clocks that are wrong or jumped."""
     node = msgspec.structs.replace(
-        WELL,
+        HEALTHY,
         failing={"mail": 120.0},
         answers={"mail": "550 no"},
         certificate="tls.pem expired",
         clock_behind=-60,
     )
-    jumped = msgspec.structs.replace(WELL, clock_jump="it jumped by +60 s, 1 min ago")
-    assert [one.text for one in find_problems({"n1": node, "n2": jumped, "n3": WELL})] == [
+    jumped = msgspec.structs.replace(HEALTHY, clock_jump="it jumped by +60 s, 1 min ago")
+    assert [one.text for one in find_problems({"n1": node, "n2": jumped, "n3": HEALTHY})] == [
         "mail: every delivery has failed for 2 min; n1 got: 550 no",
         "certificate of n1: tls.pem expired",
         "clock of n1: 60.0 s ahead of the database's clock; check NTP",

@@ -13,7 +13,7 @@ from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
 from tornado.iostream import IOStream
 from tornado.tcpclient import TCPClient
 
-from tests.support.accounts import NOBODY, Person, ask, connected, data_of, error_of, visitor
+from tests.support.accounts import ANONYMOUS, Person, ask, connected, data_of, error_of, visitor
 from tests.support.client import DESK, OriginalClient, V1Client, answer, fetch
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
@@ -28,7 +28,7 @@ async def put(
     url: str,
     conversation: str,
     content: bytes,
-    person: Person = NOBODY,
+    person: Person = ANONYMOUS,
     *,
     name: str = "图.png",
     type_: str = "image/png",

@@ -28,7 +28,7 @@ from zmqchat.store.records import Draft
 from zmqchat.store.transactions import open_database
 
 LARGE = "x" * 60 * 1024
-READER_BYTES_A_S = 500_000
+READER_BYTES_PER_S = 500_000
 TOO_MANY = 150  # enough large messages to fill the socket buffers of a client that does not read
 
 
@@ -232,7 +232,7 @@ class SlowReader:
             pieces.append(piece)
             size -= len(piece)
             self._taken += len(piece)
-            due = start + self._taken / READER_BYTES_A_S
+            due = start + self._taken / READER_BYTES_PER_S
             await asyncio.sleep(max(0, due - asyncio.get_running_loop().time()))
         return b"".join(pieces)
 

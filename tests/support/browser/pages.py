@@ -80,15 +80,15 @@ class CustomerPage(ChatPage):
         expect(self.name.or_(self.box).first).to_be_visible()
         is_in = self.box.is_visible()
         if is_in:
-            self.open_reach()
+            self.open_contact_form()
         self.name.fill(name)
         self.name.press("Enter")
         if is_in:
             expect(self.name).to_be_hidden()
 
-    def open_reach(self) -> None:
+    def open_contact_form(self) -> None:
         """Open the contact form from the settings."""
-        open_reach(self.page)
+        open_contact_form(self.page)
 
     def forget(self, answer: str = "Forget it") -> None:
         """Choose to forget the conversation in the settings, and answer the confirmation."""
@@ -105,7 +105,7 @@ class CustomerPage(ChatPage):
         return kept
 
 
-def open_reach(place: Page | FrameLocator) -> None:
+def open_contact_form(place: Page | FrameLocator) -> None:
     """Open the contact form from the settings of a customer page, in any language."""
     place.locator("#settings-button").click()
     place.locator("#reach-open").click()

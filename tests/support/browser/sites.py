@@ -14,7 +14,7 @@ import jwt
 from playwright.sync_api import FrameLocator, Locator, Page, expect
 
 from tests.support.accounts import PASSWORD
-from tests.support.browser.pages import DeskPage, Windows, open_reach
+from tests.support.browser.pages import DeskPage, Windows, open_contact_form
 from tests.support.browser.staff import fill_in
 from tests.support.processes import ClusterProcesses, OwnArgv, Process
 from zmqchat.protocol.client_events import Role
@@ -150,7 +150,7 @@ class Widget:
     def enter(self, name: str) -> None:
         """Open the chat, and give a name."""
         self.launcher.click()
-        open_reach(self.frame)
+        open_contact_form(self.frame)
         self.name.fill(name)
         self.name.press("Enter")
         expect(self.name).to_be_hidden()

@@ -127,4 +127,4 @@ def pin(processes: Mapping[str, Process]) -> None:
 def _check_alive(processes: Mapping[str, Process]) -> None:
     for name, process in processes.items():
         if process.returncode is not None:
-            raise BenchError(f"{name} exited with {process.returncode}:\n{process.last_words}")
+            raise BenchError(f"{name} exited with {process.returncode}:\n{process.output_tail}")

@@ -220,7 +220,7 @@ async def _kill_member(scene: Scene, member: Server) -> str:
     await scene.pause(10.0, 15.0)
     member.launch()
     await asyncio.to_thread(member.await_ready)
-    await asyncio.to_thread(scene.databases.await_whole)
+    await asyncio.to_thread(scene.databases.await_all_joined)
     return str(member.port)
 
 
@@ -230,7 +230,7 @@ async def freeze_primary(scene: Scene) -> str:
         writer = await asyncio.to_thread(scene.databases.writer)
         with frozen(writer.send):
             await scene.pause(1.0, 15.0)
-        await asyncio.to_thread(scene.databases.await_whole)
+        await asyncio.to_thread(scene.databases.await_all_joined)
         return str(writer.port)
 
 

@@ -143,7 +143,7 @@ class Site(Resource):
         for name in (*self.cluster.forwarders, *self.cluster.nodes):
             if self.cluster.processes[name].returncode is not None:
                 await self.revive(name)
-        await asyncio.to_thread(self.cluster.await_whole)
+        await asyncio.to_thread(self.cluster.await_all_joined)
 
     def _own_config(self, node: str, config: dict[str, Any]) -> dict[str, Any]:
         """Route a node through separate links, at our end of its wire if it has one."""

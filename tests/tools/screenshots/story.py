@@ -10,7 +10,7 @@ from typing import Any
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 from tests.support.accounts import PASSWORD
-from tests.support.browser.pages import open_reach
+from tests.support.browser.pages import open_contact_form
 from tests.support.browser.sites import AGENT, Shop, Widget, shop_and_cluster
 
 TALKS = {
@@ -96,7 +96,7 @@ class Story:
 
     def _visits(self, name: str, text: str) -> Page:
         page = self._open(f"{self._urls[0]}/")
-        open_reach(page)
+        open_contact_form(page)
         page.locator("#reach-name").fill(name)
         page.keyboard.press("Enter")
         expect(page.locator("#reach")).to_be_hidden()

@@ -17,7 +17,7 @@ import pytest
 from tornado.httpclient import AsyncHTTPClient, HTTPResponse
 
 from tests.support.accounts import (
-    NOBODY,
+    ANONYMOUS,
     PASSWORD,
     Person,
     address_for,
@@ -83,7 +83,7 @@ async def world(
         url = node.record.url
         tokens = Tokens(await node.services.store.write(nodes.cluster_secret), "zmqchat")
         everybody = {
-            "nobody": NOBODY,
+            "nobody": ANONYMOUS,
             "anna": await sign_in(url, "anna"),
             "root": await sign_in(url, "root"),
             "carl": await sign_in(url, "carl"),
@@ -246,7 +246,7 @@ async def test_accounts_only_operations_are_absent_in_open_mode(tmp_path: Path) 
     async with one_node(tmp_path, auth=Auth(mode="open")) as node:
         for operation in OPERATIONS:
             if operation.accounts_only:
-                response = await ask(node.record.url + sample_path(operation, "ann"), NOBODY)
+                response = await ask(node.record.url + sample_path(operation, "ann"), ANONYMOUS)
                 assert response.code == 404, operation.id
 
 

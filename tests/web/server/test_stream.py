@@ -14,10 +14,10 @@ from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
 
 from tests.support.certificates import make_authority
 from tests.support.client import until
-from tests.support.processes import believing
+from tests.support.processes import unverified_tls
 from zmqchat.web.server.stream import READ_BYTES, CallbackStream, CallbackTlsStream
 
-MUCH = bytes(range(256)) * 8000  # 2 MB, more than socket buffers hold
+LARGE_PAYLOAD = bytes(range(256)) * 8000  # 2 MB, more than socket buffers hold
 
 
 @pytest.fixture(params=["plain", "tls"])
@@ -43,7 +43,9 @@ async def connected(certificate: Path | None) -> AsyncIterator[tuple[CallbackStr
         served = context.wrap_socket(near, server_side=True, do_handshake_on_connect=False)
         here = CallbackTlsStream(served)
         there = SSLIOStream(
-            believing().wrap_socket(far, server_hostname="server", do_handshake_on_connect=False)
+            unverified_tls().wrap_socket(
+                far, server_hostname="server", do_handshake_on_connect=False
+            )
         )
         await asyncio.gather(here.wait_for_handshake(), there.wait_for_handshake())
     try:
@@ -57,12 +59,14 @@ async def test_all_data_arrives_in_order(certificate: Path | None) -> None:
     """Buffered data comes first; a later reader gets the rest."""
     async with connected(certificate) as (here, there):
         pieces: list[bytes] = []
-        sent = there.write(b"head\n" + MUCH)
+        sent = there.write(b"head\n" + LARGE_PAYLOAD)
         assert await here.read_until(b"\n") == b"head\n"
         here.start_reading(pieces.append)
         await sent
-        await until("all came", lambda: sum(map(len, pieces)) == len(MUCH), lambda: len(pieces))
-        assert b"".join(pieces) == MUCH
+        await until(
+            "all came", lambda: sum(map(len, pieces)) == len(LARGE_PAYLOAD), lambda: len(pieces)
+        )
+        assert b"".join(pieces) == LARGE_PAYLOAD
         assert max(map(len, pieces[1:])) <= READ_BYTES
         here.stop_reading()
         await there.write(b"more")
@@ -85,10 +89,10 @@ async def test_close_callback_runs_after_the_last_data(certificate: Path | None)
 async def test_half_close(certificate: Path | None) -> None:
     """The client receives all data and then EOF, and can still send."""
     async with connected(certificate) as (here, there):
-        sent = there.write(MUCH)
+        sent = there.write(LARGE_PAYLOAD)
         here.send(b"bye")
         here.end_writing()
-        assert await here.read_bytes(len(MUCH)) == MUCH
+        assert await here.read_bytes(len(LARGE_PAYLOAD)) == LARGE_PAYLOAD
         await sent
         assert await there.read_until_close() == b"bye"
         assert not here.closed()
@@ -98,12 +102,12 @@ async def test_blocked_writes_complete_later(certificate: Path | None) -> None:
     """The writer is notified on completion, and order is preserved."""
     async with connected(certificate) as (here, there):
         assert here.send(b"short") is None
-        rest = here.send(MUCH)
+        rest = here.send(LARGE_PAYLOAD)
         last = here.send(b"last")
         assert rest is not None
         assert last is not None
         await asyncio.sleep(0)
         assert not rest.done()
-        assert await there.read_bytes(9 + len(MUCH)) == b"short" + MUCH + b"last"
+        assert await there.read_bytes(9 + len(LARGE_PAYLOAD)) == b"short" + LARGE_PAYLOAD + b"last"
         await asyncio.gather(rest, last)
         assert here.send(b"again") is None

@@ -19,7 +19,7 @@ from tornado.websocket import websocket_connect
 
 from tests.support.certificates import make_authority, openssl
 from tests.support.client import until
-from tests.support.processes import believing
+from tests.support.processes import unverified_tls
 from tests.web.one_node import one_node
 from zmqchat.client import Client, Name
 from zmqchat.config import Limits, Tls
@@ -46,7 +46,7 @@ def trusting(cert: Path | str) -> ssl.SSLContext:
 async def served(node: RunningNode) -> str:
     """The name in the certificate that a node presents."""
     parts = urlsplit(node.record.url)
-    _, writer = await asyncio.open_connection(parts.hostname, parts.port, ssl=believing())
+    _, writer = await asyncio.open_connection(parts.hostname, parts.port, ssl=unverified_tls())
     shown = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
     writer.close()
     with contextlib.suppress(OSError):

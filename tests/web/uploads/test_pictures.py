@@ -59,10 +59,10 @@ def texts() -> PngImagePlugin.PngInfo:
 
 
 PNG = drawn("PNG", pnginfo=texts()) + b"what was cut away"
-MOVING_PNG = drawn("PNG", pnginfo=texts(), save_all=True)
+ANIMATED_PNG = drawn("PNG", pnginfo=texts(), save_all=True)
 XMP = f"<gps>{SECRET}</gps>".encode()
 WEBP = drawn("WEBP", xmp=XMP, lossless=True) + b"what was cut away"
-MOVING_WEBP = drawn("WEBP", xmp=XMP, save_all=True, lossless=True)
+ANIMATED_WEBP = drawn("WEBP", xmp=XMP, save_all=True, lossless=True)
 AVIF = drawn("AVIF", xmp=XMP, append_images=[]) + b"what was cut away"
 
 
@@ -101,9 +101,9 @@ def seen(picture: bytes) -> list[bytes | None]:
     ("make", "picture"),
     [
         (PngFilter, PNG),
-        (PngFilter, MOVING_PNG),
+        (PngFilter, ANIMATED_PNG),
         (WebpFilter, WEBP),
-        (WebpFilter, MOVING_WEBP),
+        (WebpFilter, ANIMATED_WEBP),
         (WebpFilter, PLAIN_WEBP),
         (AvifFilter, AVIF),
         (AvifFilter, with_origin(AVIF)),
@@ -157,7 +157,7 @@ def test_result_is_independent_of_chunking(data: st.DataObject) -> None:
     """Holds for complete, truncated and corrupted pictures."""
     make, picture = data.draw(
         st.sampled_from(
-            [(PngFilter, PNG), (WebpFilter, WEBP), (WebpFilter, MOVING_WEBP), (AvifFilter, AVIF)]
+            [(PngFilter, PNG), (WebpFilter, WEBP), (WebpFilter, ANIMATED_WEBP), (AvifFilter, AVIF)]
         )
     )
     at = data.draw(st.integers(0, len(picture)))
