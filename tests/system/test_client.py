@@ -12,7 +12,7 @@ import pytest
 
 from tests.support.client import DESK, until
 from tests.support.processes import ClusterProcesses
-from tests.tools.faults.faults import frozen
+from tests.tools.faults.scene import frozen
 from zmqchat.client import Client, Message, Name
 
 pytestmark = pytest.mark.cluster

@@ -22,8 +22,8 @@ from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, vi
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, V1Client, until
 from tests.support.processes import ClusterProcesses, Process, unverified_tls
-from tests.tools.attacks.asks import ASKS
-from tests.tools.attacks.measure import cost, furnished, watched_node
+from tests.tools.attacks.catalogue import ATTACKS
+from tests.tools.attacks.measure import cost, populate, watched_node
 from tests.web.server.test_frames import frame
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import Role
@@ -353,6 +353,6 @@ def test_a_thousand_sign_ins(tmp_path: Path) -> None:
 async def test_no_request_blocks_the_event_loop(tmp_path: Path) -> None:
     """The most expensive request of each kind yields within milliseconds."""
     with watched_node(tmp_path) as (cluster, times):
-        world = await furnished(cluster)
-        spent = {ask: await cost(world, ask, times) for ask in ASKS}
+        world = await populate(cluster)
+        spent = {ask: await cost(world, ask, times) for ask in ATTACKS}
         assert not {ask: one for ask, one in spent.items() if one.longest_ms > MAX_LOOP_MS}

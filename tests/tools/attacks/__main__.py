@@ -11,8 +11,8 @@ from pathlib import Path
 import click
 
 from tests.support.processes import ClusterProcesses
-from tests.tools.attacks.asks import ASKS, Attack
-from tests.tools.attacks.measure import Impact, cost, flood, furnished, impact, watched_node
+from tests.tools.attacks.catalogue import ATTACKS, Attack
+from tests.tools.attacks.measure import Impact, cost, flood, impact, populate, watched_node
 from tests.tools.attacks.watched import LoopTimes
 
 
@@ -31,7 +31,7 @@ def main(only: str, seconds: float, lines: int) -> None:
     """
     chosen = [
         (number, attack)
-        for number, attack in enumerate(ASKS)
+        for number, attack in enumerate(ATTACKS)
         if only in f"{attack.who} {attack.what}"
     ]
     with (
@@ -52,7 +52,7 @@ async def _measure(
 ) -> None:
     (url,) = cluster.urls
     node = cluster.processes["n1"]
-    target = await furnished(cluster)
+    target = await populate(cluster)
     loop = asyncio.get_running_loop()
     heads = ("loop ms", "longest", "times", "busy", "p50 ms", "p99 ms", "MiB")
     print(" " * 40 + "".join(f"{head:>9}" for head in heads))

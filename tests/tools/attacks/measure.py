@@ -19,7 +19,7 @@ from tornado.httpclient import AsyncHTTPClient
 from tests.support.accounts import PASSWORD, address_for, data_of, sign_in, visitor
 from tests.support.client import DESK, V1, Event, V1Client, until
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
-from tests.tools.attacks.asks import ASKS, CONTROL, FILE, MESSAGE, WORD, Attack, Target
+from tests.tools.attacks.catalogue import ATTACKS, CONTROL, FILE, MESSAGE, WORD, Attack, Target
 from tests.tools.attacks.connection import RawConnection
 from tests.tools.attacks.watched import LoopTimes
 from zmqchat.protocol.client_events import Key, Role
@@ -71,7 +71,7 @@ def watched_node(folder: Path) -> Iterator[tuple[ClusterProcesses, LoopTimes]]:
         yield cluster, times
 
 
-async def furnished(cluster: ClusterProcesses) -> Target:
+async def populate(cluster: ClusterProcesses) -> Target:
     """Fill a new node with as much data as anonymous clients can store."""
     (url,), database = cluster.urls, cluster.database
     with open_database(f"sqlite:///{database}") as transactions:
@@ -147,7 +147,9 @@ def flood(target: Target, number: int, connections: int, seconds: float) -> int:
 
     Run it in a separate process, so that it does not distort the measurement.
     """
-    return asyncio.run(_flood(target, ASKS[number], f"127.1.1.{number + 1}", connections, seconds))
+    return asyncio.run(
+        _flood(target, ATTACKS[number], f"127.1.1.{number + 1}", connections, seconds)
+    )
 
 
 async def _flood(

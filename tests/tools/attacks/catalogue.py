@@ -121,7 +121,7 @@ def _resume(target: Target) -> bytes:
     return _event(9, {"conversation": target.visitor.user, "after": 0})
 
 
-ASKS = (
+ATTACKS = (
     Attack("stranger", "a page", lambda _: get("/desk", **GZIP)),
     Attack("stranger", "a script", lambda _: get("/pages/page-desk.js", **GZIP)),
     Attack(
