@@ -1,4 +1,4 @@
-# Sourced by the other scripts: goes to the project's folder and makes its .venv.
+# Sourced by the other scripts: changes to the project's folder and creates its .venv.
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 PROJECT=$PWD
@@ -8,10 +8,12 @@ fail() {
     exit 1
 }
 
-# Print the first Python that is new enough; $PYTHON is asked first.
+# Print the first Python that is new enough, trying $PYTHON first. The distribution's build comes
+# next, if it can create a venv: it is compiled with optimisations, which pyenv's builds are not.
 find_python() {
-    local candidate
-    for candidate in "${PYTHON:-python3}" python3 python3.11 python3.12 python3.13 python3.14; do
+    local candidate preferred=python3
+    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null && preferred=/usr/bin/python3
+    for candidate in "${PYTHON:-$preferred}" python3 python3.11 python3.12 python3.13 python3.14; do
         if "$candidate" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
             echo "$candidate"
             return
@@ -21,16 +23,16 @@ find_python() {
         "Set PYTHON to another one."
 }
 
-# make_venv [EXTRA]: have .venv with this project and the tested versions of what it depends on,
-# installed again only when these, its place or its Python have changed.
+# make_venv [EXTRA]: install the project and its pinned dependencies into .venv. Reinstalls only
+# when the dependencies, the project's path or the Python version change.
 make_venv() {
     local extra=${1:-} stamp wanted python
     stamp="$PROJECT/.venv/installed${extra:+-$extra}"
     if ! "$PROJECT/.venv/bin/python" -c 'import pip' 2>/dev/null; then
         python=$(find_python) || exit 1
-        echo "${0##*/}: making .venv" >&2
+        echo "${0##*/}: creating .venv" >&2
         "$python" -m venv --clear "$PROJECT/.venv" ||
-            fail "could not make .venv; on Debian this needs: apt-get install python3-venv"
+            fail "could not create .venv; on Debian this needs: apt-get install python3-venv"
     fi
     wanted=$(cat constraints.txt setup.cfg pyproject.toml zmqchat/__init__.py && echo "$PROJECT" &&
         "$PROJECT/.venv/bin/python" --version)
@@ -38,7 +40,7 @@ make_venv() {
         echo "${0##*/}: installing into .venv" >&2
         "$PROJECT/.venv/bin/python" -m pip install --quiet --disable-pip-version-check \
             --constraint constraints.txt --editable "$PROJECT${extra:+[$extra]}" ||
-            fail "pip could not install what setup.cfg lists"
+            fail "pip could not install the dependencies in setup.cfg"
         echo "$wanted" >"$stamp"
     fi
 }
@@ -49,7 +51,7 @@ run_module() {
     exec "$PROJECT/.venv/bin/python" -m "$@"
 }
 
-# Read the code for what is often a weak spot. Of answered findings bandit says that there are none.
-read_for_weak_spots() {
+# Run the security linter, without its notices about `nosec` comments.
+run_bandit() {
     "$PROJECT/.venv/bin/bandit" --quiet --ini setup.cfg 2> >(grep -v 'nosec encountered\|INFO' >&2)
 }
