@@ -52,6 +52,10 @@ def test_released_configurations_are_still_valid(
 def test_the_rest_api_keeps_its_routes_and_fields() -> None:
     """Requests accept the same fields and require no new ones; responses keep their fields."""
     old = json.loads(released(LAST, "docs/openapi.json"))
+    # The released file describes one path parameter by its pattern, which is not valid OpenAPI.
+    trace = old["paths"].pop("/api/trace/{user}/([0-9]+)")
+    trace["parameters"].append({**trace["parameters"][0], "name": "seq"})
+    old["paths"]["/api/trace/{user}/{seq}"] = trace
     new = json.loads((ROOT / "docs/openapi.json").read_text())
     assert sorted(set(_used(old)) - set(_used(new))) == []
     known = {name for name, _ in _operations(old)}
