@@ -59,7 +59,7 @@ def test_desk_selects_no_conversation_automatically(
     berta.sees("Do you ship to Norway?")
     desk.page.reload()
     expect(desk.person("Berta")).to_have_attribute("data-unread", "true")
-    expect(desk.page.locator("#nobody")).to_contain_text(
+    expect(desk.page.locator("#empty-pane")).to_contain_text(
         re.compile(r"\d+ customers? (is|are) waiting")
     )
     enter(windows, urls[0], "Aaron")
@@ -68,7 +68,7 @@ def test_desk_selects_no_conversation_automatically(
     expect(berta.bubble("Do you ship to Norway?").locator(".note")).to_have_text("Sent")
     desk.page.get_by_role("button", name="Next customer who is waiting").click()
     expect(desk.selected).not_to_have_text("No conversation open")
-    expect(desk.page.locator("#nobody")).to_be_hidden()
+    expect(desk.page.locator("#empty-pane")).to_be_hidden()
     desk.select("Berta")
     expect(berta.bubble("Do you ship to Norway?").locator(".note")).to_have_text("Read")
 

@@ -10,10 +10,10 @@ import { t } from "../i18n.js";
  * @param {number} state.waiting number of waiting customers
  */
 export function showEmptyPane({ isOpen, isNew, waiting }) {
-  byId("nobody", HTMLElement).hidden = isOpen;
+  byId("empty-pane", HTMLElement).hidden = isOpen;
   byId("first-steps", HTMLElement).hidden = !isNew;
   const other = t(isNew ? "first.title" : "desk.choose");
   const text = waiting ? t("desk.waiting_count", { count: waiting }) : other;
-  setText(byId("nobody-words", HTMLElement), text);
+  setText(byId("empty-pane-text", HTMLElement), text);
   byId("open-waiting", HTMLElement).hidden = waiting === 0;
 }
