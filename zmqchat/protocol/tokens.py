@@ -185,14 +185,15 @@ class SiteTokens:
     def __init__(self, secrets: Mapping[str, bytes]) -> None:
         self._secrets = secrets
 
+    def update(self, secrets: Mapping[str, bytes]) -> None:
+        self._secrets = secrets
+
     def read(self, text: str, now_ms: int) -> SiteClaims:
         text = text.strip()  # templates add line ends
         site = _unverified_issuer(text)
         secret = self._secrets.get(site)
         if secret is None:
-            raise BadToken(
-                f"`iss`: no site {site[:MAX_NAME_CHARS]!r} with a secret_file in nodes.yaml"
-            )
+            raise BadToken(f"`iss`: no site {site[:MAX_NAME_CHARS]!r} with a secret")
         try:
             claims = _read_site_token(text, secret)
             _check_times(claims, now_ms)

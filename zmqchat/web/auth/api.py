@@ -223,7 +223,7 @@ class IdentitiesHandler(AuthHandler):
     def _check_site(self, name: str) -> None:
         if all(name != site.name for site in self.services.config.auth.sites):
             excerpt = name[:MAX_NAME_CHARS]
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {excerpt!r} is not in nodes.yaml")
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {excerpt!r} is not configured")
 
 
 @stream_request_body

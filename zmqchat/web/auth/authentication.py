@@ -64,6 +64,10 @@ class CustomerPolicy:
     def __init__(
         self, policy: Literal["off", "optional", "required"], sites: Iterable[str]
     ) -> None:
+        self.update(policy, sites)
+
+    def update(self, policy: Literal["off", "optional", "required"], sites: Iterable[str]) -> None:
+        """Apply changed settings; ``sites`` names those with a secret."""
         self.policy = policy
         self._sites = frozenset(sites)
 
