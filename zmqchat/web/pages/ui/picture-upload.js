@@ -1,0 +1,75 @@
+/** Uploads a logo or a profile picture, rasterised and downscaled to fit the server's limit. */
+
+import { currentAccount } from "../net/account.js";
+import { checkResponse, Refused, Unreachable } from "../net/rest.js";
+import { make } from "./dom.js";
+
+const MAX_BYTES = 60 * 1024; // as in web/pictures.py
+const MAX_SIDE = 256; // pixels
+const STEP = 0.8; // scale factor per attempt
+const TIMEOUT_MS = 20_000;
+
+/**
+ * @param {File} file in any format that the browser can draw
+ * @returns {Promise<string>} the picture's path, valid on every node
+ * @throws {Refused | Unreachable}
+ */
+export async function uploadPicture(file) {
+  const [body, { xsrf }] = await Promise.all([rasterise(file), currentAccount()]);
+  const deadline = new AbortController();
+  const timer = setTimeout(() => deadline.abort(), TIMEOUT_MS);
+  const headers = { "X-XSRF-Token": xsrf };
+  let response, result;
+  try {
+    const { signal } = deadline;
+    response = await fetch("/api/pictures", { method: "POST", headers, body, signal });
+    result = await response.json();
+  } catch (error) {
+    throw new Unreachable(`${location.origin}: ${error}`);
+  } finally {
+    clearTimeout(timer);
+  }
+  return checkResponse(location.origin, response.status, result, response.headers).data.url;
+}
+
+/** @param {File} file */
+async function rasterise(file) {
+  const picture = make("img");
+  picture.src = URL.createObjectURL(file);
+  // PNG preserves transparency, and every mail client shows both formats.
+  const type = file.type === "image/jpeg" ? file.type : "image/png";
+  try {
+    await picture.decode();
+    for (let side = MAX_SIDE; ; side *= STEP) {
+      const blob = await draw(picture, side, type);
+      if (blob.size <= MAX_BYTES) return blob;
+    }
+  } catch (error) {
+    if (!(error instanceof DOMException)) throw error;
+    throw new Refused(`${file.name} cannot be drawn: ${error}`, "not_a_picture");
+  } finally {
+    URL.revokeObjectURL(picture.src);
+  }
+}
+
+/**
+ * @param {HTMLImageElement} picture
+ * @param {number} side the length of the longer side
+ * @param {string} type
+ * @returns {Promise<Blob>}
+ */
+async function draw(picture, side, type) {
+  const width = picture.naturalWidth || side; // an SVG may have no size
+  const height = picture.naturalHeight || side;
+  const scale = side / Math.max(width, height);
+  const canvas = make("canvas");
+  canvas.width = Math.max(1, Math.round(width * scale));
+  canvas.height = Math.max(1, Math.round(height * scale));
+  const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
+  context.imageSmoothingQuality = "high";
+  context.drawImage(picture, 0, 0, canvas.width, canvas.height);
+  /** @type {Blob | null} */
+  const blob = await new Promise((resolve) => canvas.toBlob(resolve, type));
+  if (blob === null) throw new DOMException("", "EncodingError");
+  return blob;
+}
