@@ -21,6 +21,8 @@ from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
 REPLACED_FOR_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
+# Raised by each release whose features need all nodes to be upgraded. 1: settings in the database.
+FEATURE_LEVEL = 1
 
 
 def register(
@@ -47,6 +49,9 @@ def register(
                     mesh=mesh,
                 )
                 written = _write(database, record, last)
+                if written:
+                    level = f"{record.incarnation} {FEATURE_LEVEL}"
+                    settings.put(database, _level_key(record), level)
                 highest = (
                     MessageTable.select(peewee.fn.MAX(MessageTable.id)).bind(database).scalar()
                 )
@@ -144,6 +149,22 @@ def registered(database: Database) -> list[NodeRecord]:
     )
     query = NodeTable.select(*columns).order_by(NodeTable.number)
     return [NodeRecord(*row) for row in fetch_rows(database, query)]
+
+
+def outdated(database: Database) -> list[str]:
+    """List the names of the running nodes whose release has a lower `FEATURE_LEVEL`."""
+    running = (node for node in registered(database) if node.http)
+    return sorted(node.name for node in running if _feature_level(database, node) < FEATURE_LEVEL)
+
+
+def _feature_level(database: Database, node: NodeRecord) -> int:
+    """Level 0 stores nothing, so after a downgrade the value is an earlier incarnation's."""
+    incarnation, level = map(int, (settings.get(database, _level_key(node)) or "0 0").split())
+    return level if incarnation >= node.incarnation else 0
+
+
+def _level_key(node: NodeRecord) -> str:
+    return f"feature_level_{node.number}"
 
 
 def cluster_secret(transactions: Transactions) -> bytes:

@@ -1,4 +1,4 @@
-"""Internal key-value pairs of the cluster; the first node to write a key determines its value."""
+"""Internal key-value pairs of the cluster."""
 
 from __future__ import annotations
 
@@ -28,3 +28,15 @@ def get(database: Database, key: str) -> str | None:
     query = SettingTable.select(SettingTable.value).where(SettingTable.key == key)
     value: str | None = query.bind(database).scalar()
     return value
+
+
+def put(database: Database, key: str, value: str) -> None:
+    """Store a value inside a transaction, replacing the previous one."""
+    SettingTable.insert(key=key, value=value).on_conflict_ignore().execute(database)
+    SettingTable.update(value=value).where(SettingTable.key == key).execute(database)
+
+
+def swap(database: Database, key: str, expected: str, value: str) -> bool:
+    """Replace a value inside a transaction; return False if it is no longer ``expected``."""
+    unchanged = (SettingTable.key == key) & (SettingTable.value == expected)
+    return bool(SettingTable.update(value=value).where(unchanged).execute(database))
