@@ -1,4 +1,4 @@
-"""`zmqchat backup`, `verify` and `restore`."""
+"""`zmqchat backup`, `verify`, `restore` and `confirm-restore`."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from zmqchat.cli.common import ERROR, SUCCESS, confirmed, with_config
+from zmqchat.cli.common import ERROR, SUCCESS, confirmed, open_database, with_config
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
 
@@ -66,7 +66,23 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
     click.echo(f"{current.database}: restored the backup {contents}")
     if erased:
         click.echo(f"erased again, as after the backup: {erased}")
+    click.echo("e-mail, webhooks and automatic deletion are paused until: zmqchat confirm-restore")
     return SUCCESS
 
 
-backup_commands = (backup, verify, restore)
+@click.command()
+@with_config
+def confirm_restore(settings: Config) -> None:
+    """Resume e-mail, webhooks and automatic deletion after a restore."""
+    from zmqchat.store import restore_hold
+    from zmqchat.store.transactions import OPERATOR
+
+    with open_database(settings) as transactions:
+        was_held = restore_hold.confirm(transactions, OPERATOR)
+    if was_held:
+        click.echo("restore confirmed: e-mail, webhooks and automatic deletion resume")
+    else:
+        click.echo("no restore is waiting for confirmation")
+
+
+backup_commands = (backup, verify, restore, confirm_restore)

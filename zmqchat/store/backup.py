@@ -6,6 +6,7 @@ another. Data that nodes can rebuild, such as the search index, is not copied fr
 
 Restoring works on a copy of the backup: it is migrated to this version, gets a new database epoch,
 and people who were erased since are erased again. Then it replaces the database in one transaction.
+The result is on hold until an admin confirms it; see `restore_hold`.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ from zmqchat import __version__
 from zmqchat.errors import StartError
 from zmqchat.file_access import reason
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store import audit_log, privacy, settings
+from zmqchat.store import audit_log, privacy, restore_hold, settings
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.dialects.base import Database, Dialect
 from zmqchat.store.dialects.sqlite import SqliteDialect, copy_file
@@ -246,6 +247,7 @@ def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress
             revocations = _read_revocations(dialect)
             with open_database(f"sqlite:///{staged.path}") as transactions:
                 manifest = _renew_epoch(transactions)
+                restore_hold.begin(transactions)
                 erased = _repeat_erasures(transactions, revocations, desk)
                 entry = AuditEntry("restore", OPERATOR, detail=str(manifest))
                 audit_log.record(transactions, entry)

@@ -1,0 +1,40 @@
+"""The restore hold: a restored database sends and deletes nothing until an admin confirms it.
+
+Nodes of the last release do not know the hold, so it also takes the leases of all known receivers.
+"""
+
+from __future__ import annotations
+
+from zmqchat.store import audit_log, leases, settings
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import SettingTable, fetch_rows
+from zmqchat.store.records import AuditEntry
+from zmqchat.store.transactions import Transactions
+
+_KEY = "restore_hold"
+_ENDLESS_LEASE = f"{_KEY} {2**62}"
+
+
+def is_held(database: Database) -> bool:
+    return settings.get(database, _KEY) is not None
+
+
+def begin(transactions: Transactions) -> None:
+    database = transactions.database
+    with transactions.write() as now_ms:
+        settings.put(database, _KEY, str(now_ms))
+        receivers = SettingTable.key.startswith(leases.RECEIVER_PREFIX)
+        SettingTable.update(value=_ENDLESS_LEASE).where(receivers).execute(database)
+
+
+def confirm(transactions: Transactions, actor: str) -> bool:
+    """End the hold; return False if there was none."""
+    database = transactions.database
+    with transactions.write() as now_ms:
+        if not SettingTable.delete().where(SettingTable.key == _KEY).execute(database):
+            return False
+        taken = SettingTable.select(SettingTable.key).where(SettingTable.value == _ENDLESS_LEASE)
+        for (key,) in fetch_rows(database, taken):  # by key: a scan would lock all settings
+            settings.swap(database, key, _ENDLESS_LEASE, leases.FREE)
+        audit_log.add(transactions, now_ms, AuditEntry("restore_confirmed", actor))
+    return True
