@@ -10,7 +10,13 @@ from tornado.template import Loader
 import zmqchat.web
 
 PAGES = Path(zmqchat.web.__file__).parent / "pages"
-PARTIALS = {"base.html", "page-config.html", "preferences-menu.html"}
+PARTIALS = {
+    "app-header.html",
+    "preferences.html",
+    "base.html",
+    "page-config.html",
+    "preferences-menu.html",
+}
 
 _texts = {path.name: path.read_text(encoding="utf-8") for path in sorted(PAGES.glob("*.html"))}
 _names = re.findall(r"\{\{ (\w+) \}\}", "".join(_texts.values()))

@@ -19,7 +19,7 @@ from zmqchat.protocol.client_events import Role
 
 def numbers(desk: DeskPage) -> Page:
     """Follow the admin-only statistics link at the desk."""
-    desk.page.get_by_role("link", name="Numbers").click()
+    desk.page.get_by_role("link", name="Statistics").click()
     desk.page.wait_for_url("**/numbers?**")
     return desk.page
 

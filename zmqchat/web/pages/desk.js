@@ -1,7 +1,7 @@
 /** Entry point of the agent desk: wires its components to each other and to server events. */
 
 import { goToSignIn } from "./net/account.js";
-import { onDisabled, showForAdmins, signedInAgent, staySignedIn, watchSignOut } from "./desk/agent.js";
+import { onDisabled, signedInAgent, staySignedIn } from "./desk/agent.js";
 import { watchTime } from "./desk/relative-time.js";
 import { AwayStatus } from "./desk/away.js";
 import { Changes } from "./desk/changes.js";
@@ -23,7 +23,7 @@ import { ReplyPicker } from "./desk/replies.js";
 import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
 import { accounts, api, credentials, desk, names, startSession } from "./chat/session.js";
-import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { activateAppHeader } from "./ui/app-header.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
 import { recordActivity } from "./ui/visibility.js";
 import { showToast } from "./ui/toasts.js";
@@ -35,7 +35,6 @@ import { typingText } from "./chat/typing-text.js";
 import { t, watchLanguage } from "./i18n.js";
 
 activateTabs(byId("tabs", HTMLElement));
-activatePreferencesMenu();
 
 const render = coalesced(show);
 const account = accounts ? await signedInAgent() : null;
@@ -206,11 +205,8 @@ const typingReporter = new TypingReporter({
   isViewing: () => document.hasFocus() && log.clientHeight > 0,
 });
 
-if (account) {
-  watchSignOut(account, chat, connection, () => lists.mineWaiting);
-  staySignedIn(account, credentials);
-  if (account.role === "admin") showForAdmins();
-}
+activateAppHeader(account, { chat, connection, waiting: () => lists.mineWaiting });
+if (account) staySignedIn(account, credentials);
 if (panes.savedConversation !== null) openConversation(panes.savedConversation);
 
 /**

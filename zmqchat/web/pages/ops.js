@@ -20,7 +20,7 @@ import { milliseconds, recordSamples, showCharts } from "./ops/cluster-charts.js
 import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
-import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { activateAppHeader } from "./ui/app-header.js";
 import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 1000;
@@ -80,8 +80,8 @@ let connected = [];
 /** @type {import("./net/cluster.js").Waiting} */
 let waiting = { waiting: 0, longestMs: null };
 
-activatePreferencesMenu();
 const account = await signedInAgent();
+activateAppHeader(account);
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 const cluster = new Cluster(credentials);

@@ -10,7 +10,7 @@ import { signedInAgent } from "./desk/agent.js";
 import { describeError } from "./net/failures.js";
 import { sendRequest } from "./net/rest.js";
 import { byId, make, setText } from "./ui/dom.js";
-import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { activateAppHeader } from "./ui/app-header.js";
 import { dateFormatter, t, watchLanguage } from "./i18n.js";
 
 const PATH = "/api/numbers";
@@ -37,8 +37,8 @@ const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 let statistics = null;
 let lastRequestId = 0; // responses to older requests are ignored
 
-activatePreferencesMenu();
 const account = await signedInAgent();
+activateAppHeader(account);
 if (account.role === "admin") await start();
 else watch(() => setText(problem, t("numbers.admins_only")));
 

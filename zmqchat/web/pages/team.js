@@ -15,7 +15,7 @@ import { Staff } from "./net/staff.js";
 import { byId, make, metaContent, setText } from "./ui/dom.js";
 import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
-import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { activateAppHeader } from "./ui/app-header.js";
 import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 5000;
@@ -38,8 +38,8 @@ let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
 
-activatePreferencesMenu();
 const account = await signedInAgent();
+activateAppHeader(account);
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 const staff = new Staff(credentials);

@@ -2,14 +2,18 @@
  * The signed-in agent in accounts mode: sign-in check, cookie renewal and sign-out.
  *
  * @typedef {import("../net/protocol.js").Account} Account
- * @typedef {import("../chat/chat.js").Chat} Chat
- * @typedef {import("../net/connection.js").Connection} Connection
+ *
+ * @typedef {object} OpenWork The parts of the desk that signing out interrupts.
+ * @property {import("../chat/chat.js").Chat} chat
+ * @property {import("../net/connection.js").Connection} connection
+ * @property {() => number} waiting counts the agent's waiting customers
  */
 
 import { goToSignIn, signOut, currentAccount } from "../net/account.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
 import { confirmDialog } from "../ui/confirm.js";
+import { openPreferencesMenu } from "../ui/preferences-menu.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { t } from "../i18n.js";
 
@@ -73,30 +77,25 @@ export function staySignedIn({ user }, credentials) {
 }
 
 /**
- * Show the agent's name and set up the sign-out button.
+ * Set up the sign-out button, and follow a sign-out in another tab.
  * @param {Account} account
- * @param {Chat} chat
- * @param {Connection} connection
- * @param {() => number} waiting counts the agent's waiting customers
+ * @param {OpenWork} [work]
  */
-export function watchSignOut({ user, displayName }, chat, connection, waiting) {
-  const who = byId("agent", HTMLElement);
+export function watchSignOut({ user }, work) {
   const button = byId("sign-out", HTMLButtonElement);
-  const problem = byId("problem", HTMLElement);
+  const problem = byId("sign-out-problem", HTMLElement);
   const tabs = channel(SIGNED_OUT);
   const leave = () => {
-    connection.stop("signed_out");
+    work?.connection.stop("signed_out");
     clearLocalData(user);
     goToSignIn();
   };
   tabs?.addEventListener("message", ({ data }) => {
     if (data === user) leave();
   });
-  who.textContent = displayName;
-  who.title = user;
-  who.hidden = button.hidden = false;
   button.addEventListener("click", async () => {
-    if (!(await confirmSignOut(chat.hasUnsent, waiting()))) return;
+    const hasUnsent = work?.chat.hasUnsent ?? false;
+    if (!(await confirmSignOut(hasUnsent, work?.waiting() ?? 0))) return;
     button.disabled = true;
     try {
       const now = await currentAccount(); // another tab may have replaced the cookie
@@ -104,6 +103,7 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
     } catch (error) {
       if (error instanceof Unreachable) {
         button.disabled = false;
+        openPreferencesMenu(); // answering the question closes it
         problem.textContent = t("desk.still_signed_in");
         return;
       }
@@ -121,13 +121,6 @@ export function watchSignOut({ user, displayName }, chat, connection, waiting) {
 export function onDisabled(user) {
   clearLocalData(user);
   goToSignIn(true);
-}
-
-/** Show the links to pages that only admins may open. */
-export function showForAdmins() {
-  for (const element of document.querySelectorAll(".for-admins")) {
-    /** @type {HTMLElement} */ (element).hidden = false;
-  }
 }
 
 /**

@@ -142,6 +142,10 @@ export const phrases = Object.freeze({
   "message.uploading": "Uploading…",
   "message.lost": "Not sent: the page was closed before the file had gone. Please choose it again.",
 
+  "header.pages": "Pages",
+  "header.menu": "Personal settings",
+  "header.profile": "Your profile",
+
   "desk.people": "Customers",
   "desk.online": "Online",
   "desk.all": "All",
@@ -372,7 +376,7 @@ export const phrases = Object.freeze({
   "rating.bad": "Not good",
   "rating.line": "Anything to add?",
 
-  "numbers.title": "Numbers",
+  "numbers.title": "Statistics",
   "numbers.admins_only": "Only admins can see the team's numbers.",
   "numbers.from": "From",
   "numbers.to": "To",

@@ -138,6 +138,10 @@ export const phrases = Object.freeze({
   "message.uploading": "上传中…",
   "message.lost": "未发送：文件上传完成前页面已关闭，请重新选择文件。",
 
+  "header.pages": "页面",
+  "header.menu": "个人设置",
+  "header.profile": "个人资料",
+
   "desk.people": "客户",
   "desk.online": "在线",
   "desk.all": "全部",

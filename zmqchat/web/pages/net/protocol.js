@@ -142,6 +142,7 @@
  * @typedef {object} Colleague
  * @property {string} user
  * @property {string} displayName
+ * @property {string | null} [picture] URL
  * @property {"agent" | "admin" | "bot"} role
  * @property {boolean} here
  *
@@ -193,6 +194,7 @@
  * @property {string} user
  * @property {string} role
  * @property {string} displayName
+ * @property {string | null} [picture] URL
  * @property {boolean} hasPassword
  * @property {string} xsrf must be sent with every POST
  */

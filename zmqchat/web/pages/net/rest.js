@@ -26,10 +26,12 @@ export class Refused extends Error {
   /**
    * @param {string} message
    * @param {string} code the stable error code
+   * @param {any} [data] details, for some codes
    */
-  constructor(message, code) {
+  constructor(message, code, data) {
     super(message);
     this.code = code;
+    this.data = data;
   }
 }
 
@@ -80,7 +82,7 @@ export function checkResponse(node, status, result, headers) {
   if (status === TOO_MANY_REQUESTS) {
     throw new RateLimited(result.msg, Number(headers.get("Retry-After")) || 0);
   }
-  if (result.code !== 1) throw new Refused(result.msg, result.error ?? "");
+  if (result.code !== 1) throw new Refused(result.msg, result.error ?? "", result.data);
   return result;
 }
 

@@ -8,6 +8,7 @@
  * @property {string} user
  * @property {string} displayName
  * @property {"agent" | "admin" | "bot"} role
+ * @property {string | null} [picture] URL
  * @property {boolean} hasPassword
  * @property {boolean} disabled
  * @property {"here" | "away" | "gone"} presence

@@ -1,4 +1,4 @@
-/** Avatars: an initial on a colour derived from the account, or the logo for the desk. */
+/** Avatars: a picture, an initial on a colour derived from the account, or the desk's logo. */
 
 import { make, setText } from "./dom.js";
 
@@ -12,11 +12,13 @@ export function makeAvatar() {
 
 /**
  * @param {HTMLElement} avatar
- * @param {{account: string, shownName: string} | null} person null for the desk
+ * @param {{account: string, shownName: string, picture?: string | null} | null} person null for the
+ *   desk
  */
 export function updateAvatar(avatar, person) {
   avatar.dataset.hue = person === null ? "desk" : String(hueOf(person.account));
-  setText(avatar, person === null ? "" : firstLetter(person.shownName));
+  avatar.style.backgroundImage = person?.picture ? `url(${JSON.stringify(person.picture)})` : "";
+  setText(avatar, person === null || person.picture ? "" : firstLetter(person.shownName));
 }
 
 /** @param {string} name */

@@ -53,6 +53,10 @@ function addThemes() {
   addChoices("themes", themes, chosenTheme(), chooseTheme);
 }
 
+export function openPreferencesMenu() {
+  show(true);
+}
+
 /** Close the menu, for items that lead elsewhere on the page. */
 export function closePreferencesMenu() {
   show(false);

@@ -1,0 +1,38 @@
+/**
+ * The header of the agents' pages (app-header.html): page links and the account menu.
+ *
+ * @typedef {import("../net/protocol.js").Account} Account
+ */
+
+import { watchSignOut } from "../desk/agent.js";
+import { makeAvatar, updateAvatar } from "./avatar.js";
+import { byId } from "./dom.js";
+import { activatePreferencesMenu } from "./preferences-menu.js";
+
+/**
+ * Fill in the header, and reveal the page's `.for-admins` elements to an admin.
+ * @param {Account | null} account null in open mode
+ * @param {import("../desk/agent.js").OpenWork} [work] on the desk
+ */
+export function activateAppHeader(account, work) {
+  activatePreferencesMenu();
+  const section = location.pathname.split("/")[1];
+  for (const link of document.querySelectorAll(".app-header a")) {
+    if (link.getAttribute("href") === `/${section}`) link.setAttribute("aria-current", "page");
+  }
+  if (account === null) return;
+  for (const element of document.querySelectorAll(".for-admins")) {
+    element.toggleAttribute("hidden", account.role !== "admin");
+  }
+  showAccount(account);
+  watchSignOut(account, work);
+}
+
+/** @param {Pick<Account, "user" | "displayName" | "picture">} account */
+export function showAccount({ user, displayName, picture }) {
+  const avatar = makeAvatar();
+  updateAvatar(avatar, { account: user, shownName: displayName, picture });
+  byId("settings-button", HTMLElement).replaceChildren(avatar);
+  Object.assign(byId("agent", HTMLElement), { textContent: displayName, title: user });
+  byId("account-menu", HTMLElement).hidden = false;
+}
