@@ -10,7 +10,7 @@ from tornado.template import Loader
 import zmqchat.web
 
 PAGES = Path(zmqchat.web.__file__).parent / "pages"
-PARTIALS = {
+_partials = {
     "app-header.html",
     "preferences.html",
     "base.html",
@@ -19,6 +19,7 @@ PARTIALS = {
 }
 
 _texts = {path.name: path.read_text(encoding="utf-8") for path in sorted(PAGES.glob("*.html"))}
+_partials = re.findall(r'\{% (?:extends|include) "(.+?)"', "".join(_texts.values()))
 _names = re.findall(r"\{\{ (\w+) \}\}", "".join(_texts.values()))
 _values = {**dict.fromkeys(_names, "any"), "language": "en", "sites": []}
 _loader = Loader(str(PAGES))

@@ -52,9 +52,10 @@ def places(phrase: str) -> set[str]:
     return set(re.findall(r"\{(\w+)\}", phrase))
 
 
-def test_languages_have_the_same_keys() -> None:
+@pytest.mark.parametrize("prefix", ["", "settings-"])
+def test_languages_have_the_same_keys(prefix: str) -> None:
     """Every phrase is non-empty and has the same placeholders in every language."""
-    english, chinese = entries(WORDS / "en.js"), entries(WORDS / "zh.js")
+    english, chinese = entries(WORDS / f"{prefix}en.js"), entries(WORDS / f"{prefix}zh.js")
     assert len(english) > 80
     assert english.keys() == chinese.keys()
     for key, phrase in english.items():
@@ -83,9 +84,11 @@ def test_every_phrase_is_used() -> None:
     html = "\n".join(HTML.values())
     for text in (html, *(path.read_text(encoding="utf-8") for path in SCRIPTS)):
         asked |= set(re.findall(r'"([a-z]\w*\.\w+)"', text))
-    keys = entries(WORDS / "en.js").keys()
+    common, settings = entries(WORDS / "en.js").keys(), entries(WORDS / "settings-en.js").keys()
+    assert common & settings == set()
+    keys = common | settings
     assert set(re.findall(r'data-i18n[\w-]*="(.*?)"', html)) <= keys
-    composed = {key for key in keys if key.startswith(("refused.", "closed."))}
+    composed = {key for key in keys if key.startswith(("refused.", "closed.", "invalid."))}
     assert keys - asked - composed == set()
 
 

@@ -7,8 +7,9 @@
  * Only the current language is loaded. The server guesses it and preloads its dictionary.
  *
  * @typedef {string | {one?: string, other: string}} Phrase
- * @typedef {keyof typeof import("./i18n/en.js").phrases} Key
- * @typedef {Readonly<Record<Key, Phrase>>} Phrases
+ * @typedef {keyof typeof import("./i18n/en.js").phrases
+ *   | keyof typeof import("./i18n/settings-en.js").phrases} Key
+ * @typedef {Readonly<Record<string, Phrase>>} Phrases
  * @typedef {Record<string, string | number>} Values
  */
 
@@ -20,6 +21,11 @@ const STORAGE_KEY = "zmqchat-language";
 const DICTIONARIES = Object.freeze({
   zh: () => import("./i18n/zh.js"),
   en: () => import("./i18n/en.js"),
+});
+/** @type {typeof DICTIONARIES} only for pages that include settings-head.html */
+const SETTINGS_DICTIONARIES = Object.freeze({
+  zh: () => import("./i18n/settings-zh.js"),
+  en: () => import("./i18n/settings-en.js"),
 });
 const DEFAULT = "en";
 const UNTRANSLATED_CLASS = "unfilled"; // hides the page until it is translated
@@ -123,9 +129,12 @@ export async function chooseLanguage(code) {
 /** @param {string} code */
 async function loadLanguage(code) {
   requested = code;
-  const dictionary = await DICTIONARIES[code]();
+  const [common, settings] = await Promise.all([
+    DICTIONARIES[code](),
+    document.getElementById("settings-texts") && SETTINGS_DICTIONARIES[code](),
+  ]);
   if (requested !== code) return; // another one was chosen meanwhile
-  phrases = dictionary.phrases;
+  phrases = { ...common.phrases, ...settings?.phrases };
   language = code;
   locale = navigator.languages.find((tag) => languageOf(tag) === code) ?? fallbackLocale(code);
   plurals = new Intl.PluralRules(code);

@@ -1,0 +1,125 @@
+/**
+ * Form controls with a common interface. Like native inputs, they fire `input` while the user
+ * edits and `change` when the value is complete.
+ *
+ * @typedef {object} Control
+ * @property {HTMLElement} element
+ * @property {() => any} get
+ * @property {(value: any) => void} set
+ * @property {(value: any) => string} [describe] formats a value for the user
+ *
+ * @typedef {[value: any, label: string][]} Options
+ */
+
+import { make } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { idOf } from "./parts.js";
+
+/** Input properties for addresses and other text that must not be autocorrected. */
+export const VERBATIM = Object.freeze({ spellcheck: false, autocapitalize: "none" });
+
+/**
+ * Report a change that a script made on behalf of the user.
+ * @param {HTMLElement} element
+ */
+export function notifyChange(element) {
+  for (const type of ["input", "change"]) element.dispatchEvent(new Event(type, { bubbles: true }));
+}
+
+/** @param {Partial<HTMLInputElement>} [properties] */
+export function input(properties = {}) {
+  return Object.assign(make("input"), { autocomplete: "off" }, properties);
+}
+
+/**
+ * @param {Partial<HTMLInputElement>} [properties]
+ * @returns {Control} its value is null while it is empty
+ */
+export function textControl(properties = {}) {
+  const element = input(properties);
+  return {
+    element,
+    get: () => element.value.trim() || null,
+    set: (value) => (element.value = value ?? ""),
+  };
+}
+
+/** @returns {Control} */
+export function switchControl() {
+  const element = input({ type: "checkbox", className: "form-switch" });
+  element.setAttribute("role", "switch");
+  return {
+    element,
+    get: () => element.checked,
+    set: (value) => (element.checked = value),
+    describe: (value) => t(value ? "form.on" : "form.off"),
+  };
+}
+
+/**
+ * Create a drop-down menu. Setting an unlisted value adds it.
+ * @param {any[]} choices
+ * @param {(value: any) => string} describe
+ * @returns {Control}
+ */
+export function menuControl(choices, describe) {
+  const values = [...choices];
+  const element = make("select", "", ...values.map((value) => new Option(describe(value))));
+  return {
+    element,
+    describe,
+    get: () => values[element.selectedIndex],
+    set(value) {
+      if (!values.includes(value)) {
+        values.push(value);
+        element.add(new Option(describe(value)));
+      }
+      element.selectedIndex = values.indexOf(value);
+    },
+  };
+}
+
+/**
+ * Create radio buttons that look like one divided button.
+ * @param {Options} options
+ * @returns {Control}
+ */
+export function segmentedControl(options) {
+  const group = optionGroup("radio", "form-segments", options);
+  return {
+    element: group.element,
+    get: () => group.get()[0] ?? null,
+    set: (value) => group.set([value]),
+    describe: (value) => group.describe([value]),
+  };
+}
+
+/**
+ * @param {Options} options
+ * @returns {Control} its value lists the checked options
+ */
+export function checklistControl(options) {
+  return optionGroup("checkbox", "form-checklist", options);
+}
+
+/**
+ * @param {"radio" | "checkbox"} type
+ * @param {string} className
+ * @param {Options} options
+ * @returns {Required<Control>}
+ */
+function optionGroup(type, className, options) {
+  const element = make("div", className);
+  const boxes = options.map(([, label]) => {
+    const box = input({ type, name: idOf(element) });
+    element.append(make("label", "", box, make("span", "", label)));
+    return box;
+  });
+  return {
+    element,
+    get: () => options.filter((_, index) => boxes[index].checked).map(([value]) => value),
+    set: (values) => options.forEach(([value], at) => (boxes[at].checked = values.includes(value))),
+    describe: (values) =>
+      options.flatMap(([value, label]) => (values.includes(value) ? [label] : [])).join(", "),
+  };
+}
