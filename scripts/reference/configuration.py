@@ -10,7 +10,8 @@ from typing import Any, Literal, get_args, get_origin
 
 from zmqchat.config import formats
 from zmqchat.config.formats import ValueFormat
-from zmqchat.config.schema import Config, KeySpec, keys
+from zmqchat.config.key_specs import KeySpec, keys
+from zmqchat.config.schema import Config
 
 FILE = Path(__file__).parents[2] / "docs" / "configuration.md"
 

@@ -32,7 +32,7 @@ from zmqchat.config import (
     read_cluster_secret,
     site_secrets,
 )
-from zmqchat.config.schema import keys
+from zmqchat.config.key_specs import keys
 from zmqchat.errors import ConfigError
 
 ROOT = Path(__file__).parents[2]

@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from zmqchat import config
 from zmqchat.cli.main import commands
 from zmqchat.config import KEYS_VARIABLE, fingerprint, mesh_keys, new_key
-from zmqchat.config.schema import Mesh
+from zmqchat.config.network import Mesh
 from zmqchat.errors import ConfigError
 
 ONE, TWO, THREE = (digit * 64 for digit in "123")

@@ -7,7 +7,7 @@ import pytest
 
 from tests.config.test_config import config_with, load_errors, load_text
 from zmqchat.config import load, read_cluster_secret
-from zmqchat.config.schema import Mesh
+from zmqchat.config.network import Mesh
 from zmqchat.config.secrets import mesh_keys
 from zmqchat.config.text_file import secret
 from zmqchat.errors import ConfigError

@@ -10,6 +10,7 @@ from zmqchat.config.formats import parse_address, sqlite_path
 from zmqchat.config.limits import AgentLimits, CustomerLimits, Limits
 from zmqchat.config.loading import NODE_VARIABLE, effective_log, join, load, without_file
 from zmqchat.config.log import Log
+from zmqchat.config.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.printing import as_json, as_yaml, default_yaml, shared_hashes, starter_yaml
 from zmqchat.config.rules import (
@@ -19,18 +20,7 @@ from zmqchat.config.rules import (
     find_node,
     find_warnings,
 )
-from zmqchat.config.schema import (
-    Auth,
-    Config,
-    Files,
-    Forwarder,
-    Look,
-    Mesh,
-    Node,
-    SessionRules,
-    Site,
-    Tls,
-)
+from zmqchat.config.schema import Config
 from zmqchat.config.secrets import (
     KEYS_VARIABLE,
     SECRET_VARIABLE,
@@ -45,3 +35,4 @@ from zmqchat.config.secrets import (
     site_secrets,
     webhook_secrets,
 )
+from zmqchat.config.shop import Auth, Files, Look, SessionRules, Site

@@ -17,11 +17,14 @@ import msgspec
 
 from zmqchat.config import database_url
 from zmqchat.config.formats import DATABASE, sqlite_path
+from zmqchat.config.key_specs import KeySpec, keys
 from zmqchat.config.log import Log
+from zmqchat.config.network import Node, Tls
 from zmqchat.config.outbound import Webhook
 from zmqchat.config.rules import rule_violations
-from zmqchat.config.schema import Config, KeySpec, Node, Site, Tls, keys
+from zmqchat.config.schema import Config
 from zmqchat.config.secrets import mesh_keys
+from zmqchat.config.shop import Site
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError
 

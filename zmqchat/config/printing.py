@@ -12,7 +12,8 @@ import msgspec
 import yaml
 
 from zmqchat.config.formats import FILE
-from zmqchat.config.schema import Config, KeySpec, keys
+from zmqchat.config.key_specs import KeySpec, keys
+from zmqchat.config.schema import Config
 from zmqchat.config.secrets import fingerprint
 
 _WIDTH = 96  # columns of a comment

@@ -13,7 +13,8 @@ from zmqchat.config.formats import (
     parse_listener,
     parse_network,
 )
-from zmqchat.config.schema import Config, Forwarder, Node
+from zmqchat.config.network import Forwarder, Node
+from zmqchat.config.schema import Config
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 

@@ -19,7 +19,8 @@ from pathlib import Path
 
 from zmqchat.config import text_file
 from zmqchat.config.formats import MESH_KEY
-from zmqchat.config.schema import Config, Mesh
+from zmqchat.config.network import Mesh
+from zmqchat.config.schema import Config
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import reason
 

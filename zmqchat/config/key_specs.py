@@ -1,0 +1,76 @@
+"""Reads the definition of each configuration key from the annotations in `schema`."""
+
+from __future__ import annotations
+
+import functools
+from typing import Annotated, Any, Literal, NamedTuple, get_args, get_origin
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.formats import (
+    ValueFormat,
+)
+
+
+class KeySpec(NamedTuple):
+    """The definition of a key, or of the items of a list."""
+
+    kind: Any  # its type, without annotations
+    value_format: ValueFormat | None = None
+    description: str = ""
+    default: Any = msgspec.NODEFAULT
+    meta: Meta = Meta()
+
+    @property
+    def required(self) -> bool:
+        return self.default is msgspec.NODEFAULT
+
+    @property
+    def range(self) -> tuple[float, float] | None:
+        low, high = self.meta.ge, self.meta.le
+        return None if low is None or high is None else (low, high)
+
+    @property
+    def is_section(self) -> bool:
+        return isinstance(self.kind, type) and issubclass(self.kind, msgspec.Struct)
+
+    @property
+    def item(self) -> KeySpec | None:
+        return key_spec(get_args(self.kind)[0]) if get_origin(self.kind) is list else None
+
+    @property
+    def expected(self) -> str:
+        if self.value_format is not None:
+            return self.value_format.expected
+        if self.range is not None:
+            low, high = self.range
+            return f"a {'whole ' if self.kind is int else ''}number {low:,} to {high:,}"
+        if self.is_section:
+            return f"the keys {', '.join(keys(self.kind))}"
+        if get_origin(self.kind) is Literal:
+            *others, last = get_args(self.kind)
+            return f"{', '.join(others)} or {last}"
+        return "true or false" if self.kind is bool else "a list"
+
+
+def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
+    kind, *extras = get_args(hint) if get_origin(hint) is Annotated else (hint,)
+    value_format = next((extra for extra in extras if isinstance(extra, ValueFormat)), None)
+    description = next((extra for extra in extras if isinstance(extra, str)), "")
+    meta = next((extra for extra in extras if isinstance(extra, Meta)), Meta())
+    key = KeySpec(kind, value_format, description, default, meta)
+    if key.is_section and not description:
+        return key._replace(description=" ".join(kind.__doc__.split()))
+    return key
+
+
+@functools.cache
+def keys(section: type[msgspec.Struct]) -> dict[str, KeySpec]:
+    return {
+        field.name: key_spec(
+            field.type,
+            field.default_factory() if callable(field.default_factory) else field.default,
+        )
+        for field in msgspec.structs.fields(section)
+    }

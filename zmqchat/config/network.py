@@ -1,0 +1,134 @@
+"""The sections of nodes.yaml about nodes and their connections; see `schema`."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.formats import (
+    ENDPOINT,
+    FILE,
+    LABEL,
+    LISTENER,
+    MESH_KEY,
+    ORIGIN,
+    Address,
+    parse_listener,
+)
+
+
+class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Connections between nodes."""
+
+    topology: Annotated[
+        Literal["direct", "forwarder"],
+        "direct connects every node to every other node; forwarder connects every node to every"
+        " forwarder in the list.",
+    ] = "direct"
+    insecure: Annotated[
+        bool,
+        "Allow mesh and forwarder endpoints beyond loopback without keys. Frames are then neither"
+        " encrypted nor authenticated, so use this in an isolated network only.",
+    ] = False
+    keys: Annotated[
+        list[Annotated[str, MESH_KEY]],
+        "Secrets shared by all nodes and forwarders; zmqchat keygen creates them. Frames are then"
+        " encrypted, and peers without one of the keys are rejected. The first key is in use; a"
+        " second one is accepted while keys are replaced. The variable ZMQCHAT_MESH_KEYS overrides"
+        " keys and keys_file.",
+    ] = []
+    keys_file: Annotated[
+        str | None,
+        FILE,
+        "File with the keys, one per line, instead of keys. A relative path starts at the folder of"
+        " nodes.yaml.",
+    ] = None
+
+    def __repr__(self) -> str:
+        """Leave the keys out, since logs and errors show this."""
+        summary = f"{len(self.keys)} keys" if self.keys else "no keys"
+        return f"Mesh({self.topology}, insecure={self.insecure}, {summary})"
+
+
+class Tls(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """HTTPS without a proxy. Set both cert and key, or neither."""
+
+    cert: Annotated[
+        str | None,
+        FILE,
+        "PEM file with the certificate of the nodes and the intermediate certificates. Nodes then"
+        " accept only HTTPS. A relative path starts at the folder of nodes.yaml. On SIGHUP, a node"
+        " reloads cert and key.",
+    ] = None
+    key: Annotated[
+        str | None,
+        FILE,
+        "PEM file with the private key of the certificate, without a password.",
+    ] = None
+    ca: Annotated[
+        str | None,
+        FILE,
+        "PEM file with the certificates of a private authority. Nodes, and commands such as zmqchat"
+        " status, trust it in addition to the system's authorities when they connect to the url of"
+        " a node. The certificate in cert is trusted without this.",
+    ] = None
+
+    @property
+    def in_use(self) -> bool:
+        return self.cert is not None
+
+
+class Forwarder(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A process that relays frames: nodes publish to ``xsub`` and subscribe to ``xpub``."""
+
+    name: Annotated[str, LABEL, "Name for logs and for --name.", Meta(examples=["f1"])]
+    xsub: Annotated[
+        str, ENDPOINT, "Endpoint that nodes publish to.", Meta(examples=["tcp://127.0.0.1:5559"])
+    ]
+    xpub: Annotated[
+        str, ENDPOINT, "Endpoint that nodes subscribe to.", Meta(examples=["tcp://127.0.0.1:5560"])
+    ]
+
+
+class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """One server process."""
+
+    name: Annotated[str, LABEL, "Name for logs and for --name.", Meta(examples=["n1"])]
+    http: Annotated[
+        str,
+        LISTENER,
+        "Address to listen on for browsers: an IP address or name of this machine, or * for all"
+        " addresses, IPv4 and IPv6. [::] is the same as *; 0.0.0.0 is IPv4 only. Port 0 picks a"
+        " free port.",
+        Meta(examples=["127.0.0.1:8001"]),
+    ]
+    mesh: Annotated[
+        str,
+        ENDPOINT,
+        "Endpoint for other nodes with mesh.topology direct, IPv4 or IPv6. Port 0 picks a free"
+        " port. The port must be below 32768: with a higher one, a link that is down may connect to"
+        " itself.",
+    ] = "tcp://127.0.0.1:0"
+    url: Annotated[
+        str | None,
+        ORIGIN,
+        "Public URL of the node. The default is http:// and the address in http, or https:// with"
+        " tls. Required when http is a wildcard; needed behind a proxy.",
+    ] = None
+
+    @property
+    def http_address(self) -> Address:
+        """Return the address to listen on for browsers.
+
+        Raise ValueError for a text that `zmqchat.config.load` would have rejected.
+        """
+        if (address := parse_listener(self.http)) is None:
+            raise ValueError(f"{self.name}: expected {LISTENER.expected}, got {self.http}")
+        return address
+
+    def url_on(self, port: int, *, secure: bool = False) -> str:
+        """Return the URL for browsers, with the port actually bound; ``secure`` means TLS."""
+        scheme = "https" if secure else "http"
+        return self.url or f"{scheme}://{self.http_address._replace(port=port)}"

@@ -1,0 +1,156 @@
+"""The sections of nodes.yaml about the desk, sites and customers; see `schema`."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.formats import (
+    ACCOUNT,
+    COLOUR,
+    DATE,
+    FILE,
+    FILE_TYPE,
+    IMAGE_URL,
+    LABEL,
+    ORIGIN,
+    SHIFTS,
+    TEXT,
+    TITLE,
+    ZONE,
+)
+from zmqchat.protocol.file_types import FILE_TYPES
+from zmqchat.protocol.names import DESK
+
+
+class Hours(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Opening hours of the desk."""
+
+    time_zone: Annotated[str, ZONE, "Time zone of all hours below."] = "UTC"
+    weekdays: Annotated[str, SHIFTS, "Monday to Friday, except days with hours of their own."] = ""
+    mon: Annotated[str, SHIFTS, "Monday."] = ""
+    tue: Annotated[str, SHIFTS, "Tuesday."] = ""
+    wed: Annotated[str, SHIFTS, "Wednesday."] = ""
+    thu: Annotated[str, SHIFTS, "Thursday."] = ""
+    fri: Annotated[str, SHIFTS, "Friday."] = ""
+    sat: Annotated[str, SHIFTS, "Saturday."] = ""
+    sun: Annotated[str, SHIFTS, "Sunday."] = ""
+    closed: Annotated[
+        list[Annotated[str, DATE]], "Dates on which the desk is closed, such as 2026-12-25."
+    ] = []
+
+    @property
+    def week(self) -> list[str]:
+        days = [self.mon, self.tue, self.wed, self.thu, self.fri]
+        return [*(day or self.weekdays for day in days), self.sat, self.sun]
+
+
+class Support(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The desk, which customers write to."""
+
+    account: Annotated[
+        str, ACCOUNT, "Account name of the desk; customers see it as the sender."
+    ] = DESK
+    hours: Annotated[
+        Hours,
+        "Opening hours of the desk. While no agent is available, customers see when it opens next;"
+        " without hours, they see no time.",
+    ] = Hours()
+    visits: Annotated[
+        bool,
+        "Show agents the customer's current page, language, browser and local time. With false,"
+        " browsers do not send them.",
+    ] = True
+
+
+class Greeting(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Greeting of the desk, in each language of the pages."""
+
+    en: Annotated[str, TEXT, "In English."] = ""
+    zh: Annotated[str, TEXT, "In Chinese."] = ""
+
+
+class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Appearance of the chat on a site. Attributes of the widget tag override it."""
+
+    colour: Annotated[
+        str | None,
+        COLOUR,
+        "Colour of the launcher, the header and the customer's own messages. Text on it, or in it,"
+        " stays readable.",
+    ] = None
+    name: Annotated[str | None, TITLE, "Name of the chat, such as the name of the shop."] = None
+    logo: Annotated[str | None, IMAGE_URL, "Picture for the header, square or round."] = None
+    greeting: Greeting = Greeting()
+    position: Annotated[Literal["right", "left"], "Corner of the page for the launcher."] = "right"
+    theme: Annotated[
+        Literal["system", "light", "dark"],
+        "system follows the customer's device. Customers can change the theme in the settings.",
+    ] = "system"
+
+
+class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A web site that embeds the chat, and can identify its signed-in users."""
+
+    name: Annotated[
+        str, LABEL, "Name of the site, and issuer of its identity tokens.", Meta(examples=["shop"])
+    ]
+    secret_file: Annotated[
+        str | None,
+        FILE,
+        "File with the secret that signs the site's identity tokens, 32 bytes or more. Without it,"
+        " the site cannot identify users. A relative path starts at the folder of nodes.yaml.",
+    ] = None
+    origins: Annotated[
+        list[Annotated[str, ORIGIN]],
+        "Origins of the pages that may embed the chat in a frame.",
+    ] = []
+    look: Look = Look()
+    hours: Annotated[
+        Hours, "Opening hours for customers of this site, instead of support.hours."
+    ] = Hours()
+
+
+class Auth(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Authentication of agents and customers."""
+
+    mode: Annotated[
+        Literal["accounts", "open"],
+        "accounts authenticates agents by password, and customers by an identity that a node has"
+        " signed. open trusts the user name in the URL, for development and for clients of the ATP"
+        " tutorial; nodes then listen on loopback only, unless started with --insecure.",
+    ] = "accounts"
+    identity: Annotated[
+        Literal["off", "optional", "required"],
+        "Which customers are accepted: off, anonymous visitors only; optional, visitors and users"
+        " that a site has identified; required, identified users only.",
+    ] = "optional"
+    sites: Annotated[
+        list[Site], "Sites that embed the chat, and whose identity tokens are accepted."
+    ] = []
+
+
+class SessionRules(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Concurrent sessions per user, by role."""
+
+    customer: Annotated[
+        Literal["many", "one"],
+        "Sessions of a customer. With one, a new login closes the previous session, on any node.",
+    ] = "many"
+    agent: Annotated[
+        Literal["many", "one"],
+        "Sessions of an agent. With auth.mode open, all desks are the same agent, so one allows a"
+        " single open desk.",
+    ] = "one"
+
+
+class Files(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Files that customers and agents may send."""
+
+    types: Annotated[
+        list[Annotated[str, FILE_TYPE]],
+        "Allowed file types; an empty list disables files. The first bytes of a file determine its"
+        " type.",
+    ] = msgspec.field(default_factory=lambda: list(FILE_TYPES))
