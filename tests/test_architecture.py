@@ -29,7 +29,7 @@ LAYERS = (
     ("client",),
     ("config", "mesh"),
     ("store",),
-    ("cluster",),
+    ("cluster", "settings"),
     ("chat",),
     ("outbound",),
     ("web",),

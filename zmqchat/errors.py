@@ -32,6 +32,8 @@ class ErrorCode(enum.StrEnum):
     BAD_NAME = "bad_name", 400, False, "invalid name"
     NAME_OF_THE_DESK = "name_of_the_desk", 400, False, "this name is reserved for the desk"
     BAD_ARGUMENT = "bad_argument", 400, False, "invalid argument"
+    INVALID_SETTING = "invalid_setting", 400, False, "invalid setting"
+    SETTING_CONFLICT = "setting_conflict", 409, False, "another admin has changed this setting"
     UNAUTHENTICATED = "unauthenticated", 401, False, "not signed in"
     SIGN_IN_FAILED = "sign_in_failed", 401, False, "sign-in failed"
     FORBIDDEN = "forbidden", 403, False, "not allowed"

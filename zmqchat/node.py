@@ -26,6 +26,7 @@ from zmqchat.outbound.outbound import Outbound, OutboundSecrets, receivers_of
 from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup_handler
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.tokens import Tokens
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store import accounts, cases, nodes
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock, maintenance_tasks
@@ -268,6 +269,7 @@ class RunningNode:
         self._certificate = certificate
         self._sockets = OpenSockets()
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
+        settings = LiveSettings(config)
         chat = Chat(config, store, bus, cluster, secrets.cluster, self._rng)
         clock, tasks = StoreClock(store), Tasks()
         proxies = Proxies(config.trusted_proxies)
@@ -277,12 +279,13 @@ class RunningNode:
         self._outbound = Outbound(config, passwords, store, cluster, tokens, clock.now_ms)
         monitor = NodeMonitor(config, store, clock, chat, bus, self._outbound, certificate)
         self.services = Services(
-            config=config,
+            settings=settings,
             store=store,
             database_epoch=database_epoch,
             clock=clock,
             cluster=cluster,
             chat=chat,
+            outbound=self._outbound,
             access=make_access(config, store, cluster, proxies, limiter, secrets, tasks, clock),
             limiter=limiter,
             registry=make_registry(

@@ -35,4 +35,4 @@ from zmqchat.config.secrets import (
     site_secrets,
     webhook_secrets,
 )
-from zmqchat.config.shop import Auth, Files, Look, SessionRules, Site
+from zmqchat.config.shop import Auth, ContactForm, Files, Hours, Look, Retention, SessionRules, Site

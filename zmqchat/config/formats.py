@@ -31,6 +31,8 @@ _ADDRESS = re.compile(rf"({_HOST}):([0-9]{{1,5}})")
 _ORIGIN = re.compile(rf"(https?)://({_HOST})(?::([0-9]{{1,5}}))?")
 _IMAGE_URL = re.compile(r"(https?://[^/\s]+)/[^\s\"'()\\]*")
 _HTTP_URL = re.compile(r"(https?://[^/?#\s]+)(?:[/?][!-\"$-~]*)?")
+_UPLOADED_PICTURE = re.compile(r"/api/pictures/[0-9a-f]{32}")
+_LANGUAGE = re.compile(r"[a-z]{2,3}(?:-[a-z0-9]{2,8}){0,3}")
 _LABEL = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 _SQLITE = re.compile(r"sqlite:///([^?#]+)")
 _MESH_KEY = re.compile(r"[0-9A-Fa-f]{64}")
@@ -139,6 +141,8 @@ def _normalize_colour(text: str) -> str:
 
 
 def _is_image_url(text: str) -> bool:
+    if _UPLOADED_PICTURE.fullmatch(text):
+        return True
     match = _IMAGE_URL.fullmatch(text)
     return match is not None and _is_origin(match[1].lower())
 
@@ -186,6 +190,11 @@ NETWORK = ValueFormat(
 )
 TITLE = ValueFormat("1 to 60 characters", lambda text: 1 <= len(text.strip()) <= 60)
 TEXT = ValueFormat("at most 1000 characters", lambda text: len(text) <= 1000)
+LANGUAGE = ValueFormat(
+    "a language tag, such as en, de or pt-br",
+    lambda text: _LANGUAGE.fullmatch(text) is not None,
+    normalize=lambda text: text.strip().lower().replace("_", "-"),
+)
 ZONE = ValueFormat(
     "a time zone, such as Europe/Berlin or Asia/Shanghai", is_zone, normalize=normalize_zone
 )

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import enum
 import functools
-from typing import Annotated, Any, Literal, NamedTuple, get_args, get_origin
+from typing import Annotated, Any, Literal, NamedTuple, Union, get_args, get_origin
 
 import msgspec
 from msgspec import Meta
@@ -11,6 +12,16 @@ from msgspec import Meta
 from zmqchat.config.formats import (
     ValueFormat,
 )
+
+
+class Scope(enum.Enum):
+    """Where a key can be set."""
+
+    FILE = "file"  # in nodes.yaml only
+    SHOP = "shop"  # also in the browser; on a section, this applies to all its keys
+
+
+SHOP = Scope.SHOP
 
 
 class KeySpec(NamedTuple):
@@ -21,6 +32,7 @@ class KeySpec(NamedTuple):
     description: str = ""
     default: Any = msgspec.NODEFAULT
     meta: Meta = Meta()
+    scope: Scope = Scope.FILE
 
     @property
     def required(self) -> bool:
@@ -40,12 +52,21 @@ class KeySpec(NamedTuple):
         return key_spec(get_args(self.kind)[0]) if get_origin(self.kind) is list else None
 
     @property
+    def is_translated(self) -> bool:
+        """Whether the value maps language tags to texts."""
+        return get_origin(self.kind) is dict
+
+    @property
     def expected(self) -> str:
+        if self.is_translated:
+            return "texts by language, such as {en: Hello, de: Hallo}"
         if self.value_format is not None:
             return self.value_format.expected
         if self.range is not None:
             low, high = self.range
-            return f"a {'whole ' if self.kind is int else ''}number {low:,} to {high:,}"
+            return (
+                f"a {'whole ' if self.kind in (int, int | None) else ''}number {low:,} to {high:,}"
+            )
         if self.is_section:
             return f"the keys {', '.join(keys(self.kind))}"
         if get_origin(self.kind) is Literal:
@@ -56,10 +77,14 @@ class KeySpec(NamedTuple):
 
 def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
     kind, *extras = get_args(hint) if get_origin(hint) is Annotated else (hint,)
+    if get_origin(kind) is Union:  # msgspec accepts a range only inside ``Annotated[…] | None``
+        inner, *constraints = get_args(get_args(kind)[0])
+        kind, extras = inner | None, [*extras, *constraints]
     value_format = next((extra for extra in extras if isinstance(extra, ValueFormat)), None)
     description = next((extra for extra in extras if isinstance(extra, str)), "")
     meta = next((extra for extra in extras if isinstance(extra, Meta)), Meta())
-    key = KeySpec(kind, value_format, description, default, meta)
+    scope = SHOP if SHOP in extras else Scope.FILE
+    key = KeySpec(kind, value_format, description, default, meta, scope)
     if key.is_section and not description:
         return key._replace(description=" ".join(kind.__doc__.split()))
     return key

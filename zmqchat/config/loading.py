@@ -16,7 +16,7 @@ from typing import Any, Literal, TypeVar, get_args, get_origin
 import msgspec
 
 from zmqchat.config import database_url
-from zmqchat.config.formats import DATABASE, sqlite_path
+from zmqchat.config.formats import DATABASE, LANGUAGE, TEXT, sqlite_path
 from zmqchat.config.key_specs import KeySpec, keys
 from zmqchat.config.log import Log
 from zmqchat.config.network import Node, Tls
@@ -35,6 +35,8 @@ LOG_VARIABLES = {"level": "ZMQCHAT_LOG_LEVEL", "format": "ZMQCHAT_LOG_FORMAT"}
 _MAX_SHOWN_CHARS = 80
 # User and password of a URL, and mesh keys.
 _SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
+
+_LANGUAGE_TAG, _TRANSLATION = KeySpec(str, LANGUAGE), KeySpec(str, TEXT)
 
 _WithSecret = TypeVar("_WithSecret", Site, Webhook)
 
@@ -170,6 +172,13 @@ def normalize(value: Any, key: KeySpec) -> Any:
         }
     if key.item is not None and isinstance(value, list):
         return [normalize(item, key.item) for item in value]
+    if key.is_translated and isinstance(value, dict):
+        texts = {
+            # YAML reads no, the tag of Norwegian, as false.
+            normalize("no" if tag is False else tag, _LANGUAGE_TAG): normalize(text, _TRANSLATION)
+            for tag, text in value.items()
+        }
+        return {tag: text for tag, text in texts.items() if text != ""}
     if get_origin(key.kind) is Literal:
         # YAML reads off as false.
         word = "off" if value is False else value.strip().lower() if isinstance(value, str) else ""
@@ -188,6 +197,10 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
     elif key.item is not None and isinstance(value, list):
         for index, item in enumerate(value):
             yield from find_errors(item, key.item, f"{path}[{index}]")
+    elif key.is_translated and isinstance(value, dict):
+        for tag, text in value.items():
+            yield from find_errors(tag, _LANGUAGE_TAG, path)
+            yield from find_errors(text, _TRANSLATION, f"{path}.{_format_value(tag)}")
     elif not _is_valid(value, key):
         advice = _advice(value, key)
         value_format = (

@@ -18,6 +18,7 @@ from zmqchat.config.formats import (
     TEXT,
     TITLE,
 )
+from zmqchat.config.key_specs import SHOP
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 
 
@@ -27,6 +28,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     url: Annotated[
         str,
         HTTP_URL,
+        SHOP,
         "URL that each event is posted to.",
         Meta(examples=["https://shop.example.com/chat-events"]),
     ]
@@ -39,6 +41,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ]
     events: Annotated[
         list[Annotated[str, EVENT]],
+        SHOP,
         "Events to send. message: any message; opened: a conversation was started or reopened;"
         " waiting: a customer started to wait for an answer; done: a conversation was marked as"
         " done; rated: a customer rated a conversation.",
@@ -48,35 +51,47 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Allow http://, and hosts on this machine or in a private network. Otherwise such addresses"
         " are rejected, also when the host name resolves to one at the time of the connection.",
     ] = False
+    paused: Annotated[bool, SHOP, "Suspend deliveries to this webhook."] = False
 
 
 class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """E-mails with answers that customers have not read, see docs/mail.md."""
 
     server: Annotated[
-        str | None, HOST_PORT, "SMTP server that sends the mail. Without it, no mail is sent."
+        str | None, HOST_PORT, SHOP, "SMTP server that sends the mail. Without it, no mail is sent."
     ] = None
     security: Annotated[
         Literal["starttls", "tls", "none"],
+        SHOP,
         "Usually tls for port 465 and starttls for port 587. none is allowed only for a server on"
         " this machine.",
     ] = "starttls"
-    user: Annotated[str | None, TEXT, "User name, if the server requires authentication."] = None
+    user: Annotated[str | None, TEXT, SHOP, "User name, if the server requires authentication."] = (
+        None
+    )
     password_file: Annotated[
         str | None,
         FILE,
         "File with the password. A relative path starts at the folder of nodes.yaml.",
     ] = None
-    sender: Annotated[str | None, EMAIL, "Sender address, such as chat@shop.example.com."] = None
-    name: Annotated[str | None, TITLE, "Sender name, for sites without a look.name."] = None
+    sender: Annotated[str | None, EMAIL, SHOP, "Sender address, such as chat@shop.example.com."] = (
+        None
+    )
+    name: Annotated[str | None, TITLE, SHOP, "Sender name, for sites without a look.name."] = None
     colour: Annotated[
-        str | None, COLOUR, "Colour of the mails, for sites without a look.colour."
+        str | None, COLOUR, SHOP, "Colour of the mails, for sites without a look.colour."
     ] = None
     after_s: Annotated[
-        float, Meta(ge=1, le=86_400), "Seconds until an unread answer is sent by e-mail."
+        float, Meta(ge=1, le=86_400), SHOP, "Seconds until an unread answer is sent by e-mail."
     ] = 600
     url: Annotated[
         str | None,
         ORIGIN,
+        SHOP,
         "Base URL of the links in mails. The default is the url of the node that sends them.",
     ] = None
+    internal: Annotated[
+        bool,
+        "Allow admins to enter a server on this machine or in a private network in the browser. A"
+        " server in nodes.yaml does not need this.",
+    ] = False

@@ -13,8 +13,10 @@ import yaml
 
 from zmqchat.config.formats import FILE
 from zmqchat.config.key_specs import KeySpec, keys
+from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.secrets import fingerprint
+from zmqchat.config.shop import Site
 
 _WIDTH = 96  # columns of a comment
 _DEFAULTS_HEADER = """\
@@ -60,11 +62,19 @@ def _file(header: str, names: Iterable[str]) -> str:
 
 # Sections that may differ between nodes, such as file paths and proxies.
 _PER_NODE_SECTIONS = frozenset({"nodes", "database", "tls", "trusted_proxies", "operators", "log"})
+# Keys that the previous release lacks. They count only when set, so that both releases compute the
+# same hashes for the same file.
+_NEW_KEYS: dict[type, set[str]] = {
+    Config: {"retention"},
+    Site: {"language", "away_message", "contact"},
+    Webhook: {"paused"},
+    Mail: {"internal"},
+}
 
 
 def shared_hashes(config: Config) -> dict[str, str]:
     """Return a short hash of each section that must be the same on all nodes."""
-    shared = _without_files(_without_secrets(config))
+    shared = _comparable(_without_secrets(config))
     return {
         name: hashlib.sha256(msgspec.json.encode(section, order="sorted")).hexdigest()[:8]
         for name, section in shared.items()
@@ -72,14 +82,17 @@ def shared_hashes(config: Config) -> dict[str, str]:
     }
 
 
-def _without_files(value: Any) -> Any:
+def _comparable(value: Any) -> Any:
     if isinstance(value, msgspec.Struct):
         return {
-            name: _without_files(getattr(value, name))
+            name: _comparable(getattr(value, name))
             for name, key in keys(type(value)).items()
             if key.value_format is not FILE
+            if name not in _NEW_KEYS.get(type(value), ()) or getattr(value, name) != key.default
         }
-    return [_without_files(one) for one in value] if isinstance(value, list) else value
+    if isinstance(value, dict):  # the previous release always has these two languages
+        return {"en": "", "zh": ""} | value
+    return [_comparable(one) for one in value] if isinstance(value, list) else value
 
 
 def _without_secrets(config: Config) -> Config:

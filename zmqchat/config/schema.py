@@ -1,7 +1,8 @@
 """The keys of nodes.yaml: their types, formats, defaults and descriptions.
 
 The annotations of a field and the docstring of its section are the only source: validation,
-`zmqchat config default` and docs/configuration.md read them.
+`zmqchat config default` and docs/configuration.md read them. Keys marked `SHOP` can also be set in
+the browser; see `cards`.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from zmqchat.config.limits import Limits
 from zmqchat.config.log import Log
 from zmqchat.config.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.outbound import Mail, Webhook
-from zmqchat.config.shop import Auth, Files, SessionRules, Support
+from zmqchat.config.shop import Auth, Files, Retention, SessionRules, Support
 
 
 class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -66,5 +67,6 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " request is accepted only from a trusted proxy.",
     ] = msgspec.field(default_factory=lambda: ["127.0.0.1", "::1"])
     files: Files = Files()
+    retention: Retention = Retention()
     limits: Limits = Limits()
     log: Log = Log()

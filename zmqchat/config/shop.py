@@ -15,12 +15,13 @@ from zmqchat.config.formats import (
     FILE_TYPE,
     IMAGE_URL,
     LABEL,
+    LANGUAGE,
     ORIGIN,
     SHIFTS,
-    TEXT,
     TITLE,
     ZONE,
 )
+from zmqchat.config.key_specs import SHOP
 from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.protocol.names import DESK
 
@@ -55,21 +56,26 @@ class Support(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = DESK
     hours: Annotated[
         Hours,
+        SHOP,
         "Opening hours of the desk. While no agent is available, customers see when it opens next;"
         " without hours, they see no time.",
     ] = Hours()
     visits: Annotated[
         bool,
+        SHOP,
         "Show agents the customer's current page, language, browser and local time. With false,"
         " browsers do not send them.",
     ] = True
 
 
-class Greeting(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Greeting of the desk, in each language of the pages."""
+class ContactForm(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The question for a visitor's name and e-mail address."""
 
-    en: Annotated[str, TEXT, "In English."] = ""
-    zh: Annotated[str, TEXT, "In Chinese."] = ""
+    ask: Annotated[
+        Literal["off", "optional", "required"], "Whether visitors are asked, and must answer."
+    ] = "optional"
+    when: Annotated[Literal["before", "after"], "Ask before or after the first message."] = "after"
+    question: Annotated[dict[str, str], "The question, instead of the built-in one."] = {}
 
 
 class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -83,7 +89,7 @@ class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
     name: Annotated[str | None, TITLE, "Name of the chat, such as the name of the shop."] = None
     logo: Annotated[str | None, IMAGE_URL, "Picture for the header, square or round."] = None
-    greeting: Greeting = Greeting()
+    greeting: Annotated[dict[str, str], "Greeting of the desk."] = {}
     position: Annotated[Literal["right", "left"], "Corner of the page for the launcher."] = "right"
     theme: Annotated[
         Literal["system", "light", "dark"],
@@ -105,12 +111,20 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
     origins: Annotated[
         list[Annotated[str, ORIGIN]],
+        SHOP,
         "Origins of the pages that may embed the chat in a frame.",
     ] = []
-    look: Look = Look()
+    look: Annotated[Look, SHOP] = Look()
     hours: Annotated[
-        Hours, "Opening hours for customers of this site, instead of support.hours."
+        Hours, SHOP, "Opening hours for customers of this site, instead of support.hours."
     ] = Hours()
+    language: Annotated[
+        str, LANGUAGE, SHOP, "Fallback for texts that are missing in the customer's language."
+    ] = "en"
+    away_message: Annotated[
+        dict[str, str], SHOP, "Shown while no agent is available, instead of the built-in text."
+    ] = {}
+    contact: Annotated[ContactForm, SHOP] = ContactForm()
 
 
 class Auth(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -124,6 +138,7 @@ class Auth(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = "accounts"
     identity: Annotated[
         Literal["off", "optional", "required"],
+        SHOP,
         "Which customers are accepted: off, anonymous visitors only; optional, visitors and users"
         " that a site has identified; required, identified users only.",
     ] = "optional"
@@ -151,6 +166,18 @@ class Files(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     types: Annotated[
         list[Annotated[str, FILE_TYPE]],
+        SHOP,
         "Allowed file types; an empty list disables files. The first bytes of a file determine its"
         " type.",
     ] = msgspec.field(default_factory=lambda: list(FILE_TYPES))
+
+
+_Days = Annotated[int, Meta(ge=1, le=36_500)] | None
+
+
+class Retention(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """How long data is retained; by default, for ever. One node deletes older data once a day."""
+
+    conversations_days: Annotated[_Days, SHOP, "Days until a conversation is deleted."] = None
+    files_days: Annotated[_Days, SHOP, "Days until a file is deleted."] = None
+    audit_days: Annotated[_Days, SHOP, "Days until an audit log entry is deleted."] = None

@@ -35,6 +35,9 @@ AUTH_PAGES = {
     "/numbers": "statistics.html",
     "/ops": "ops.html",
     "/mail": "mail.html",
+    "/settings(?:/(?:website|texts|hours|mail|webhooks|data))?": "settings.html",
+    "/welcome": "settings.html",
+    "/profile": "profile.html",
 }
 
 

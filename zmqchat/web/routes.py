@@ -15,23 +15,28 @@ from zmqchat.web import (
     messages,
     ops,
     original_api,
+    pictures,
+    profile,
     staff,
     statistics,
     trace,
 )
 from zmqchat.web.auth import api as auth
-from zmqchat.web.auth import visitor_cookie
+from zmqchat.web.auth import password_reset, visitor_cookie
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import Operation, declaration
+from zmqchat.web.settings import cards, outbound, sites, status
 
 # The modules with REST handlers, by their heading in docs/rest.md.
 SECTIONS = {
-    "Identity and sign-in": (auth, visitor_cookie),
+    "Identity and sign-in": (auth, visitor_cookie, password_reset),
+    "Profile and pictures": (profile, pictures),
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
     "Desk": (desk,),
     "Administration": (staff, statistics),
+    "Settings": (cards, sites, outbound, status),
     "Monitoring and nodes": (health, ops, trace),
 }
 

@@ -10,7 +10,9 @@ from prometheus_client import CollectorRegistry
 from zmqchat.chat.chat import Chat
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config
+from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.tokens import Tokens
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
@@ -22,12 +24,13 @@ from zmqchat.web.node_status import NodeMonitor
 class Services(NamedTuple):
     """The components that the node passes to every handler."""
 
-    config: Config
+    settings: LiveSettings
     store: Store
     database_epoch: str  # when it changes, clients must discard their stored data
     clock: StoreClock
     cluster: Cluster
     chat: Chat
+    outbound: Outbound
     access: AccessControl
     limiter: Limiter
     registry: CollectorRegistry
@@ -35,3 +38,8 @@ class Services(NamedTuple):
     monitor: NodeMonitor
     tokens: Tokens
     stopping: asyncio.Event  # when set, the node stops as after SIGTERM
+
+    @property
+    def config(self) -> Config:
+        """The configuration in effect; it changes while the node runs, so do not store it."""
+        return self.settings.config

@@ -33,14 +33,21 @@ from zmqchat.store.models.desk import (
     CaseEntryTable,
     CustomerDetailsTable,
     EndedWaitTable,
+    ReplyTranslationTable,
     SavedReplyTable,
 )
-from zmqchat.store.models.outbound import EventTable
+from zmqchat.store.models.outbound import EventTable, WebhookDeliveryTable
 from zmqchat.store.models.search import (
     DetailsWordTable,
     SearchMarkTable,
     SearchTextTable,
     UserWordTable,
+)
+from zmqchat.store.models.settings import (
+    PictureTable,
+    SecretTable,
+    ShopSettingTable,
+    SiteSightingTable,
 )
 
 __all__ = [
@@ -60,15 +67,21 @@ __all__ = [
     "LoginTable",
     "MessageTable",
     "NodeTable",
+    "PictureTable",
+    "ReplyTranslationTable",
     "SavedReplyTable",
     "ScheduledMessageTable",
     "SearchMarkTable",
     "SearchTextTable",
+    "SecretTable",
     "SettingTable",
+    "ShopSettingTable",
     "SignOutTable",
+    "SiteSightingTable",
     "Table",
     "UserTable",
     "UserWordTable",
+    "WebhookDeliveryTable",
     "fetch_rows",
     "tables",
 ]

@@ -23,6 +23,8 @@ class UserTable(Table):
     is_bot = peewee.BooleanField(default=False)
     changed_at = peewee.BigIntegerField(index=True)
     created_at = peewee.BigIntegerField()
+    email = peewee.CharField(254, null=True)
+    picture = peewee.CharField(32, null=True)  # its key
 
 
 class LoginTable(Table):
@@ -47,6 +49,8 @@ class AuditTable(Table):
     subject = peewee.CharField(64, null=True, index=True)
     address = peewee.CharField(64, null=True)
     detail = peewee.CharField(255, null=True)
+    old_values = peewee.TextField(null=True)  # of changed settings: JSON objects, by path
+    new_values = peewee.TextField(null=True)
 
 
 class ErasureTable(Table):

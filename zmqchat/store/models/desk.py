@@ -63,3 +63,11 @@ class AnnouncementTable(Table):
     msg = peewee.TextField()
     audience = peewee.CharField(16)  # of `client_events.To`
     create_time = peewee.BigIntegerField()
+
+
+class ReplyTranslationTable(Table):
+    """The texts of a saved reply in languages other than English and Chinese."""
+
+    id = peewee.BigAutoField()
+    name = peewee.CharField(64, unique=True)
+    texts = peewee.TextField()  # a JSON object, by language tag

@@ -27,3 +27,15 @@ class EventTable(Table):
             (("conversation", "receiver", "due_at"), False),
             (("receiver", "due_at", "conversation"), False),
         )
+
+
+class WebhookDeliveryTable(Table):
+    """A recent attempt to deliver an event to a webhook."""
+
+    id = peewee.BigAutoField()
+    receiver = peewee.CharField(32, index=True)
+    at = peewee.BigIntegerField()
+    kind = peewee.CharField(16)
+    status = peewee.BigIntegerField(null=True)  # null without an HTTP response
+    response = peewee.TextField()
+    duration_ms = peewee.BigIntegerField()

@@ -1,0 +1,95 @@
+"""Cards: the groups of configuration keys that admins can set in the browser.
+
+A card is a section of nodes.yaml, or one site or webhook. Its values are addressed by dotted paths
+such as ``look.colour``. To add a setting, mark its key `SHOP`; to add a card, list it here.
+"""
+
+from __future__ import annotations
+
+import functools
+import hashlib
+import operator
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple, TypeVar
+
+import msgspec
+
+from zmqchat.config.key_specs import SHOP, KeySpec, keys
+from zmqchat.config.outbound import Mail, Webhook
+from zmqchat.config.schema import Config
+from zmqchat.config.shop import Auth, Files, Retention, Site, Support
+
+SINGLE = "-"  # the item of a section that has only one card
+
+# The card of each section with its defaults.
+DEFAULTS: dict[str, msgspec.Struct] = {
+    "site": Site(name=""),
+    "webhook": Webhook(url="", secret_file=""),  # nosec B106
+    "support": Support(),
+    "auth": Auth(),
+    "files": Files(),
+    "mail": Mail(),
+    "retention": Retention(),
+}
+LIST_SECTIONS = ("site", "webhook")
+SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
+
+Values = dict[str, Any]  # by dotted path
+_Section = TypeVar("_Section", bound=msgspec.Struct)
+
+
+class CardId(NamedTuple):
+    """The section of a card, and the name of the site or the id of the webhook."""
+
+    section: str
+    item: str = SINGLE
+
+    def __str__(self) -> str:
+        return self.section if self.item == SINGLE else f"{self.section}/{self.item}"
+
+
+@functools.cache
+def shop_keys(section: str) -> dict[str, KeySpec]:
+    """Return the keys of a section's cards, by path."""
+    return dict(_shop_keys(type(DEFAULTS[section]), ""))
+
+
+def _shop_keys(kind: type[msgspec.Struct], prefix: str) -> Iterator[tuple[str, KeySpec]]:
+    for name, key in keys(kind).items():
+        if prefix or key.scope is SHOP:
+            if key.is_section:
+                yield from _shop_keys(key.kind, f"{prefix}{name}.")
+            else:
+                yield prefix + name, key
+
+
+def values_of(section: str, part: msgspec.Struct) -> Values:
+    return {path: operator.attrgetter(path)(part) for path in shop_keys(section)}
+
+
+def without_defaults(section: str, values: Mapping[str, Any]) -> Values:
+    defaults = values_of(section, DEFAULTS[section])
+    return {path: value for path, value in values.items() if value != defaults[path]}
+
+
+def with_values(part: _Section, values: Mapping[str, Any]) -> _Section:
+    """Return a copy of a section with some values replaced."""
+    for path, value in values.items():
+        name, _, rest = path.partition(".")
+        new = with_values(getattr(part, name), {rest: value}) if rest else value
+        part = msgspec.structs.replace(part, **{name: new})
+    return part
+
+
+def webhook_id(url: str) -> str:
+    """Return the item of a webhook in nodes.yaml."""
+    return hashlib.blake2b(url.encode(), digest_size=8).hexdigest()
+
+
+def file_cards(config: Config) -> dict[CardId, msgspec.Struct]:
+    """Return the parts of nodes.yaml that have a card."""
+    return {
+        **{CardId("site", site.name): site for site in config.auth.sites},
+        **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},
+        **{CardId(section): getattr(config, section) for section in SINGLE_SECTIONS},
+    }

@@ -1,0 +1,1 @@
+"""Settings that admins change in the browser, merged with nodes.yaml."""

@@ -1,0 +1,53 @@
+"""Tables for the settings that admins change in the browser."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+
+
+class ShopSettingTable(Table):
+    """The stored values of one card; see `config.cards`."""
+
+    id = peewee.BigAutoField()
+    section = peewee.CharField(32)
+    item = peewee.CharField(64)
+    value = peewee.TextField()  # a JSON object, by dotted path
+    version = peewee.BigIntegerField()
+    changed_at = peewee.BigIntegerField()
+    changed_by = peewee.CharField(64)  # an account; "" for a command
+
+    class Meta:
+        indexes = ((("section", "item"), True),)
+
+
+class SecretTable(Table):
+    """The secret of a card; stored separately, so that no export reads it by accident."""
+
+    id = peewee.BigAutoField()
+    name = peewee.CharField(128, unique=True)
+    value = peewee.TextField()  # encrypted
+
+
+class PictureTable(Table):
+    """An uploaded logo or profile picture."""
+
+    id = peewee.BigAutoField()
+    key = peewee.CharField(32, unique=True)  # its public id
+    type = peewee.CharField(128)
+    data = peewee.BlobField()
+    uploader = peewee.CharField(64)
+    created_at = peewee.BigIntegerField()
+
+
+class SiteSightingTable(Table):
+    """When the chat of a site was last loaded on an origin."""
+
+    id = peewee.BigAutoField()
+    site = peewee.CharField(64)
+    origin = peewee.CharField(255)
+    seen_at = peewee.BigIntegerField()
+
+    class Meta:
+        indexes = ((("site", "origin"), True),)

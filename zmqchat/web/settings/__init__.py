@@ -1,0 +1,1 @@
+"""REST handlers of the settings pages."""

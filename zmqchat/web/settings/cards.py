@@ -1,0 +1,1 @@
+"""REST handlers that read and change settings."""

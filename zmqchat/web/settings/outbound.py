@@ -1,0 +1,1 @@
+"""REST handlers that test e-mail and webhooks."""

@@ -1,0 +1,1 @@
+"""REST handlers that report the status of sites."""

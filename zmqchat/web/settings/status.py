@@ -1,0 +1,1 @@
+"""REST handlers that report the setup status."""
