@@ -76,7 +76,7 @@ new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
     const name = accounts && !names.has(customer) ? "" : names.get(customer);
     return { name, agent: account?.displayName ?? desk };
   },
-  lastMessage: () => chat.lastReceivedText,
+  customer: () => ({ message: chat.lastReceivedText, language: details.language }),
 });
 const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
 const lists = new Lists(

@@ -16,6 +16,7 @@ import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { CoalescedLoad } from "../net/coalesced-load.js";
 import { Refused, Unreachable } from "../net/rest.js";
+import { languageName } from "../ui/languages.js";
 import { showError } from "../ui/toasts.js";
 import { currentLocale, t } from "../i18n.js";
 
@@ -43,6 +44,11 @@ export class CustomerDetails {
     this.#changed = changed;
     this.#onCase = onCase;
     this.#block.addEventListener("click", () => this.#toggleBlock());
+  }
+
+  /** The language of the customer's browser, "" if unknown. */
+  get language() {
+    return this.#details?.visit?.language ?? "";
   }
 
   /** @param {string} name of the open conversation */
@@ -180,13 +186,6 @@ function pageLink(text, address) {
   const link = make("a", "", text);
   Object.assign(link, { href: address, title: address, target: "_blank", rel: "noreferrer" });
   return link;
-}
-
-/** @param {string} code such as "de-CH"; untrusted */
-function languageName(code) {
-  /** @type {Intl.DisplayNamesOptions} */
-  const options = { type: "language", languageDisplay: "standard" };
-  return code && tryFormat(() => new Intl.DisplayNames(currentLocale(), options).of(code) ?? code);
 }
 
 /** @param {string} timeZone such as "Europe/Zurich"; untrusted */

@@ -1,6 +1,6 @@
 /**
  * The saved replies picker. A slash in the empty composer opens it, and further text filters it.
- * The chosen reply is inserted in the language of the customer's latest message.
+ * The chosen reply is inserted in the customer's language.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Reply} Reply
@@ -13,8 +13,8 @@ import { matcher } from "../ui/search-text.js";
 import { t } from "../i18n.js";
 import { fillPlaceholders } from "./placeholders.js";
 import { editReplies } from "./reply-editor.js";
+import { chooseText } from "./reply-language.js";
 
-const CHINESE = /\p{Script=Han}/u;
 const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
 
 export class ReplyPicker {
@@ -22,7 +22,7 @@ export class ReplyPicker {
   #field;
   #put;
   #names;
-  #lastMessage;
+  #customer;
   #list = byId("replies", HTMLElement);
   /** @type {Reply[]} */
   #all = [];
@@ -39,14 +39,15 @@ export class ReplyPicker {
    * @param {object} parts
    * @param {(text: string) => void} parts.put sets the composer's text
    * @param {() => {name: string, agent: string}} parts.names placeholder values
-   * @param {() => string} parts.lastMessage returns the customer's latest message
+   * @param {() => {message: string, language: string}} parts.customer returns the customer's latest
+   *   message and browser language
    */
-  constructor(api, field, { put, names, lastMessage }) {
+  constructor(api, field, { put, names, customer }) {
     this.#api = api;
     this.#field = field;
     this.#put = put;
     this.#names = names;
-    this.#lastMessage = lastMessage;
+    this.#customer = customer;
     this.#isComposing = watchComposition(field);
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
@@ -78,7 +79,7 @@ export class ReplyPicker {
     if (!SLASH.test(this.#field.value)) return this.#hide();
     const query = this.#field.value.slice(1).trim();
     const matches = matcher(query);
-    this.#found = this.#all.filter(({ name, en, zh }) => matches(name, en, zh));
+    this.#found = this.#all.filter(({ name, texts }) => matches(name, ...Object.values(texts)));
     const matchesName = (/** @type {Reply} */ { name }) => matches(name);
     this.#found.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
     this.#activeIndex = 0;
@@ -96,7 +97,7 @@ export class ReplyPicker {
   }
 
   #show() {
-    const options = this.#found.map(({ name, ...texts }, index) => {
+    const options = this.#found.map(({ name, texts }, index) => {
       const option = make("li", "", make("b", "", name), make("span", "", this.#textOf(texts)));
       option.id = `reply-${index}`;
       option.setAttribute("role", "option");
@@ -158,11 +159,11 @@ export class ReplyPicker {
       this.edit();
       return;
     }
-    this.#put(fillPlaceholders(this.#textOf(reply), this.#names()));
+    this.#put(fillPlaceholders(this.#textOf(reply.texts), this.#names()));
   }
 
-  /** @param {{en: string, zh: string}} texts */
-  #textOf({ en, zh }) {
-    return CHINESE.test(this.#lastMessage()) ? zh || en : en || zh;
+  /** @param {Record<string, string>} texts */
+  #textOf(texts) {
+    return chooseText(texts, this.#customer());
   }
 }

@@ -1,30 +1,33 @@
 /**
- * The dialog for creating, editing and deleting saved replies.
+ * The dialog for creating, editing and deleting saved replies. Needs styles/reply-editor.css.
  *
- * @typedef {import("../net/api.js").Api} Api
+ * @typedef {Pick<import("../net/api.js").Api, "replies" | "saveReply">} Api
  * @typedef {import("../net/protocol.js").Reply} Reply
  */
 
 import { describeError } from "../net/failures.js";
 import { make } from "../ui/dom.js";
 import { confirmDialog } from "../ui/confirm.js";
-import { languages, t } from "../i18n.js";
+import { currentLanguage, t } from "../i18n.js";
+import { ReplyTexts } from "./reply-texts.js";
 
 /** @type {Readonly<Reply>} */
-const NEW = Object.freeze({ name: "", en: "", zh: "" });
+const NEW = Object.freeze({ name: "", texts: {} });
 
 /**
  * @param {Api} api
+ * @param {string} [initial] name of the reply to start with; by default a new one
  * @returns {Promise<void>} when it is closed
  */
-export async function editReplies(api) {
+export async function editReplies(api, initial) {
   const problem = make("p", "problem");
   problem.setAttribute("role", "alert");
   const saved = make("p");
   saved.setAttribute("role", "status");
   const choice = make("select");
   choice.setAttribute("aria-label", t("replies.title"));
-  const [name, en, zh] = [make("input"), make("textarea"), make("textarea")];
+  const texts = new ReplyTexts();
+  const name = make("input");
   name.maxLength = 64;
   name.required = true;
   const save = button(t("replies.save"), "");
@@ -38,9 +41,8 @@ export async function editReplies(api) {
     make("h2", "", t("replies.title")),
     make("p", "", t("replies.hint", { name: "{name}", agent: "{agent}" })),
     choice,
-    labelled(t("replies.name"), name),
-    labelled(languages().en, en),
-    labelled(languages().zh, zh),
+    make("label", "", make("span", "", t("replies.name")), name),
+    texts.element,
     problem,
     saved,
     make("div", "answers", remove, close, save),
@@ -50,11 +52,12 @@ export async function editReplies(api) {
   /** @type {Reply[]} */
   let replies = [];
   let shown = NEW;
+  const snapshot = () => JSON.stringify([name.value, texts.value]);
+  let unchanged = snapshot();
 
   /** Whether there are no unsaved changes, or the user agrees to discard them. */
   const mayLeave = async () => {
-    const values = [name.value, en.value, zh.value];
-    const isSaved = [shown.name, shown.en, shown.zh].every((text, at) => text === values[at]);
+    const isSaved = snapshot() === unchanged;
     const answers = { yes: t("replies.discard"), no: t("chat.stay") };
     return isSaved || (await confirmDialog(t("replies.unsaved"), answers));
   };
@@ -63,7 +66,10 @@ export async function editReplies(api) {
   };
   const show = () => {
     shown = replies[Number(choice.value)] ?? NEW;
-    [name.value, en.value, zh.value] = [shown.name, shown.en, shown.zh];
+    name.value = shown.name;
+    const inUse = replies.flatMap((reply) => Object.keys(reply.texts));
+    texts.show(shown.texts, inUse.length > 0 ? inUse : [currentLanguage()]);
+    unchanged = snapshot();
     remove.hidden = shown === NEW;
   };
   const read = async () => {
@@ -103,33 +109,27 @@ export async function editReplies(api) {
   );
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    const texts = { name: name.value, en: en.value, zh: zh.value };
+    const edited = { name: name.value, texts: texts.value };
     const insteadOf = replies[Number(choice.value)]?.name;
-    const isTaken = replies.some((reply) => reply.name === texts.name.trim());
-    const isEmpty = !(texts.en.trim() || texts.zh.trim());
+    const isTaken = replies.some((reply) => reply.name === edited.name.trim());
+    const isEmpty = Object.keys(edited.texts).length === 0;
     saved.textContent = "";
     problem.textContent = isEmpty ? t("replies.empty") : "";
-    if (isTaken && texts.name.trim() !== insteadOf) problem.textContent = t("replies.taken");
+    if (isTaken && edited.name.trim() !== insteadOf) problem.textContent = t("replies.taken");
     if (problem.textContent) return;
     attempt(async () => {
-      await api.saveReply({ ...texts, insteadOf });
+      await api.saveReply({ ...edited, insteadOf });
       saved.textContent = t("replies.saved", { name: name.value });
     });
   });
   document.body.append(dialog);
   await attempt(async () => {}); // load the replies before the user types
+  choice.value = String(replies.findIndex((reply) => reply.name === initial));
+  show();
   dialog.showModal();
   name.focus();
   await new Promise((resolve) => dialog.addEventListener("close", resolve));
   dialog.remove();
-}
-
-/**
- * @param {string} label
- * @param {HTMLElement} field
- */
-function labelled(label, field) {
-  return make("label", "", make("span", "", label), field);
 }
 
 /**

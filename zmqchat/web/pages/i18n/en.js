@@ -226,6 +226,8 @@ export const phrases = Object.freeze({
   "replies.hint": "{name} becomes the customer's name, {agent} yours.",
   "replies.new": "New reply",
   "replies.name": "Name",
+  "replies.other_language": "Another language…",
+  "replies.add_language": "Add",
   "replies.save": "Save",
   "replies.empty": "Write the reply in one of the languages.",
   "replies.taken": "There is a reply of this name already.",

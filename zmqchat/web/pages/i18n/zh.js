@@ -213,6 +213,8 @@ export const phrases = Object.freeze({
   "replies.hint": "{name} 会替换为客户名称，{agent} 会替换为您的名称。",
   "replies.new": "新建回复",
   "replies.name": "名称",
+  "replies.other_language": "其他语言…",
+  "replies.add_language": "添加",
   "replies.save": "保存",
   "replies.empty": "请至少填写一种语言的回复。",
   "replies.taken": "已有同名回复。",

@@ -201,7 +201,11 @@ export class Api {
 
   /** @returns {Promise<Reply[]>} by name */
   async replies() {
-    return (await this.#request({ path: "/api/replies" })).data;
+    /** @type {{name: string, en: string, zh: string, texts?: Reply["texts"]}[]} */
+    const rows = (await this.#request({ path: "/api/replies" })).data;
+    return rows.map(({ name, en, zh, texts }) => {
+      return { name, texts: texts ?? { ...(en && { en }), ...(zh && { zh }) } }; // an older node
+    });
   }
 
   /**
@@ -209,7 +213,8 @@ export class Api {
    * @param {Reply & {insteadOf?: string}} reply `insteadOf`: its previous name
    */
   async saveReply(reply) {
-    await this.#request({ path: "/api/replies", body: reply });
+    const { en, zh } = reply.texts; // older nodes know only these
+    await this.#request({ path: "/api/replies", body: { ...reply, en, zh } });
   }
 
   /** @returns {Promise<Colleague[]>} all team members */

@@ -136,8 +136,7 @@
  *
  * @typedef {object} Reply A saved reply.
  * @property {string} name
- * @property {string} en "" where there is none in that language
- * @property {string} zh
+ * @property {Record<string, string>} texts by language tag
  *
  * @typedef {object} Colleague
  * @property {string} user

@@ -1,0 +1,56 @@
+/** The reply editor's text fields, one per language, and the menu that adds a language. */
+
+import { make } from "../ui/dom.js";
+import { knownLanguages, languageName } from "../ui/languages.js";
+import { t } from "../i18n.js";
+
+export class ReplyTexts {
+  /** @type {Map<string, HTMLTextAreaElement>} by language tag */
+  #fields = new Map();
+  #adder = make("div", "add-language");
+  element = make("div", "reply-texts", this.#adder);
+
+  constructor() {
+    const label = t("replies.other_language");
+    const options = knownLanguages().map(({ tag, name }) => new Option(name, tag));
+    const menu = make("select", "", new Option(label, ""), ...options);
+    menu.setAttribute("aria-label", label);
+    // A button is needed because arrow keys fire "change" for every option that they pass.
+    const add = make("button", "light", t("replies.add_language"));
+    add.type = "button";
+    add.addEventListener("click", () => {
+      (menu.value ? this.#fieldFor(menu.value) : menu).focus();
+      menu.value = "";
+    });
+    this.#adder.append(menu, add);
+  }
+
+  /** @returns {Record<string, string>} the texts that are not blank, by language tag */
+  get value() {
+    const filled = [...this.#fields].filter(([, field]) => field.value.trim());
+    return Object.fromEntries(filled.map(([tag, field]) => [tag, field.value]));
+  }
+
+  /**
+   * @param {Record<string, string>} texts
+   * @param {string[]} offered languages that get a field even without a text
+   */
+  show(texts, offered) {
+    this.#fields.clear();
+    this.element.replaceChildren(this.#adder);
+    for (const tag of new Set([...offered, ...Object.keys(texts)])) {
+      this.#fieldFor(tag).value = texts[tag] ?? "";
+    }
+  }
+
+  /** @param {string} tag */
+  #fieldFor(tag) {
+    let field = this.#fields.get(tag);
+    if (field === undefined) {
+      field = Object.assign(make("textarea"), { lang: tag, dir: "auto" });
+      this.#fields.set(tag, field);
+      this.#adder.before(make("label", "", make("span", "", languageName(tag)), field));
+    }
+    return field;
+  }
+}
