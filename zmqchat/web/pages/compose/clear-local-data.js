@@ -8,6 +8,14 @@ import { allowUnload } from "./unload-guard.js";
 import { StoredMessages } from "./stored-messages.js";
 
 /**
+ * Return whether this browser stores drafts or unsent messages of the user.
+ * @param {string} user
+ */
+export function hasLocalData(user) {
+  return !new Drafts(user).isEmpty || new StoredMessages(user).all().length > 0;
+}
+
+/**
  * Delete the user's drafts and unsent messages.
  * @param {string} user
  */

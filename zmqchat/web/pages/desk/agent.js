@@ -11,7 +11,7 @@
 
 import { goToSignIn, signOut, currentAccount } from "../net/account.js";
 import { byId } from "../ui/dom.js";
-import { clearLocalData } from "../compose/clear-local-data.js";
+import { clearLocalData, hasLocalData } from "../compose/clear-local-data.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { openPreferencesMenu } from "../ui/preferences-menu.js";
 import { Refused, Unreachable } from "../net/rest.js";
@@ -94,7 +94,7 @@ export function watchSignOut({ user }, work) {
     if (data === user) leave();
   });
   button.addEventListener("click", async () => {
-    const hasUnsent = work?.chat.hasUnsent ?? false;
+    const hasUnsent = work?.chat.hasUnsent ?? hasLocalData(user);
     if (!(await confirmSignOut(hasUnsent, work?.waiting() ?? 0))) return;
     button.disabled = true;
     try {
