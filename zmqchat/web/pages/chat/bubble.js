@@ -19,6 +19,7 @@
  * @property {string} key
  * @property {string} author the author's display name
  * @property {string} account the author's account
+ * @property {string | null} picture URL of the agent's picture, known only at the desk
  * @property {boolean} byDesk
  * @property {boolean} own whether it was written on this side of the conversation
  * @property {string} text "" for a file without a caption
@@ -83,6 +84,7 @@ export function storedEntry(message, { side, desk, names, files, otherRead }) {
     key: String(message.seq),
     author: message.agent === null ? names.get(message.sender) : names.agentLabel(message.agent),
     account: message.sender,
+    picture: names.agentPicture(message.agent),
     byDesk: message.sender === desk,
     own: message.sender === side,
     text: captionOf(message),
@@ -108,6 +110,7 @@ export function unsentEntry(unsent, { desk, agent, names, files }) {
     key: unsent.clientId,
     author: agent ?? names.get(unsent.sender),
     account: unsent.sender,
+    picture: names.agentPicture(agent),
     byDesk: unsent.sender === desk,
     own: true,
     text: unsent.msg,
@@ -207,8 +210,9 @@ export function updateBubble(bubble, entry, continued) {
   bubble.dataset.read = String(entry.read);
   bubble.classList.toggle("own", entry.own);
   bubble.classList.toggle("continued", continued);
-  const { account, author: shownName } = entry;
-  updateAvatar(part(bubble, ".avatar"), entry.byDesk ? null : { account, shownName });
+  const { account, author: shownName, picture } = entry;
+  const person = entry.byDesk && !picture ? null : { account, shownName, picture };
+  updateAvatar(part(bubble, ".avatar"), person);
   const author = part(bubble, ".author");
   setText(author, entry.author);
   author.title = entry.account;
@@ -239,7 +243,7 @@ const renderKeys = new WeakMap();
  */
 function renderKey(entry, continued) {
   const { account, author, byDesk, clientId, moment, note, own, read, seq, state } = entry;
-  const values = [byDesk, own, read, continued, seq, moment.getTime()];
+  const values = [byDesk, own, read, continued, seq, moment.getTime(), entry.picture];
   return [currentLanguage(), state, clientId, account, author, note, ...values].join("\n");
 }
 

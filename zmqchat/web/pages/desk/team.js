@@ -24,7 +24,7 @@ export class Team {
 
   /**
    * @param {string} own the signed-in agent's account
-   * @param {import("../ui/display-names.js").DisplayNames} names receives the names of bots
+   * @param {import("../ui/display-names.js").DisplayNames} names receives bots and pictures
    * @param {() => Promise<Colleague[]>} read
    * @param {() => void} changed
    */
@@ -58,8 +58,7 @@ export class Team {
 
   async reload() {
     for (const colleague of await this.#read()) this.#colleagues.set(colleague.user, colleague);
-    const bots = [...this.#colleagues.values()].filter(({ role }) => role === "bot");
-    this.#names.setBots(bots.map(({ displayName }) => displayName));
+    this.#names.setTeam([...this.#colleagues.values()]);
     this.#changed();
   }
 

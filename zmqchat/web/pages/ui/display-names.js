@@ -11,6 +11,8 @@ export class DisplayNames {
   #names = new Map();
   /** @type {string[]} display names of bots */
   #bots = [];
+  /** @type {Map<string, string | null>} agents' picture URLs by display name */
+  #pictures = new Map();
   /** @type {(() => void)[]} */
   #watchers = [];
 
@@ -26,11 +28,20 @@ export class DisplayNames {
     if (fresh.length > 0) for (const changed of this.#watchers) changed();
   }
 
-  /** @param {string[]} names display names of all bots */
-  setBots(names) {
-    if (names.join("\n") === this.#bots.join("\n")) return;
-    this.#bots = names;
+  /** @param {import("../net/protocol.js").Colleague[]} team */
+  setTeam(team) {
+    this.#bots = team.filter(({ role }) => role === "bot").map(({ displayName }) => displayName);
+    this.#pictures.clear();
+    for (const { displayName, picture = null } of team) {
+      // Messages carry only the display name, so namesakes get no picture.
+      this.#pictures.set(displayName, this.#pictures.has(displayName) ? null : picture);
+    }
     for (const changed of this.#watchers) changed();
+  }
+
+  /** @param {string | null} shownName of an agent */
+  agentPicture(shownName) {
+    return this.#pictures.get(shownName ?? "") ?? null;
   }
 
   /**
