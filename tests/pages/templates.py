@@ -13,6 +13,7 @@ PAGES = Path(zmqchat.web.__file__).parent / "pages"
 _partials = {
     "app-header.html",
     "preferences.html",
+    "restore-banner.html",
     "base.html",
     "page-config.html",
     "preferences-menu.html",

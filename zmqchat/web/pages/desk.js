@@ -5,6 +5,7 @@ import { onDisabled, signedInAgent, staySignedIn } from "./desk/agent.js";
 import { watchTime } from "./desk/relative-time.js";
 import { AwayStatus } from "./desk/away.js";
 import { Changes } from "./desk/changes.js";
+import { Checklist } from "./desk/checklist.js";
 import { CustomerDetails } from "./desk/customer-details.js";
 import { CustomerPanel } from "./desk/customer-panel.js";
 import { byId, coalesced, setText } from "./ui/dom.js";
@@ -24,6 +25,7 @@ import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
 import { accounts, api, credentials, desk, names, startSession } from "./chat/session.js";
 import { activateAppHeader } from "./ui/app-header.js";
+import { SetupStatus } from "./ui/setup-status.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
 import { recordActivity } from "./ui/visibility.js";
 import { showToast } from "./ui/toasts.js";
@@ -51,6 +53,7 @@ const hints = new TypingTracker(account?.user ?? desk, render);
 const customer = new CustomerPanel(api, { roster, presence, names, hints }, render);
 const details = new CustomerDetails(api, render, onCase);
 const away = account ? new AwayStatus(api, account.user) : null;
+const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
 const team = account ? new Team(account.user, names, () => api.team(), render) : null;
 const mentions =
   account && team
@@ -152,6 +155,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       changes.connected(data.time);
       typingReporter.connected();
       away?.connected();
+      setup?.refresh();
       mentions?.connected();
       reportErrors(entries.open(chat.name)); // entries may have been missed
       if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));

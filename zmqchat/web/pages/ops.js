@@ -44,6 +44,8 @@ const PROBLEM_KEYS = Object.freeze({
   deliveries: "ops.slow_messages",
   version: "ops.other_version",
   config: "ops.other_config",
+  outdated: "ops.outdated",
+  restore: "restore.held",
 });
 /** @type {Readonly<Record<string, Key>>} */
 const STATES = Object.freeze({ joining: "ops.joining", up: "ops.up", draining: "ops.draining" });

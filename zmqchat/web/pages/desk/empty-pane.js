@@ -10,7 +10,9 @@ import { t } from "../i18n.js";
  * @param {number} state.waiting number of waiting customers
  */
 export function showEmptyPane({ isOpen, isNew, waiting }) {
-  byId("empty-pane", HTMLElement).hidden = isOpen;
+  const pane = byId("empty-pane", HTMLElement);
+  pane.hidden = isOpen;
+  pane.classList.toggle("has-waiting", waiting > 0);
   byId("first-steps", HTMLElement).hidden = !isNew;
   const other = t(isNew ? "first.title" : "desk.choose");
   const text = waiting ? t("desk.waiting_count", { count: waiting }) : other;

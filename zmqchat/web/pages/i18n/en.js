@@ -142,6 +142,13 @@ export const phrases = Object.freeze({
   "message.uploading": "Uploading…",
   "message.lost": "Not sent: the page was closed before the file had gone. Please choose it again.",
 
+  "restore.held":
+    "A backup was restored. E-mail, webhooks and automatic deletion are paused until an admin confirms it.",
+  "restore.resume": "Resume…",
+  "restore.question":
+    "Is this your live chat, and not a test copy? If you confirm, it contacts real customers and services again.",
+  "restore.confirm": "Confirm and resume",
+
   "header.pages": "Pages",
   "header.menu": "Personal settings",
   "header.profile": "Your profile",
@@ -181,9 +188,25 @@ export const phrases = Object.freeze({
   },
   "desk.still_signed_in": "You are still signed in: the server does not answer.",
 
+  "checklist.title": "Welcome, {name}",
+  "checklist.intro": "Four steps, and you are ready for your customers.",
+  "checklist.done": "(done)",
+  "checklist.hide": "Hide this list",
+  "checklist.try": "Try the chat",
+  "checklist.try_hint": "Write as a customer, then answer here.",
+  "checklist.try_link": "Open the chat",
+  "checklist.code": "Paste the code into your website",
+  "checklist.code_hint": "We tick this off once the chat is seen there.",
+  "checklist.code_link": "Get the code",
+  "checklist.hours": "Set your opening hours",
+  "checklist.hours_hint": "Outside them, customers read when you will be back.",
+  "checklist.hours_link": "Set hours",
+  "checklist.invite": "Invite a colleague",
+  "checklist.invite_hint": "So that somebody answers when you are away.",
+  "checklist.invite_link": "Invite",
+
   "first.title": "No customers yet. Here is how to begin:",
   "first.try": "Open the chat as a customer, and write something",
-  "first.invite": "Invite a colleague",
   "first.embed": "Put the chat on your site, in its colours",
 
   "case.label": "This conversation",
@@ -422,6 +445,7 @@ export const phrases = Object.freeze({
   "ops.slow_commits": "{subject} is slow: commits take {detail}",
   "ops.slow_messages": "{subject} is slow: messages take {detail}",
   "ops.other_version": "{subject} runs another version than the others: {detail}",
+  "ops.outdated": "{subject} runs an older release and ignores the settings made in the browser.",
   "ops.other_config": "{subject} runs with another configuration than the others: {detail}",
   "ops.nodes": "Nodes",
   "ops.customers": "Customers",

@@ -25,7 +25,8 @@
  * @property {NodeStatus | null} status null if the node did not report
  *
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
- *   | "busy" | "commits" | "deliveries" | "version" | "config"} ProblemKind
+ *   | "busy" | "commits" | "deliveries" | "version" | "config"
+ *   | "outdated" | "restore"} ProblemKind
  *
  * @typedef {object} ClusterProblem
  * @property {ProblemKind} kind

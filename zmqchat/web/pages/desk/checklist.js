@@ -1,0 +1,52 @@
+/** An admin's first steps on the empty desk, shown until all are done or the admin hides them. */
+
+import { byId, setText } from "../ui/dom.js";
+import { browserStorage } from "../ui/storage.js";
+import { t, watchLanguage } from "../i18n.js";
+
+const HIDDEN_KEY = "zmqchat-checklist-hidden";
+
+export class Checklist {
+  #element = byId("checklist", HTMLElement);
+  #isAdmin;
+
+  /** @param {import("../net/protocol.js").Account} account */
+  constructor({ role, displayName: name }) {
+    this.#isAdmin = role === "admin";
+    const title = byId("checklist-title", HTMLElement);
+    const greet = () => setText(title, t("checklist.title", { name }));
+    watchLanguage(greet);
+    greet();
+
+    const phone = matchMedia("(max-width: 640px)"); // shows the lists without the empty pane
+    const place = () => {
+      byId(phone.matches ? "people" : "empty-pane", HTMLElement).append(this.#element);
+    };
+    phone.addEventListener("change", place);
+    place();
+
+    byId("checklist-hide", HTMLElement).addEventListener("click", () => {
+      browserStorage.set(HIDDEN_KEY, "yes");
+      this.#setShown(false);
+    });
+  }
+
+  get isVisible() {
+    return this.#element.clientHeight > 0;
+  }
+
+  /** @param {import("../ui/setup-status.js").Setup} setup */
+  show({ steps }) {
+    for (const row of this.#element.querySelectorAll("li")) {
+      row.classList.toggle("done", steps[row.dataset.step ?? ""]);
+    }
+    const isComplete = Object.values(steps).every(Boolean);
+    this.#setShown(this.#isAdmin && !isComplete && !browserStorage.get(HIDDEN_KEY));
+  }
+
+  /** @param {boolean} shown */
+  #setShown(shown) {
+    this.#element.hidden = !shown;
+    byId("empty-pane", HTMLElement).classList.toggle("with-checklist", shown);
+  }
+}
