@@ -8,7 +8,7 @@ get a number that was used before.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from peewee import Select, Value, fn
@@ -24,6 +24,7 @@ from zmqchat.store.models import (
     CustomerDetailsTable,
     EndedWaitTable,
     EventTable,
+    FileTable,
     MessageTable,
     ScheduledMessageTable,
     Table,
@@ -53,6 +54,10 @@ class PurgeRule(NamedTuple):
     after: Callable[[Database, Sequence[int]], object] | None = None
     chars: Any = Value(0)
 
+    @property
+    def key(self) -> Any:
+        return self.model._meta.primary_key  # noqa: SLF001 - public in peewee
+
 
 def _idle_customer(cutoff_ms: int) -> Any:
     """Match customers who never wrote; disabled accounts are kept, so that they stay disabled."""
@@ -80,14 +85,23 @@ def _old_announcement(cutoff_ms: int) -> Any:
     return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < kept)
 
 
+def _old_file(cutoff_ms: int) -> Any:
+    """Match by the time of sending: a scheduled message is sent long after its upload."""
+    own = MessageTable.id == FileTable.message
+    return fn.EXISTS(MessageTable.select().where(own & (MessageTable.create_time < cutoff_ms)))
+
+
+FILES = PurgeRule("files", FileTable, _old_file, chars=FileTable.bytes)  # their messages remain
+AUDIT_ENTRIES = PurgeRule("audit entries", AuditTable, lambda cutoff_ms: AuditTable.at < cutoff_ms)
+MESSAGES = PurgeRule(
+    "messages",
+    MessageTable,
+    lambda cutoff_ms: MessageTable.create_time < cutoff_ms,
+    files.delete_for_messages,
+    fn.LENGTH(MessageTable.msg).coerce(False),  # otherwise peewee converts it to text
+)
 PURGE_RULES = (
-    PurgeRule(
-        "messages",
-        MessageTable,
-        lambda cutoff_ms: MessageTable.create_time < cutoff_ms,
-        files.delete_for_messages,
-        fn.LENGTH(MessageTable.msg).coerce(False),  # otherwise peewee converts it to text
-    ),
+    MESSAGES,
     PurgeRule(
         "scheduled messages",
         ScheduledMessageTable,
@@ -99,7 +113,7 @@ PURGE_RULES = (
     PurgeRule("announcements", AnnouncementTable, _old_announcement),
     PurgeRule("waits", EndedWaitTable, lambda cutoff_ms: EndedWaitTable.ended_at < cutoff_ms),
     PurgeRule("events", EventTable, lambda cutoff_ms: EventTable.at < cutoff_ms),
-    PurgeRule("audit entries", AuditTable, lambda cutoff_ms: AuditTable.at < cutoff_ms),
+    AUDIT_ENTRIES,
     PurgeRule("customer details", CustomerDetailsTable, _old_details),
     PurgeRule("accounts", UserTable, _idle_customer),
 )
@@ -119,7 +133,8 @@ def purge(
     """
     cutoff_ms = transactions.now_ms() - days * DAY_MS
     if dry_run:
-        rows = {rule.kind: _count(transactions, rule, cutoff_ms) for rule in PURGE_RULES}
+        database = transactions.database
+        rows = {rule.kind: count_expired(database, rule, cutoff_ms) for rule in PURGE_RULES}
         return rows | {UNSENT: files.count_unsent(transactions)}
     rows = {
         rule.kind: _delete(transactions, rule, cutoff_ms, pause, report) for rule in PURGE_RULES
@@ -131,9 +146,8 @@ def purge(
     return rows
 
 
-def _count(transactions: Transactions, rule: PurgeRule, cutoff_ms: int) -> int:
-    query = rule.model.select().where(rule.older_than(cutoff_ms)).bind(transactions.database)
-    return int(query.count())
+def count_expired(database: Database, rule: PurgeRule, cutoff_ms: int) -> int:
+    return int(rule.model.select().where(rule.older_than(cutoff_ms)).bind(database).count())
 
 
 def _delete(
@@ -143,37 +157,38 @@ def _delete(
     pause: Callable[[float], None],
     report: Report,
 ) -> int:
-    rows = 0
-    key: Any = rule.model._meta.primary_key  # noqa: SLF001 - public in peewee
-    for batch in _expired_keys(transactions, rule, key, cutoff_ms):
-        started = time.monotonic()
+    database, expired = transactions.database, rule.older_than(cutoff_ms)
+    rows, last = 0, -1
+    while batch := next_batch(database, rule, (rule.key > last) & expired, BATCH_ROWS):
+        started, last = time.monotonic(), batch[-1]
         with transactions.write():
-            # Check the condition again: the customer may have written or returned in the meantime.
-            query = rule.model.delete().where(key.in_(batch) & rule.older_than(cutoff_ms))
-            rows += query.execute(transactions.database)
-            if rule.after is not None:
-                rule.after(transactions.database, batch)
+            rows += delete_batch(database, rule, cutoff_ms, batch)
         report(f"deleted {rows:,} {rule.kind}")
         pause(max(PAUSE_S, time.monotonic() - started))
     return rows
 
 
-def _expired_keys(
-    transactions: Transactions, rule: PurgeRule, key: Any, cutoff_ms: int
-) -> Iterator[list[int]]:
-    """Yield the keys of old rows in batches, each once, without an open transaction."""
-    last = -1
-    while True:
-        query = rule.model.select(key, rule.chars).where((key > last) & rule.older_than(cutoff_ms))
-        query = query.order_by(key).limit(BATCH_ROWS)
-        batch: list[int] = []
-        chars = 0
-        for last, length in fetch_rows(transactions.database, query):
-            chars += length
-            if batch and chars > BATCH_CHARS:
-                yield batch
-                batch, chars = [], length
-            batch.append(last)
-        if not batch:
-            return
-        yield batch
+def next_batch(database: Database, rule: PurgeRule, where: Any, limit: int) -> list[int]:
+    """Return the first keys that match a condition, as many as one transaction may delete."""
+    query = rule.model.select(rule.key, rule.chars).where(where).order_by(rule.key).limit(limit)
+    batch: list[int] = []
+    chars = 0
+    for key, length in fetch_rows(database, query):
+        chars += length
+        if batch and chars > BATCH_CHARS:
+            break
+        batch.append(key)
+    return batch
+
+
+def delete_batch(database: Database, rule: PurgeRule, cutoff_ms: int, keys: Sequence[int]) -> int:
+    """Delete expired rows inside a transaction; return how many."""
+    # Check the condition again: the customer may have written or returned in the meantime.
+    expired = rule.key.in_(keys) & rule.older_than(cutoff_ms)
+    if rule is FILES:  # their chunks must be deleted first
+        found = fetch_rows(database, FileTable.select(FileTable.message).where(expired))
+        return files.delete_for_messages(database, [message for (message,) in found])
+    rows = int(rule.model.delete().where(expired).execute(database))
+    if rule.after is not None:
+        rule.after(database, keys)
+    return rows

@@ -1,0 +1,132 @@
+"""Daily deletion of data that is older than the retention periods, by the rules of `purge`.
+
+A run consists of short steps. Each stores its progress in the transaction that deletes, so any node
+can continue the run, and the counts in the audit log are exact. Each uses the current periods, so
+an admin who extends one also stops a deletion in progress.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import msgspec
+
+from zmqchat.config import Retention
+from zmqchat.store import audit_log, purge, restore_hold, settings
+from zmqchat.store.database import Store
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, MessageTable
+from zmqchat.store.purge import DAY_MS, PurgeRule
+from zmqchat.store.records import AuditEntry
+from zmqchat.store.timed_worker import TimedJob
+from zmqchat.store.transactions import OPERATOR, Transactions
+
+BATCH_ROWS = 200
+SCAN_ROWS = 5000  # per step: the queries of a node have a timeout
+_RULES = (purge.FILES, *purge.PURGE_RULES)  # files first, or one batch of messages could be huge
+_KEY = "retention_run"
+_NO_RUN = "{}"
+
+
+class _Run(msgspec.Struct):
+    """The progress of the latest run."""
+
+    started_ms: int = 0
+    deleted: list[int] = []  # rows per rule, up to the current one; empty when the run has ended
+    after: int = -1  # the last key checked for the current rule
+
+
+class RetentionPreview(msgspec.Struct, frozen=True, rename="camel"):
+    """The amount of data that retention periods would delete now."""
+
+    conversations: int  # that would lose some or all of their messages
+    files: int
+    audit_entries: int
+
+
+def retention_job(
+    store: Store, periods: Callable[[], Retention], now_ms: Callable[[], int]
+) -> TimedJob:
+    return TimedJob(
+        "retention",
+        lambda: store.read(is_due, periods(), now_ms()),
+        lambda: store.write(step, periods()),
+    )
+
+
+def is_due(database: Database, periods: Retention, now_ms: int) -> bool:
+    run = msgspec.json.decode(settings.get(database, _KEY) or _NO_RUN, type=_Run)
+    starts = periods != Retention() and now_ms >= run.started_ms + DAY_MS
+    return (starts or bool(run.deleted)) and not restore_hold.is_held(database)
+
+
+def step(transactions: Transactions, periods: Retention) -> None:
+    """Delete one batch of rows, starting a run if none is in progress."""
+    database = transactions.database
+    stored = settings.set_default(database, _KEY, _NO_RUN)
+    run = msgspec.json.decode(stored, type=_Run)
+    if not run.deleted:
+        run = _Run(transactions.now_ms(), [0])
+    rule = _RULES[len(run.deleted) - 1]
+    cutoff_ms = _cutoff_ms(rule, periods, run.started_ms)
+    keys, after = _scan(transactions.reading, rule, cutoff_ms, run.after)
+    with transactions.write() as now_ms:
+        if not settings.swap(database, _KEY, stored, ""):
+            return  # another node has done this step
+        if keys:
+            run.deleted[-1] += purge.delete_batch(database, rule, cutoff_ms, keys)
+        if after is not None:
+            run.after = after
+        elif rule is not _RULES[-1]:
+            run = _Run(run.started_ms, [*run.deleted, 0])
+        else:
+            _audit(transactions, now_ms, run)
+            run = _Run(run.started_ms)
+        settings.swap(database, _KEY, "", msgspec.json.encode(run).decode())
+
+
+def _cutoff_ms(rule: PurgeRule, periods: Retention, now_ms: int) -> int:
+    """Return the time before which the rows of a rule expire, 0 if they never do."""
+    days = [periods.audit_days if rule is purge.AUDIT_ENTRIES else periods.conversations_days]
+    if rule is purge.FILES:
+        days.append(periods.files_days)
+    return max([0, *(now_ms - one * DAY_MS for one in days if one)])
+
+
+def _scan(
+    database: Database, rule: PurgeRule, cutoff_ms: int, after: int
+) -> tuple[list[int], int | None]:
+    """Return the next expired keys, and the key to continue after: None at the table's end."""
+    if not cutoff_ms:
+        return [], None
+    window = rule.key > after
+    following = rule.model.select(rule.key).where(window).order_by(rule.key)
+    end: int | None = following.offset(SCAN_ROWS).limit(1).bind(database).scalar()
+    if end is not None:
+        window &= rule.key <= end
+    keys = purge.next_batch(database, rule, window & rule.older_than(cutoff_ms), BATCH_ROWS)
+    return keys, keys[-1] if keys else end
+
+
+def _audit(transactions: Transactions, now_ms: int, run: _Run) -> None:
+    counts = [f"{rule.kind} {rows}" for rule, rows in zip(_RULES, run.deleted, strict=True) if rows]
+    if counts:
+        entry = AuditEntry("retention", OPERATOR, detail=f"deleted {', '.join(counts)}")
+        audit_log.add(transactions, now_ms, entry)
+
+
+def preview(database: Database, periods: Retention, now_ms: int) -> RetentionPreview:
+    def count(rule: PurgeRule) -> int:
+        cutoff_ms = _cutoff_ms(rule, periods, now_ms)
+        return purge.count_expired(database, rule, cutoff_ms) if cutoff_ms else 0
+
+    cutoff_ms = _cutoff_ms(purge.MESSAGES, periods, now_ms)
+    conversations = _count_conversations(database, cutoff_ms) if cutoff_ms else 0
+    return RetentionPreview(conversations, count(purge.FILES), count(purge.AUDIT_ENTRIES))
+
+
+def _count_conversations(database: Database, cutoff_ms: int) -> int:
+    """Count the conversations whose first message has expired, without reading later ones."""
+    own = MessageTable.conversation == ConversationTable.id
+    first = MessageTable.select(MessageTable.create_time).where(own).order_by(MessageTable.seq)
+    return int(ConversationTable.select().where(first.limit(1) < cutoff_ms).bind(database).count())

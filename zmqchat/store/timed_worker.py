@@ -1,0 +1,79 @@
+"""The timed worker: runs the cluster's time-driven jobs on one node at a time.
+
+Every node checks once per second whether a job is due, and only then competes for the lease, so an
+idle cluster writes nothing. If the holder dies, another node continues when the lease has expired.
+"""
+
+from __future__ import annotations
+
+import logging
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from typing import NamedTuple
+
+from zmqchat.errors import StoreUnavailable
+from zmqchat.store import leases
+from zmqchat.store.database import Store
+from zmqchat.tasks import Repeating
+
+log = logging.getLogger(__name__)
+
+LEASE = "timed_worker"
+POLL_INTERVAL_S = 1.0
+MIN_PAUSE_S = 0.01
+RENEW_AFTER_S = leases.LEASE_MS / 1000 / 3
+RETRY_AFTER_S = 600.0  # after an unexpected error
+
+
+class TimedJob(NamedTuple):
+    """A job: ``is_due`` only reads, and ``step`` is repeated as long as the job is due.
+
+    A step must be short, store its progress in the database, and be safe to repeat: a node that was
+    frozen finishes its step after it has lost the lease.
+    """
+
+    name: str
+    is_due: Callable[[], Awaitable[bool]]
+    step: Callable[[], Awaitable[object]]
+
+
+class TimedWorker:
+    """Runs the steps of due jobs in turn; ``owner`` identifies this node."""
+
+    def __init__(self, store: Store, owner: str, jobs: Sequence[TimedJob]) -> None:
+        self.polling = Repeating(
+            "run timed jobs", self.poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
+        )
+        self._store = store
+        self._owner = owner
+        self._jobs = jobs
+        self._pause_s = POLL_INTERVAL_S
+        # By time.monotonic:
+        self._renew_at = 0.0
+        self._retry_at: dict[str, float] = {}
+
+    async def poll(self) -> None:
+        """Run one step of each due job. The next poll waits as long, so other writes can run."""
+        self._pause_s, started = POLL_INTERVAL_S, time.monotonic()
+        ready = [job for job in self._jobs if started >= self._retry_at.get(job.name, 0)]
+        ran = [await self._run(job) for job in ready]
+        if any(ran):
+            self._pause_s = min(POLL_INTERVAL_S, time.monotonic() - started)
+
+    async def _run(self, job: TimedJob) -> bool:
+        try:
+            if await job.is_due() and await self._hold_lease():
+                await job.step()
+                return True
+        except StoreUnavailable:
+            raise
+        except Exception:  # a bug in one job must not stop the others
+            log.exception("timed job %s failed, will retry in %d s", job.name, RETRY_AFTER_S)
+            self._retry_at[job.name] = time.monotonic() + RETRY_AFTER_S
+        return False
+
+    async def _hold_lease(self) -> bool:
+        now = time.monotonic()
+        if now >= self._renew_at and await self._store.write(leases.acquire, LEASE, self._owner):
+            self._renew_at = now + RENEW_AFTER_S
+        return now < self._renew_at
