@@ -32,12 +32,14 @@ from zmqchat.store import (
     logins,
     passwords,
     replies,
+    restore_hold,
     scheduled,
 )
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.migrate import SCRIPTS, migrate
 from zmqchat.store.models import tables
+from zmqchat.store.transactions import open_database
 
 PASSWORD = "correct horse battery"
 TEXTS = [
@@ -174,7 +176,8 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
             key = customer_profile.address_key(store.name_hash, address)
             assert await store.read(customer_profile.has_stopped_mail, key) is is_stopped
         saved = await store.read(replies.read)
-        assert saved == [replies.Reply("Hello", "Hello, how can I help?", "您好！")]
+        en, zh = "Hello, how can I help?", "您好！"
+        assert saved == [replies.Reply("Hello", en, zh, {"en": en, "zh": zh})]
         ((said, to),) = await store.read(announcements.unknown, [])
         assert (said.msg, to) == ("We close at five.", To.CUSTOMERS)
         assert await store.read(accounts.absent) == {"ben": False, "helper": True}
@@ -227,3 +230,6 @@ def test_a_backup_of_the_last_release_is_restored(
     backup.restore(db.url, file, desk="super_admin")
     found = db.run("SELECT msg FROM message WHERE author <> 'v-rude' ORDER BY seq")
     assert [text for (text,) in found] == TEXTS
+    with open_database(db.url) as transactions:
+        assert restore_hold.is_held(transactions.database)
+        assert [reply.name for reply in replies.read(transactions.database)] == ["Hello"]

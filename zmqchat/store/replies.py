@@ -1,4 +1,9 @@
-"""Saved replies of the agents, by name."""
+"""Saved replies of the agents, by name, in any language.
+
+``saved_reply`` has the English and Chinese texts. Nodes of the last release replace that row when
+they save, so the other languages are in ``reply_translation``, with a copy of those two. If such a
+node renames a reply, the copy identifies its translations.
+"""
 
 from __future__ import annotations
 
@@ -6,37 +11,86 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import SavedReplyTable, fetch_rows
+from zmqchat.store.models import ReplyTranslationTable, SavedReplyTable, fetch_rows
 from zmqchat.store.transactions import Transactions
 
 MAX_REPLIES = 200  # pages load all of them
 
+Texts = dict[str, str]  # by language tag
+
 
 class Reply(msgspec.Struct, frozen=True):
-    """A saved reply; a language without a text has ""."""
+    """A saved reply. ``texts`` has all languages; ``en`` and ``zh`` repeat two, or are ""."""
 
     name: str
     en: str
     zh: str
+    texts: Texts
+
+    @classmethod
+    def from_texts(cls, name: str, texts: Texts) -> Reply:
+        texts = {language: text for language, text in texts.items() if text}
+        return cls(name, texts.get("en", ""), texts.get("zh", ""), texts)
 
 
 def read(database: Database) -> list[Reply]:
+    return sorted(_by_stored_name(database).values(), key=lambda reply: reply.name.casefold())
+
+
+def _by_stored_name(database: Database) -> dict[str, Reply]:
+    """Read all replies, by the name under which their translations are stored."""
     query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
-    replies = (Reply(*row) for row in fetch_rows(database, query))
-    return sorted(replies, key=lambda reply: reply.name.casefold())
+    rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
+    query = ReplyTranslationTable.select(ReplyTranslationTable.name, ReplyTranslationTable.texts)
+    translations = {
+        name: msgspec.json.decode(texts, type=Texts) for name, texts in fetch_rows(database, query)
+    }
+    orphans = sorted(translations.keys() - {name for name, _, _ in rows})
+    replies: dict[str, Reply] = {}
+    for name, en, zh in rows:
+        columns, stored_name = {"en": en, "zh": zh}, name
+        if name not in translations:
+            matching = (old for old in orphans if translations[old].items() & columns.items())
+            stored_name = next((old for old in matching if old not in replies), name)
+        replies[stored_name] = Reply.from_texts(name, translations.get(stored_name, {}) | columns)
+    return replies
 
 
-def save(transactions: Transactions, reply: Reply, *, instead_of: str | None = None) -> None:
-    """Save a reply, or rename the one called ``instead_of``; a reply without text is deleted."""
+def save(
+    transactions: Transactions,
+    name: str,
+    texts: Texts,
+    *,
+    instead_of: str | None = None,
+    keep_other_languages: bool = False,
+) -> Reply:
+    """Save a reply, or replace the one called ``instead_of``; a reply without text is deleted."""
     database = transactions.database
     with transactions.write():
-        if not (reply.en or reply.zh):
-            SavedReplyTable.delete().where(SavedReplyTable.name == reply.name).execute(database)
-            return
-        own = SavedReplyTable.name == reply.name
-        if reply.name != instead_of and SavedReplyTable.select().where(own).bind(database).exists():
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {reply.name!r} already exists")
-        SavedReplyTable.delete().where(SavedReplyTable.name == instead_of).execute(database)
-        if SavedReplyTable.select().bind(database).count() >= MAX_REPLIES:
+        stored = _by_stored_name(database)
+        current = {reply.name: reply for reply in stored.values()}
+        if keep_other_languages and instead_of in current:
+            texts = current[instead_of].texts | texts
+        reply = Reply.from_texts(name, texts)
+        replaced = instead_of if reply.texts else name
+        others = current.keys() - {replaced}
+        if name in others:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {name!r} already exists")
+        if reply.texts and len(others) >= MAX_REPLIES:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"too many saved replies; at most {MAX_REPLIES}")
-        SavedReplyTable.insert(msgspec.structs.asdict(reply)).execute(database)
+        _follow_renames(database, stored)
+        SavedReplyTable.delete().where(SavedReplyTable.name == replaced).execute(database)
+        obsolete = ReplyTranslationTable.name.in_([name, replaced])
+        ReplyTranslationTable.delete().where(obsolete).execute(database)
+        if reply.texts:
+            SavedReplyTable.insert(name=name, en=reply.en, zh=reply.zh).execute(database)
+            encoded = msgspec.json.encode(reply.texts).decode()
+            ReplyTranslationTable.insert(name=name, texts=encoded).execute(database)
+    return reply
+
+
+def _follow_renames(database: Database, stored: dict[str, Reply]) -> None:
+    for stored_name, reply in stored.items():
+        if stored_name != reply.name:
+            rename = ReplyTranslationTable.update(name=reply.name)
+            rename.where(ReplyTranslationTable.name == stored_name).execute(database)

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
+from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
@@ -12,6 +15,8 @@ from zmqchat.store import accounts, cases, conversations, replies
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.operations import operation
+
+MAX_LANGUAGES = 30  # of a saved reply
 
 
 class CaseAct(msgspec.Struct):
@@ -41,9 +46,10 @@ class ReplyChange(msgspec.Struct, rename="camel"):
     """A new or changed saved reply."""
 
     name: str
-    en: str = ""
-    zh: str = ""
+    en: str | msgspec.UnsetType = msgspec.UNSET
+    zh: str | msgspec.UnsetType = msgspec.UNSET
     instead_of: str | None = None  # its previous name
+    texts: Annotated[replies.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
 
 
 MAX_BYTES = 2000  # of a note or a reply: hundreds of them are read at once
@@ -145,6 +151,21 @@ class MentionsHandler(ApiHandler):
         await self.respond_large([Mention(*one) for one in rows])
 
 
+def _reply_texts(body: ReplyChange) -> replies.Texts:
+    texts = {"en": "", "zh": ""}
+    for tag, text in (body.texts or {}).items():
+        if not LANGUAGE.is_valid(language := LANGUAGE.normalize(tag)):
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"texts: expected {LANGUAGE.expected}")
+        texts[language] = text.strip()
+    # These win: an older program that edits a listed reply sends its `texts` back unchanged.
+    for language, column in (("en", body.en), ("zh", body.zh)):
+        if column is not msgspec.UNSET:
+            texts[language] = column.strip()
+    for text in texts.values():
+        _check_length(text)
+    return texts
+
+
 class RepliesHandler(ApiHandler):
     """Saved replies."""
 
@@ -160,13 +181,19 @@ class RepliesHandler(ApiHandler):
         response=replies.Reply,
     )
     async def post(self) -> None:
-        """To rename a reply, send its old name as `insteadOf`. To delete it, send no text."""
+        """To rename a reply, send its old name as `insteadOf`. To delete it, send no text.
+
+        `texts` maps language tags to texts, and replaces all languages. A request with `en` or `zh`
+        sets these two and keeps the others.
+        """
         body = self.body(ReplyChange)
-        name, texts = read_name(body.name), (body.en.strip(), body.zh.strip())
-        for text in texts:
-            _check_length(text)
-        reply = replies.Reply(name, *texts)
-        await self.services.store.write(replies.save, reply, instead_of=body.instead_of)
+        reply = await self.services.store.write(
+            replies.save,
+            read_name(body.name),
+            _reply_texts(body),
+            instead_of=body.instead_of,
+            keep_other_languages=body.texts is None,
+        )
         self.respond(reply)
 
 
