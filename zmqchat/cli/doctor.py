@@ -108,6 +108,7 @@ _ADVICE = {  # by kind of problem; {} is the name of the node, forwarder or webh
     "forwarder": "start or restart it: zmqchat forwarder --name {}",
     "unheard": "check the mesh keys, and that its machine can connect to the mesh endpoints",
     "twice": "give every node a unique name: zmqchat node --name; only one machine may run {}",
+    "restore": "confirm it unless this is a test, or a copy of a cluster that still runs",
     "receiver": "fix the receiver; events that it rejects for a day are discarded",
     "certificate": "renew it, then send the nodes SIGHUP; see docs/https.md",
     "clock": "synchronize the clocks of all machines with NTP",
@@ -115,6 +116,7 @@ _ADVICE = {  # by kind of problem; {} is the name of the node, forwarder or webh
     "commits": "check the disk of the database",
     "deliveries": "check the CPU load of its machine, and the disk of the database",
     "version": "finish the upgrade: restart the older nodes",
+    "outdated": "finish the upgrade: upgrade and restart {}",
     "config": "restart it when all machines have the same nodes.yaml",
 }
 

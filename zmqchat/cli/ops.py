@@ -11,7 +11,15 @@ import click
 import msgspec
 
 from zmqchat import config
-from zmqchat.cli.common import ERROR, SUCCESS, account_name, print_table, with_config, write_json
+from zmqchat.cli.common import (
+    ERROR,
+    SUCCESS,
+    account_name,
+    open_database,
+    print_table,
+    with_config,
+    write_json,
+)
 from zmqchat.cli.nodes import ask_nodes, find_targets, secret_hint
 from zmqchat.errors import StartError
 
@@ -51,13 +59,24 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
     from zmqchat.web.cluster_status import ClusterProblem, ProblemKind, collect_status
 
     nodes, header, problem = find_targets(settings)
-    found = asyncio.run(collect_status(settings, nodes, header))
+    is_held = not problem and _is_held(settings)
+    found = asyncio.run(collect_status(settings, nodes, header, restore_hold=is_held))
     if not problem:
         return found
     if any(one.kind is ProblemKind.REFUSED for one in found.troubles):
         problem += secret_hint()
     database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
     return msgspec.structs.replace(found, troubles=[database_problem, *found.troubles])
+
+
+def _is_held(settings: config.Config) -> bool:
+    from zmqchat.store import restore_hold
+
+    try:
+        with open_database(settings) as transactions:
+            return restore_hold.is_held(transactions.database)
+    except StartError:  # the nodes report a database that has just failed
+        return False
 
 
 def _print_status(found: ClusterStatus) -> None:

@@ -32,6 +32,7 @@ class ProblemKind(enum.StrEnum):
     FORWARDER = "forwarder"
     UNHEARD = "unheard"
     TWICE = "twice"
+    RESTORE = "restore"
     RECEIVER = "receiver"
     CERTIFICATE = "certificate"
     CLOCK = "clock"
@@ -39,6 +40,7 @@ class ProblemKind(enum.StrEnum):
     COMMITS = "commits"
     DELIVERIES = "deliveries"
     VERSION = "version"
+    OUTDATED = "outdated"
     CONFIG = "config"
 
 
@@ -49,6 +51,8 @@ MESSAGES = {
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
     ProblemKind.UNHEARD: "{subject} does not hear {detail}",
     ProblemKind.TWICE: "{subject} runs twice: another instance was at {detail}",
+    ProblemKind.RESTORE: "a backup was restored: e-mail, webhooks and automatic deletion are paused"
+    " until an admin confirms it, at the desk or with zmqchat confirm-restore",
     ProblemKind.RECEIVER: "{subject}: every delivery has failed for {detail}",
     ProblemKind.CERTIFICATE: "certificate of {subject}: {detail}",
     ProblemKind.CLOCK: "clock of {subject}: {detail}",
@@ -56,6 +60,8 @@ MESSAGES = {
     ProblemKind.COMMITS: "{subject} is slow: commits take {detail}",
     ProblemKind.DELIVERIES: "{subject} is slow: messages take {detail}",
     ProblemKind.VERSION: "{subject} runs another version than the others: {detail}",
+    ProblemKind.OUTDATED: "{subject} runs an older release and ignores the settings made in the"
+    " browser",
     ProblemKind.CONFIG: "{subject} runs with another configuration than the others: {detail}",
 }
 
@@ -98,10 +104,12 @@ async def collect_status(
     authorization: str,
     *,
     within_s: float = TIMEOUT_S,
+    restore_hold: bool = False,
 ) -> ClusterStatus:
     """Request the status of all these nodes.
 
-    Nodes of the configuration that are not among them are reported as not running.
+    Nodes of the configuration that are not among them are reported as not running. ``restore_hold``
+    reports the hold even if no node does.
     """
     answers = await ask_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
     reports = sorted(map(_report, answers), key=lambda report: report.name)
@@ -112,6 +120,8 @@ async def collect_status(
     # In a tie the newest node is right: the others have not been restarted yet.
     newest_first = sorted(statuses, key=lambda name: _incarnation(answers, name), reverse=True)
     problems += find_problems({name: statuses[name] for name in newest_first})
+    if restore_hold or any(status.restore_hold for status in statuses.values()):
+        problems.append(ClusterProblem.create(ProblemKind.RESTORE, config.cluster, ""))
     order = list(ProblemKind)
     problems.sort(key=lambda one: (order.index(one.kind), one.subject))
     return ClusterStatus(config.cluster, config.database, problems, reports)
@@ -188,6 +198,11 @@ def _lost_forwarders(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
 def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     if not nodes:
         return
+    level = max(status.feature_level for status in nodes.values())
+    for name, status in nodes.items():
+        if status.feature_level < level:
+            yield ClusterProblem.create(ProblemKind.OUTDATED, name, "")
+    nodes = {name: status for name, status in nodes.items() if status.feature_level == level}
     version = _most_common(status.version for status in nodes.values())
     sections = sorted({section for status in nodes.values() for section in status.config})
     expected = {

@@ -21,7 +21,7 @@ from zmqchat.mesh.bus import Bus
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.process import file_limit, open_files
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store import nodes
+from zmqchat.store import nodes, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.web.outages import ClockJumps, LostForwarders
@@ -63,6 +63,8 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if it has expired, or will soon
+    restore_hold: bool = False  # a restore is waiting for confirmation
+    feature_level: int = 0  # of its release
 
 
 class _Sample(NamedTuple):
@@ -145,8 +147,8 @@ class NodeMonitor:
         chat, cluster, now = self._chat, self._chat.cluster, self._sample()
         recent, minute = self._samples[-min(RATE_WINDOW_S, len(self._samples))], self._samples[0]
         elapsed = max(now.at - recent.at, TICK_S)
-        problems, runs_twice = await asyncio.gather(
-            self._database_problems(DATABASE_TIMEOUT_S), self._duplicate_instance()
+        problems, runs_twice, is_held = await asyncio.gather(
+            self._database_problems(DATABASE_TIMEOUT_S), self._duplicate_instance(), self._is_held()
         )
         database = next(filter(None, problems.values()), None)
         failing: dict[str, float] = {
@@ -182,7 +184,16 @@ class NodeMonitor:
             is_ready=cluster.problem() is None and database is None,
             clock_jump=self._clock_jumps.latest(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
+            restore_hold=is_held,
+            feature_level=nodes.FEATURE_LEVEL,
         )
+
+    async def _is_held(self) -> bool:
+        try:
+            async with asyncio.timeout(DATABASE_TIMEOUT_S):
+                return await self._store.read(restore_hold.is_held)
+        except (TimeoutError, StoreUnavailable):  # reported as `database`
+            return False
 
     async def _duplicate_instance(self) -> str:
         own = self._chat.cluster.peers.own

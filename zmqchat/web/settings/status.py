@@ -1,1 +1,92 @@
-"""REST handlers that report the setup status."""
+"""REST API for the setup status, the confirmation of a restore, and the retention preview."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from zmqchat.config import Retention
+from zmqchat.store import restore_hold, retention, setup
+from zmqchat.store.setup import SetupStatus
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+from zmqchat.web.services import Services
+
+_Days = Annotated[int, msgspec.Meta(ge=1)] | None
+
+
+class RetentionPeriods(msgspec.Struct, rename="camel"):
+    """Retention periods in days; null retains the data for ever."""
+
+    conversations_days: _Days = None
+    files_days: _Days = None
+    audit_days: _Days = None
+
+
+async def _status(services: Services) -> SetupStatus:
+    return await services.store.read(setup.read, services.config)
+
+
+class SetupHandler(ApiHandler):
+    """Setup status."""
+
+    @operation(
+        "/api/setup", Right.AGENT, "Get the setup status", response=SetupStatus, accounts_only=True
+    )
+    async def get(self) -> None:
+        """`isNew` is true until the shop has a site, opening hours or a conversation.
+
+        `oldNodes` lists the nodes of an older release, which ignore the settings made in the
+        browser. `restoreHold` is true while a restore is waiting for confirmation.
+        """
+        self.respond(await _status(self.services))
+
+
+class FinishSetupHandler(ApiHandler):
+    """The end of the first start."""
+
+    @operation(
+        "/api/setup/finish",
+        Right.ADMIN,
+        "Finish or skip the questions of the first start",
+        response=SetupStatus,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        await self.services.store.write(setup.finish_first_start)
+        self.respond(await _status(self.services))
+
+
+class ConfirmRestoreHandler(ApiHandler):
+    """The end of the restore hold."""
+
+    @operation(
+        "/api/restore/confirm",
+        Right.ADMIN,
+        "Resume e-mail, webhooks and automatic deletion after a restore",
+        response=SetupStatus,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        await self.services.store.write(restore_hold.confirm, self.caller.user)
+        self.respond(await _status(self.services))
+
+
+class RetentionPreviewHandler(ApiHandler):
+    """The effect of retention periods before they are saved."""
+
+    @operation(
+        "/api/retention/preview",
+        Right.ADMIN,
+        "Count the data that retention periods would delete",
+        request=RetentionPeriods,
+        response=retention.RetentionPreview,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """`conversations` counts those that would lose some or all of their messages."""
+        periods = Retention(**msgspec.structs.asdict(self.body(RetentionPeriods)))
+        now_ms = self.services.clock.now_ms()
+        self.respond(await self.services.store.read(retention.preview, periods, now_ms))

@@ -1,0 +1,50 @@
+"""The progress of setting up a shop, for the first start and the checklist of the empty desk."""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.config import Config
+from zmqchat.protocol.client_events import Role
+from zmqchat.store import accounts, nodes, restore_hold, settings
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, SiteSightingTable
+from zmqchat.store.transactions import Transactions
+
+_FINISHED = "first_start_finished"
+
+
+class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
+    """The checklist of a new shop; true means done."""
+
+    tried_chat: bool
+    pasted_code: bool
+    set_hours: bool
+    invited_colleague: bool
+
+
+class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
+    """The tasks that remain after an installation, an upgrade or a restore."""
+
+    restore_hold: bool
+    old_nodes: list[str]
+    is_new: bool
+    steps: SetupSteps
+
+
+def read(database: Database, config: Config) -> SetupStatus:
+    hours = [config.support.hours, *(site.hours for site in config.auth.sites)]
+    people = [account for account in accounts.agents(database) if account.role is not Role.BOT]
+    steps = SetupSteps(
+        tried_chat=ConversationTable.select().bind(database).exists(),
+        pasted_code=SiteSightingTable.select().bind(database).exists(),
+        set_hours=any(any(one.week) for one in hours),
+        invited_colleague=len(people) > 1,
+    )
+    is_in_use = config.auth.sites or steps.set_hours or steps.tried_chat
+    is_new = not is_in_use and settings.get(database, _FINISHED) is None
+    return SetupStatus(restore_hold.is_held(database), nodes.outdated(database), is_new, steps)
+
+
+def finish_first_start(transactions: Transactions) -> None:
+    settings.set_default(transactions.database, _FINISHED, "1")
