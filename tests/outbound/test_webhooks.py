@@ -18,7 +18,7 @@ from tests.support.processes import ClusterProcesses
 from tests.web.one_node import one_node
 from zmqchat.config import Webhook
 from zmqchat.outbound import webhooks
-from zmqchat.outbound.webhooks import CheckedResolver, is_public
+from zmqchat.outbound.addresses import CheckedResolver, is_public
 from zmqchat.store import event_queue
 from zmqchat.web import node_status
 from zmqchat.web.cluster_status import ProblemKind, find_problems

@@ -1,0 +1,79 @@
+"""Keeps outgoing connections out of the internal network.
+
+A host name can resolve to a public address at first and to an internal one later. So each
+connection checks the address that it really uses.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import functools
+import ipaddress
+import socket
+from typing import Any
+
+from tornado.netutil import Resolver
+
+from zmqchat.tasks import retrieve_exception
+
+RESOLVE_TIMEOUT_S = 4.0
+
+
+class CheckedResolver(Resolver):
+    """Resolves one host to the addresses that are allowed.
+
+    It has its own thread, and one lookup serves all requests that wait, so that a silent name
+    server delays nothing else.
+    """
+
+    def initialize(self, *, internal: bool) -> None:
+        """``internal`` allows addresses that are not public."""
+        self._internal = internal
+        self._pool = concurrent.futures.ThreadPoolExecutor(1, "outbound-names")
+        self._lookup: asyncio.Future[list[Any]] | None = None
+
+    async def resolve(
+        self, host: str, port: int, family: socket.AddressFamily = socket.AF_UNSPEC
+    ) -> list[tuple[int, Any]]:
+        """Resolve a host; raise `OSError` if no address is allowed."""
+        if self._lookup is None or self._lookup.done():
+            getaddrinfo = functools.partial(
+                socket.getaddrinfo, host, port, family, socket.SOCK_STREAM
+            )
+            self._lookup = asyncio.get_running_loop().run_in_executor(self._pool, getaddrinfo)
+            self._lookup.add_done_callback(retrieve_exception)
+        try:
+            async with asyncio.timeout(RESOLVE_TIMEOUT_S):
+                found = await asyncio.shield(self._lookup)
+        except TimeoutError:
+            raise OSError(f"timeout while resolving {host}") from None
+        addresses = [(one[0], one[4]) for one in found]
+        allowed = [one for one in addresses if self._internal or is_public(one[1][0])]
+        if not allowed:
+            resolved = ", ".join(sorted({address[0] for _, address in addresses}))
+            where = "" if resolved == host else f" is {resolved}, which"
+            raise OSError(f"{host}{where} is not public; allow it with internal: true")
+        return allowed
+
+    def close(self) -> None:
+        self._pool.shutdown(wait=False, cancel_futures=True)
+
+
+_NAT64 = ipaddress.ip_network("64:ff9b::/96")  # IPv4 addresses in a network that has IPv6 only
+
+
+def is_public(address: str) -> bool:
+    """Whether an IP address is public, not one of this machine or a private network.
+
+    >>> [is_public(a) for a in ("93.184.215.14", "10.0.0.1", "::1", "::ffff:127.0.0.1")]
+    [True, False, False, False]
+    """
+    ip = ipaddress.ip_address(address.partition("%")[0])
+    if isinstance(ip, ipaddress.IPv6Address):
+        inner = ip.ipv4_mapped or ip.sixtofour
+        if ip in _NAT64:
+            inner = ipaddress.IPv4Address(int(ip) & 0xFFFF_FFFF)
+        if inner is not None:
+            return is_public(str(inner))
+    return ip.is_global and not ip.is_multicast
