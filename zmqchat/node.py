@@ -22,7 +22,7 @@ from zmqchat.errors import CloseCode, DatabaseDown, NodeReplaced, StartError, St
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.outbound.outbound import Outbound, OutboundSecrets, receivers_of
+from zmqchat.outbound.outbound import Outbound
 from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup_handler
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.tokens import Tokens
@@ -145,10 +145,10 @@ async def running(
     ``stopping`` is set when an operator asks the node to stop.
     """
     stopping = stopping or asyncio.Event()
-    secret, sites, passwords = (
+    secret, sites, settings = (
         read_cluster_secret(),
         site_secrets(config),
-        OutboundSecrets.from_config(config),
+        LiveSettings(config),
     )
     async with contextlib.AsyncExitStack() as stack:
         # First, so that a second copy of a node fails before it changes anything. In a thread, like
@@ -201,7 +201,7 @@ async def running(
                 store,
                 bus,
                 secrets,
-                passwords,
+                settings,
                 epoch,
                 certificate,
                 stopping,
@@ -228,7 +228,6 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
                 asyncio.get_running_loop(),
                 file_quota=config.limits.file_bytes_per_conversation,
                 reserved=config.limits.free_disk_bytes,
-                receivers=receivers_of(config),
             )
         except DatabaseDown as error:
             if stopping is None or stopping.is_set():
@@ -255,7 +254,7 @@ class RunningNode:
         store: Store,
         bus: Bus,
         secrets: Secrets,
-        passwords: OutboundSecrets,
+        settings: LiveSettings,
         database_epoch: str,
         certificate: Certificate | None,
         stopping: asyncio.Event,
@@ -269,14 +268,13 @@ class RunningNode:
         self._certificate = certificate
         self._sockets = OpenSockets()
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
-        settings = LiveSettings(config)
         chat = Chat(config, store, bus, cluster, secrets.cluster, self._rng)
         clock, tasks = StoreClock(store), Tasks()
         proxies = Proxies(config.trusted_proxies)
         connections = max(1, file_limit() - RESERVED_FILES)
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
         tokens = Tokens(secrets.cluster, config.cluster)
-        self._outbound = Outbound(config, passwords, store, cluster, tokens, clock.now_ms)
+        self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
         monitor = NodeMonitor(config, store, clock, chat, bus, self._outbound, certificate)
         self.services = Services(
             settings=settings,

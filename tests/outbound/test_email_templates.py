@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from tests.outbound.smtp_server import text_of
-from zmqchat.outbound.email_templates import MailLinks, build_email
+from zmqchat.outbound.email_templates import Branding, MailLinks, build_email
 from zmqchat.protocol.client_events import Message
 
 LINKS = MailLinks(
@@ -32,8 +32,7 @@ WHOLE: dict[str, Any] = {
     "sender": "chat@shop.example",
     "to": "zoe@example.com",
     "language": "en",
-    "name": None,
-    "colour": None,
+    "branding": Branding(),
     "links": LINKS,
     "message_id": "1-2",
 }
@@ -49,7 +48,7 @@ def build_and_parse(*answers: Message, **changes: Any) -> EmailMessage:
 
 def test_mail_uses_customer_language_and_site_appearance() -> None:
     mail = build_and_parse(
-        answer("今天发货"), language="zh", name="帐篷\r\nBcc: x@y.z", colour="#ffd43b"
+        answer("今天发货"), language="zh", branding=Branding("帐篷\r\nBcc: x@y.z", "#ffd43b")
     )
     assert mail["Subject"] == "帐篷 Bcc: x@y.z：您有新的回复"
     assert mail["Bcc"] is None
@@ -78,7 +77,7 @@ NAMES = [
 @pytest.mark.parametrize("name", NAMES)
 def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
     text = "Straße " * 100 + "\n" + "hello " * 100
-    raw = build_email([answer(text)], **{**WHOLE, "name": name}).as_bytes()
+    raw = build_email([answer(text)], **{**WHOLE, "branding": Branding(name)}).as_bytes()
     assert raw.isascii()
     assert b"\n" not in raw.replace(b"\r\n", b"")
     head, _, body = raw.partition(b"\r\n\r\n")

@@ -15,11 +15,12 @@ from tests.web.one_node import one_node
 from zmqchat.config import Config
 from zmqchat.config.outbound import Mail
 from zmqchat.node import RunningNode
-from zmqchat.outbound import mail
+from zmqchat.outbound import smtp
 from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.sender import NOT_YET
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.protocol.webhooks import Event, EventKind
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store import customer_profile
 from zmqchat.store.event_queue import MAX_AGE_MS, QueuedEvent
 from zmqchat.store.records import Side
@@ -39,9 +40,9 @@ async def answers(node: RunningNode, *times: int) -> list[QueuedEvent]:
 
 def mailer(node: RunningNode, now_ms: list[int], mail: Mail | None = None) -> Mailer:
     """Create a mailer whose clock the test controls."""
-    parts, config = node.services, Config(nodes=[], mail=mail or Mail())
-    password = None if mail is None else PASSWORD
-    return Mailer(config, password, parts.store, parts.cluster, parts.tokens, lambda: now_ms[0])
+    parts, settings = node.services, LiveSettings(Config(nodes=[], mail=mail or Mail()))
+    settings.mail_password = PASSWORD
+    return Mailer(settings, parts.store, parts.cluster, parts.tokens, lambda: now_ms[0])
 
 
 async def test_older_read_answer_does_not_make_newer_one_due(tmp_path: Path) -> None:
@@ -121,14 +122,14 @@ async def test_only_recipient_and_content_rejections_are_final(
 
 def test_slow_servers_do_not_time_out() -> None:
     """Timeouts follow RFC 5321: a client that gives up sooner sends a duplicate."""
-    assert mail.REPLY_TIMEOUT_S >= 5 * 60
-    assert mail.DATA_TIMEOUT_S >= 10 * 60
+    assert smtp.REPLY_TIMEOUT_S >= 5 * 60
+    assert smtp.DATA_TIMEOUT_S >= 10 * 60
 
 
 @pytest.mark.parametrize("url", [None, "http://localhost:8001", "http://10.0.0.1:8001"])
 def test_ehlo_name_is_public(url: str | None) -> None:
     """Many servers reject any other name."""
-    assert mail.ehlo_name(Mail(sender="chat@shop.example", url=url)) == "shop.example"
+    assert smtp.ehlo_name(Mail(sender="chat@shop.example", url=url)) == "shop.example"
 
 
 MULTIPART = (

@@ -106,8 +106,9 @@ async def test_dead_receiver_is_reported_in_status_and_metrics(
     hook = Hook(tmp_path)
     hook.answer = lambda _: 500
     async with hook.serving(), one_node(tmp_path, **webhook_settings(hook)) as node:
+        await until("a sender", lambda: bool(node._outbound.senders), lambda: None)
         services, (sender,) = node.services, node._outbound.senders
-        watching = node_status.Vitals(
+        watching = node_status.NodeMonitor(
             services.config,
             services.store,
             services.clock,

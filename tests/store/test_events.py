@@ -13,12 +13,13 @@ from tests.store.test_cost import WatchedCursor, some_jobs
 from tests.store.test_privacy import erase, exported
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind
-from zmqchat.store import audit_log, cases, event_queue
+from zmqchat.store import audit_log, cases, event_queue, leases
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_of
-from zmqchat.store.event_queue import LEASE_MS, MAX_AGE_MS, DeliveryFailure, QueuedEvent
+from zmqchat.store.event_queue import MAX_AGE_MS, DeliveryFailure, QueuedEvent
 from zmqchat.store.events import Events, Receiver
+from zmqchat.store.leases import LEASE_MS
 
 ANNA = ("anna", "Anna")
 ALL = Receiver("all", frozenset(map(EventKind, WEBHOOK_KINDS)))
@@ -136,12 +137,12 @@ async def test_lease_is_exclusive_until_released_or_expired(db: TempDatabase) ->
 
         async def holds(owner: str) -> bool:
             now[0] += 1
-            return await store.write(event_queue.acquire_lease, "all", owner)
+            return await store.write(leases.acquire, "all", owner)
 
         assert [await holds(owner) for owner in ("n1", "n2", "n1")] == [True, False, True]
-        await store.write(event_queue.release_lease, "all", "n2")
+        await store.write(leases.release, "all", "n2")
         assert not await holds("n2")
-        await store.write(event_queue.release_lease, "all", "n1")
+        await store.write(leases.release, "all", "n1")
         assert await holds("n2")
         now[0] += LEASE_MS
         assert [await holds(owner) for owner in ("n1", "n2")] == [True, False]

@@ -20,6 +20,10 @@ from zmqchat.tasks import retrieve_exception
 RESOLVE_TIMEOUT_S = 4.0
 
 
+class NotPublicError(OSError):
+    """A host has only internal addresses."""
+
+
 class CheckedResolver(Resolver):
     """Resolves one host to the addresses that are allowed.
 
@@ -48,16 +52,20 @@ class CheckedResolver(Resolver):
                 found = await asyncio.shield(self._lookup)
         except TimeoutError:
             raise OSError(f"timeout while resolving {host}") from None
+        except UnicodeError:
+            raise OSError(f"{host} is not a valid host name") from None
         addresses = [(one[0], one[4]) for one in found]
         allowed = [one for one in addresses if self._internal or is_public(one[1][0])]
         if not allowed:
             resolved = ", ".join(sorted({address[0] for _, address in addresses}))
             where = "" if resolved == host else f" is {resolved}, which"
-            raise OSError(f"{host}{where} is not public; allow it with internal: true")
+            raise NotPublicError(
+                f"{host}{where} is not public; allow it with internal: true in nodes.yaml"
+            )
         return allowed
 
     def close(self) -> None:
-        self._pool.shutdown(wait=False, cancel_futures=True)
+        self._pool.shutdown(wait=False)
 
 
 _NAT64 = ipaddress.ip_network("64:ff9b::/96")  # IPv4 addresses in a network that has IPv6 only

@@ -1,4 +1,4 @@
-"""E-mails to customers, as plain text and HTML, in English and Chinese.
+"""E-mails to customers and to the team, as plain text and HTML, in English and Chinese.
 
 They contain no text from customers, not even a name: a customer can enter another person's address,
 and must not be able to send them messages in the name of the desk.
@@ -9,11 +9,12 @@ from __future__ import annotations
 import datetime
 import html
 import re
-from collections.abc import Sequence
+import secrets
+from collections.abc import Mapping, Sequence
 from email.header import Header
 from email.message import EmailMessage
 from email.policy import SMTP
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import clean_name
@@ -34,6 +35,15 @@ TRANSLATIONS = {
         "open": "Open the conversation",
         "note": "The link works for a week. Replies to this e-mail are not read.",
         "stop": "No more e-mails like this",
+        "test.subject": "{name}: test e-mail",
+        "test.intro": "Your chat can send e-mail.",
+        "test.open": "Open the e-mail settings",
+        "test.note": "If this link does not work, the links in e-mails to customers won't either.",
+        "reset.subject": "{name}: reset your password",
+        "reset.intro": "We received a request to reset the password of your account {user}.",
+        "reset.open": "Choose a new password",
+        "reset.note": "The link works once, for {minutes} minutes."
+        " If you didn't ask for it, ignore this e-mail.",
     },
     "zh": {
         "desk": "在线客服",
@@ -42,6 +52,14 @@ TRANSLATIONS = {
         "open": "打开对话",
         "note": "链接一周内有效。请勿直接回复此邮件。",
         "stop": "不再接收此类邮件",
+        "test.subject": "{name}：测试邮件",
+        "test.intro": "您的在线客服可以正常发送邮件。",
+        "test.open": "打开邮件设置",
+        "test.note": "如果此链接无法打开，发给客户的邮件中的链接也将无法打开。",
+        "reset.subject": "{name}：重置密码",
+        "reset.intro": "我们收到了重置账号 {user} 密码的请求。",
+        "reset.open": "设置新密码",
+        "reset.note": "链接在 {minutes} 分钟内有效，且只能使用一次。如非本人操作，请忽略此邮件。",
     },
 }
 
@@ -50,19 +68,30 @@ _HTML = """\
 <html lang="{language}">
 <body style="margin:0;background:#f1f2f5;font:16px/1.5 sans-serif;color:#1b1d23">
 <div style="max-width:560px;margin:0 auto;background:#fff">
-<p style="margin:0;padding:16px 24px;background:{colour};color:{on_colour}"><b>{name}</b></p>
+<p style="margin:0;padding:16px 24px;background:{colour};color:{on_colour}">{logo}<b>{name}</b></p>
 <div style="padding:8px 24px 24px">
 <p>{intro}</p>
 {answers}
 <p style="margin:24px 0"><a href="{open_url}" style="display:inline-block;padding:10px 20px;\
 border-radius:6px;background:{colour};color:{on_colour};text-decoration:none">{open}</a></p>
-<p style="font-size:13px;color:#5c6070">{note}<br>\
-<a href="{stop_url}" style="color:#5c6070">{stop}</a></p>
+<p style="font-size:13px;color:#5c6070">{note}{footer}</p>
 </div></div></body></html>
 """
 _ANSWER = """\
 <blockquote style="margin:12px 0;padding:8px 12px;border-left:3px solid {colour}">\
 <strong>{agent}</strong><br>{text}</blockquote>"""
+_LOGO = '<img src="{url}" alt="" height="32" style="margin-right:12px;vertical-align:middle">'
+_STOP_LINK = '<br><a href="{url}" style="color:#5c6070">{text}</a>'
+
+NoticeKind = Literal["test", "reset"]
+
+
+class Branding(NamedTuple):
+    """The appearance of a mail."""
+
+    name: str | None = None
+    colour: str | None = None
+    logo: str | None = None  # an absolute URL
 
 
 class MailLinks(NamedTuple):
@@ -79,46 +108,88 @@ def build_email(
     sender: str,
     to: str,
     language: str,
-    name: str | None,
-    colour: str | None,
+    branding: Branding,
     links: MailLinks,
     message_id: str,
 ) -> EmailMessage:
-    """Build an e-mail; both addresses must be in the form that `smtp_address` returns.
-
-    ``name`` and ``colour`` are those of the site.
-    """
-    strings = TRANSLATIONS[language]
-    display_name = clean_name(name or "") or strings["desk"]
-    mail = EmailMessage(_POLICY)
-    # Set raw, because Python would encode long addresses and links when folding, and drop quotes.
-    mail.set_raw("From", f"{_encode_display_name(display_name)}\r\n <{sender}>")
-    mail.set_raw("To", to)
-    mail.set_raw("Message-ID", f"<{message_id}@{sender.rpartition('@')[2]}>")
+    """Build an e-mail with answers; both addresses must be as `smtp_address` returns them."""
+    strings = _strings(language, branding)
+    subject = strings["subject"].format(name=strings["name"])
+    mail = _new_mail(strings["name"], sender, to, subject, message_id)
     if links.one_click_stop.startswith("https:"):  # required by RFC 8058
         mail.set_raw("List-Unsubscribe", f"<{links.one_click_stop}>")
         mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
-    mail["Subject"] = strings["subject"].format(name=display_name)
-    mail["Date"] = datetime.datetime.now(datetime.UTC)
-    mail["Auto-Submitted"] = "auto-generated"
-    texts = [(one.agent or display_name, _truncate(one.msg)) for one in answers]
+    texts = [(one.agent or strings["name"], _truncate(one.msg)) for one in answers]
     body = "\n\n".join(f"{agent}:\n{text}" for agent, text in texts)
     mail.set_content(
         f"{strings['intro']}\n\n{body}\n\n{strings['open']}: {links.open}\n{strings['note']}\n\n"
         f"{strings['stop']}: {links.stop}\n"
     )
-    accent = colour or DEFAULT_COLOUR
-    values = {**strings, "name": display_name, "language": language, "colour": accent}
-    values |= {"on_colour": _text_colour(accent), "open_url": links.open, "stop_url": links.stop}
-    escaped = {key: html.escape(value) for key, value in values.items()}
-    quotes = (
+    quotes = "\n".join(
         _ANSWER.format(
-            colour=accent, agent=html.escape(agent), text=html.escape(text).replace("\n", "<br>")
+            colour=strings["colour"],
+            agent=html.escape(agent),
+            text=html.escape(text).replace("\n", "<br>"),
         )
         for agent, text in texts
     )
-    mail.add_alternative(_HTML.format(answers="\n".join(quotes), **escaped), subtype="html")
+    footer = _STOP_LINK.format(url=html.escape(links.stop), text=html.escape(strings["stop"]))
+    mail.add_alternative(_html(strings, links.open, quotes, footer), subtype="html")
     return mail
+
+
+def build_notice(
+    kind: NoticeKind,
+    values: Mapping[str, str],
+    *,
+    sender: str,
+    to: str,
+    language: str,
+    branding: Branding,
+    url: str,
+) -> EmailMessage:
+    """Build an e-mail with one link for a team member; ``values`` fill the placeholders."""
+    strings = _strings(language, branding)
+    for key in ("subject", "intro", "open", "note"):
+        strings[key] = strings[f"{kind}.{key}"].format(name=strings["name"], **values)
+    mail = _new_mail(strings["name"], sender, to, strings["subject"], secrets.token_hex(16))
+    mail.set_content(f"{strings['intro']}\n\n{strings['open']}: {url}\n{strings['note']}\n")
+    mail.add_alternative(_html(strings, url), subtype="html")
+    return mail
+
+
+def _strings(language_tag: str, branding: Branding) -> dict[str, str]:
+    """Return the translations and the appearance, as unescaped values for the templates."""
+    language = "zh" if language_tag.lower().startswith("zh") else "en"
+    colour = branding.colour or DEFAULT_COLOUR
+    return TRANSLATIONS[language] | {
+        "language": language,
+        "name": clean_name(branding.name or "") or TRANSLATIONS[language]["desk"],
+        "colour": colour,
+        "on_colour": _text_colour(colour),
+        "logo_url": branding.logo or "",
+    }
+
+
+def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) -> EmailMessage:
+    mail = EmailMessage(_POLICY)
+    # Set raw, because Python would encode long addresses and links when folding, and drop quotes.
+    mail.set_raw("From", f"{_encode_display_name(name)}\r\n <{sender}>")
+    mail.set_raw("To", to)
+    mail.set_raw("Message-ID", f"<{message_id}@{sender.rpartition('@')[2]}>")
+    mail["Subject"] = subject
+    mail["Date"] = datetime.datetime.now(datetime.UTC)
+    mail["Auto-Submitted"] = "auto-generated"
+    return mail
+
+
+def _html(strings: Mapping[str, str], url: str, answers: str = "", footer: str = "") -> str:
+    """Render the HTML body; ``answers`` and ``footer`` are already HTML."""
+    escaped = {key: html.escape(value) for key, value in strings.items()}
+    logo = _LOGO.format(url=escaped["logo_url"]) if escaped["logo_url"] else ""
+    return _HTML.format(
+        open_url=html.escape(url), logo=logo, answers=answers, footer=footer, **escaped
+    )
 
 
 def _encode_display_name(name: str) -> str:

@@ -1,39 +1,31 @@
-"""The senders of a node, one for each webhook in the configuration and one for e-mail."""
+"""The senders of a node, one for each webhook and one for e-mail; they follow the settings."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Collection
 
 from zmqchat.cluster.cluster import Cluster
-from zmqchat.config import Config, mail_password, webhook_secrets
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.outbound import mail, webhooks
 from zmqchat.outbound.mail import Mailer
-from zmqchat.outbound.sender import Sender
+from zmqchat.outbound.sender import Channel, NotSent, Sender, SendResult
+from zmqchat.outbound.staff_mail import StaffMailer
 from zmqchat.outbound.webhooks import WebhookClient
 from zmqchat.protocol.tokens import Tokens
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import deliveries, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.events import Receiver
 from zmqchat.tasks import Repeating
 
+__all__ = ["Outbound", "SendResult"]
 
-class OutboundSecrets(NamedTuple):
-    """The credentials for all receivers."""
+# Other nodes may still queue events for a deleted webhook, so the cleanup repeats.
+CLEANUP_INTERVAL_S = 300.0
+LOG_INTERVAL_S = 1.0
 
-    webhooks: Sequence[bytes]  # in their order
-    mail: str | None
-
-    @classmethod
-    def from_config(cls, config: Config) -> OutboundSecrets:
-        """Read the files; raise `ConfigError`."""
-        return cls(webhook_secrets(config), mail_password(config))
-
-
-def receivers_of(config: Config) -> list[Receiver]:
-    """List the receivers, with the kinds of events that the store queues for them."""
-    receivers = [webhooks.receiver_of(webhook) for webhook in config.webhooks]
-    return [*receivers, mail.receiver_of(config)] if config.mail.server else receivers
+_HELD = SendResult.not_sent(NotSent.RESTORE_HOLD, "nothing is sent until the restore is confirmed")
 
 
 class Outbound:
@@ -41,46 +33,137 @@ class Outbound:
 
     def __init__(
         self,
-        config: Config,
-        passwords: OutboundSecrets,
+        settings: LiveSettings,
         store: Store,
         cluster: Cluster,
         tokens: Tokens,
         now_ms: Callable[[], int],
     ) -> None:
-        own = cluster.peers.own
-        self._channels: list[WebhookClient | Mailer] = [
-            WebhookClient(webhook, secret)
-            for webhook, secret in zip(config.webhooks, passwords.webhooks, strict=True)
-        ]
-        if config.mail.server:
-            self._channels.append(Mailer(config, passwords.mail, store, cluster, tokens, now_ms))
-        self.senders = [
-            Sender(
-                store,
-                receiver.name,
-                channel.label,
-                channel.send,
-                owner=own.session_name(0),
-                now_ms=now_ms,
-            )
-            for receiver, channel in zip(receivers_of(config), self._channels, strict=True)
-        ]
+        self._settings = settings
+        self._store = store
+        self._owner = cluster.peers.own.session_name(0)
+        self._now_ms = now_ms
+        self._mailer = Mailer(settings, store, cluster, tokens, now_ms)
+        self._mail_server = self._mailer.server
+        self._staff_mailer = StaffMailer(self._mailer, store)
+        # By receiver name:
+        self._clients: dict[str, WebhookClient] = {}
+        self._senders: dict[str, Sender] = {}
+        self._updating = Repeating("update the senders", self._update, lambda: CLEANUP_INTERVAL_S)
+        self.repeating = (
+            self._updating,
+            Repeating("log webhook deliveries", self._store_logs, lambda: LOG_INTERVAL_S),
+        )
+        settings.on_change(self._on_settings)
+        self._on_settings()
 
     @property
-    def repeating(self) -> tuple[Repeating, ...]:
-        return tuple(sender.polling for sender in self.senders)
+    def senders(self) -> list[Sender]:
+        return list(self._senders.values())
 
     def problems(self, receivers: Collection[str]) -> dict[str, str]:
         """Return why the last attempt for each of these receivers has failed, as logs name them."""
         return {
-            channel.label: channel.problem
-            for channel in self._channels
-            if channel.label in receivers
+            sender.label: sender.channel.problem
+            for sender in self.senders
+            if sender.label in receivers and sender.channel.problem
         }
 
     async def stop(self) -> None:
         """Finish what is being sent; `repeating` has ended."""
-        await asyncio.gather(*(sender.stop() for sender in self.senders))
-        for channel in self._channels:
-            channel.close()
+        await asyncio.gather(self._staff_mailer.stop(), *(one.stop() for one in self.senders))
+        for client in self._clients.values():
+            client.close()
+
+    # Following the settings.
+
+    def _on_settings(self) -> None:
+        """Apply the settings immediately; `_update` starts and stops the senders afterwards."""
+        receivers: list[Receiver] = []
+        clients: dict[str, WebhookClient] = {}
+        for item, webhook in self._settings.webhooks.items():
+            secret = self._settings.webhook_secrets.get(webhook.url)
+            if secret is None:
+                continue
+            receiver = webhooks.receiver_of(item, webhook)
+            receivers.append(receiver)
+            client = self._clients.pop(receiver.name, None)
+            if client is None:
+                client = WebhookClient(webhook, secret, self._now_ms)
+            elif client.update(webhook, secret):
+                self._retry(receiver.name)
+            clients[receiver.name] = client
+        for removed in self._clients.values():
+            removed.close()
+        self._clients = clients
+        if self._settings.config.mail.server:
+            receivers.append(mail.receiver_of(self._settings.config))
+        if self._mail_server != self._mailer.server:
+            self._mail_server = self._mailer.server
+            self._retry(mail.RECEIVER)
+        self._store.set_receivers(receivers)
+        self._updating.soon()
+
+    def _retry(self, receiver: str) -> None:
+        if receiver in self._senders:
+            self._senders[receiver].retry_soon()
+
+    async def _update(self) -> None:
+        channels: dict[str, Channel] = {**self._clients}
+        if self._settings.config.mail.server:
+            channels[mail.RECEIVER] = self._mailer
+        for name, sender in list(self._senders.items()):
+            if channels.get(name) is not sender.channel:
+                await sender.stop()
+                del self._senders[name]
+        for name in channels.keys() - self._senders.keys():
+            sender = Sender(self._store, name, channels[name], self._owner, self._now_ms)
+            self._senders[name] = sender
+            sender.start()
+        await self._store.write(deliveries.delete_orphans)
+
+    # Webhooks.
+
+    async def test_webhook(self, item: str) -> SendResult:
+        """Post a sample event, even to a paused webhook; raise `Refused` for an unknown one."""
+        receiver = self._receiver_name(item)
+        if await self._store.read(restore_hold.is_held):
+            return _HELD
+        if receiver not in self._clients:
+            return SendResult.not_sent(NotSent.INCOMPLETE, "the webhook has no secret")
+        result = await self._clients[receiver].send_test(self._settings.config.support.account)
+        await self._store_logs()
+        return result
+
+    async def webhook_deliveries(self, item: str) -> list[deliveries.WebhookDelivery]:
+        """Return the latest attempts, newest first; raise `Refused` for an unknown webhook."""
+        return await self._store.read(deliveries.latest, self._receiver_name(item))
+
+    def _receiver_name(self, item: str) -> str:
+        webhook = self._settings.webhooks.get(item)
+        if webhook is None:
+            raise Refused(ErrorCode.NOT_FOUND, "unknown webhook")
+        return webhooks.receiver_of(item, webhook).name
+
+    async def _store_logs(self) -> None:
+        for name, client in list(self._clients.items()):
+            if attempts := client.take_attempts():
+                await self._store.write(deliveries.add, name, attempts)
+
+    # E-mails to the team.
+
+    @property
+    def can_send_mail(self) -> bool:
+        return self._mailer.server.is_complete
+
+    async def test_mail(self, to: str, language: str) -> SendResult:
+        """Send a test e-mail to an address in the form that `smtp_address` returns."""
+        if await self._store.read(restore_hold.is_held):
+            return _HELD
+        return await self._staff_mailer.send_test(to, language)
+
+    def send_password_reset(
+        self, *, to: str, user: str, path: str, language: str, minutes: int
+    ) -> None:
+        """Send a link to ``path`` in the background, so that response times reveal no accounts."""
+        self._staff_mailer.send_password_reset(to, user, path, language, minutes)

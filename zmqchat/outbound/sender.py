@@ -7,14 +7,19 @@ frozen, stops sending; events that it was sending at that time may be sent twice
 
 from __future__ import annotations
 
+import enum
 import logging
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
+from typing import Protocol
+
+import msgspec
 
 from zmqchat.errors import StoreUnavailable
-from zmqchat.store import event_queue
+from zmqchat.store import event_queue, leases, restore_hold
 from zmqchat.store.database import Store
-from zmqchat.store.event_queue import LEASE_MS, DeliveryFailure, QueuedEvent
+from zmqchat.store.event_queue import DeliveryFailure, QueuedEvent
+from zmqchat.store.leases import LEASE_MS
 from zmqchat.tasks import Repeating, Tasks
 
 log = logging.getLogger(__name__)
@@ -27,33 +32,66 @@ DISCARD_INTERVAL_S = 60.0
 COUNT_INTERVAL_S = 10.0
 STOP_TIMEOUT_S = 1.0  # for events that are being sent
 
-# Returns how many of a conversation's oldest events are finished, 0 after a failure. `NOT_YET` is
-# not a failure, and is retried after a minute at most.
-NOT_YET = -1
+NOT_YET = -1  # not a failure; retried after a minute at most
 MAX_NOT_YET_TRIES = 7
-Send = Callable[[Sequence[QueuedEvent]], Awaitable[int]]
+
+
+class NotSent(enum.StrEnum):
+    """Why a receiver was not contacted."""
+
+    RESTORE_HOLD = "restore_hold"
+    INCOMPLETE = "incomplete"
+    NOT_PUBLIC = "not_public"
+
+
+class SendResult(msgspec.Struct, frozen=True):
+    """The response of a webhook or a mail server."""
+
+    ok: bool
+    status: int | None  # HTTP status or SMTP reply code; None without a response
+    response: str
+    reason: NotSent | None = None
+
+    @classmethod
+    def not_sent(cls, reason: NotSent, text: str) -> SendResult:
+        return cls(ok=False, status=None, response=text, reason=reason)
+
+
+class Channel(Protocol):
+    """The transport to one receiver."""
+
+    problem: str  # why the last attempt has failed
+
+    @property
+    def label(self) -> str:
+        """The name of the receiver in logs and metrics."""
+
+    @property
+    def paused(self) -> bool:
+        """Whether events stay in the queue, without expiring."""
+
+    async def send(self, events: Sequence[QueuedEvent]) -> int:
+        """Send a conversation's oldest events.
+
+        Return how many are finished, 0 after a failure, or `NOT_YET`.
+        """
 
 
 class Sender:
-    """Sends to one receiver; ``owner`` names this node, and ``label`` the receiver in logs."""
+    """Sends to one receiver; ``owner`` names this node."""
 
     def __init__(
-        self,
-        store: Store,
-        receiver: str,
-        label: str,
-        send: Send,
-        *,
-        owner: str,
-        now_ms: Callable[[], int],
+        self, store: Store, receiver: str, channel: Channel, owner: str, now_ms: Callable[[], int]
     ) -> None:
-        self.polling = Repeating(
-            f"read events for {label}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
+        self.channel = channel
+        self._polling = Repeating(
+            f"read events for {self.label}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
         )
+        self._poller = Tasks()
+        self._retry_requested = False
         self._store = store
         self._receiver = receiver
-        self.label = label
-        self._send = send
+        self._lease = leases.RECEIVER_PREFIX + receiver
         self._owner = owner
         self._now_ms = now_ms
         self._tasks = Tasks()
@@ -77,6 +115,19 @@ class Sender:
         """How long every attempt has failed, 0 if the last one succeeded."""
         return 0.0 if self._failing_since is None else time.monotonic() - self._failing_since
 
+    @property
+    def label(self) -> str:
+        return self.channel.label
+
+    def start(self) -> None:
+        self._poller.spawn(self._polling.run())
+
+    def retry_soon(self) -> None:
+        """End the backoff of failed events, since changed settings may have fixed the cause."""
+        self._retry_requested = True
+        self._discard_at = 0.0
+        self._polling.soon()
+
     async def _poll(self) -> None:
         await self._store_results()
         await self._renew_lease()
@@ -90,11 +141,20 @@ class Sender:
                 self._failing_since = None
         if time.monotonic() >= self._discard_at:
             await self._discard_expired()
-        free = MAX_CONCURRENT - len(self._busy)
-        if free:
-            found = await self._store.read(
-                event_queue.due, self._receiver, self._now_ms(), self._busy, free
-            )
+        if self.channel.paused:
+            self._failing_since = None
+            return
+        if self._retry_requested:
+            self._retry_requested = False
+            await self._store.write(event_queue.retry_now, self._receiver)
+        if free := MAX_CONCURRENT - len(self._busy):
+            await self._start_deliveries(free)
+
+    async def _start_deliveries(self, limit: int) -> None:
+        found = await self._store.read(
+            event_queue.due, self._receiver, self._now_ms(), self._busy, limit
+        )
+        if found and not await self._store.read(restore_hold.is_held):
             self._busy.update(found)
             for conversation in found:
                 self._tasks.spawn(self._deliver(conversation))
@@ -102,7 +162,7 @@ class Sender:
     async def _deliver(self, conversation: int) -> None:
         try:
             events = await self._store.read(event_queue.oldest, self._receiver, conversation)
-            while events and self._has_lease():
+            while events and self._has_lease() and not self.channel.paused:
                 if (done := await self._try_to_send(events)) <= 0:
                     row, tries = events[0].row, events[0].tries + 1
                     if done == NOT_YET:
@@ -120,11 +180,11 @@ class Sender:
             pass  # the next poll logs it
         finally:
             self._finished.append(conversation)
-            self.polling.soon()
+            self._polling.soon()
 
     async def _try_to_send(self, events: Sequence[QueuedEvent]) -> int:
         try:
-            return await self._send(events)
+            return await self.channel.send(events)
         except StoreUnavailable:
             raise
         except Exception:  # a bug: pause before the next attempt
@@ -156,7 +216,7 @@ class Sender:
             return
         self._renew_at = now + RENEW_AFTER_S
         had_lease = self._has_lease()
-        if await self._store.write(event_queue.acquire_lease, self._receiver, self._owner):
+        if await self._store.write(leases.acquire, self._lease, self._owner):
             self._lease_until = now + LEASE_MS / 1000
             if not had_lease:
                 log.info("this node sends the events for %s", self.label)
@@ -165,18 +225,22 @@ class Sender:
 
     async def _discard_expired(self) -> None:
         self._discard_at = time.monotonic() + DISCARD_INTERVAL_S
+        if self.channel.paused:
+            await self._store.write(event_queue.postpone_expiry, self._receiver)
+            return
         rows = await self._store.write(event_queue.discard_expired, self._receiver, self.label)
         if rows:
             log.warning("discarded %d events that %s rejected for a day", rows, self.label)
 
     async def stop(self) -> None:
-        """Finish sending and release the lease; `polling` must have ended."""
+        """Finish sending and release the lease."""
+        await self._poller.cancel()
         had_lease, self._lease_until = self._has_lease(), 0.0
         await self._tasks.finish(STOP_TIMEOUT_S)
         try:
             await self._store_results()
             if had_lease:
-                await self._store.write(event_queue.release_lease, self._receiver, self._owner)
+                await self._store.write(leases.release, self._lease, self._owner)
         except StoreUnavailable as error:
             log.warning(
                 "cannot store which events %s got, some may be sent twice: %s", self.label, error

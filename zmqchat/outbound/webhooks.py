@@ -5,10 +5,12 @@ Each connection checks its address, see `addresses`, and redirects are not follo
 
 from __future__ import annotations
 
-import hashlib
 import logging
+import secrets
 import time
-from collections.abc import Sequence
+from collections import deque
+from collections.abc import Callable, Sequence
+from http.client import responses
 from urllib.parse import urlsplit
 
 from tornado.httpclient import HTTPRequest
@@ -16,9 +18,13 @@ from tornado.simple_httpclient import SimpleAsyncHTTPClient
 
 from zmqchat import __version__
 from zmqchat.config import Webhook
-from zmqchat.outbound.addresses import CheckedResolver
-from zmqchat.outbound.sender import MAX_CONCURRENT
-from zmqchat.protocol.webhooks import EventKind, encode_event, signature_headers
+from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
+from zmqchat.outbound.sender import MAX_CONCURRENT, NotSent, SendResult
+from zmqchat.protocol.cases import Case, Rating, Status
+from zmqchat.protocol.client_events import Message, iso_time
+from zmqchat.protocol.webhooks import Event, EventKind, Rated, encode_event, signature_headers
+from zmqchat.store import deliveries
+from zmqchat.store.deliveries import MAX_DELIVERIES, MAX_RESPONSE_CHARS, WebhookDelivery
 from zmqchat.store.event_queue import QueuedEvent
 from zmqchat.store.events import Receiver
 
@@ -28,33 +34,84 @@ CONNECT_TIMEOUT_S = 5.0
 REQUEST_TIMEOUT_S = 10.0  # including the connection
 
 
-def receiver_of(webhook: Webhook) -> Receiver:
-    digest = hashlib.blake2b(webhook.url.encode(), digest_size=8).hexdigest()
-    return Receiver(f"webhook-{digest}", frozenset(map(EventKind, webhook.events)))
+def receiver_of(item: str, webhook: Webhook) -> Receiver:
+    in_file = bool(webhook.secret_file)
+    name = deliveries.file_receiver(webhook.url) if in_file else deliveries.stored_receiver(item)
+    return Receiver(name, frozenset(map(EventKind, webhook.events)))
 
 
 class WebhookClient:
-    """Posts to one webhook, signed with its secret."""
+    """Posts to one webhook, signed with its secret; a `Channel`."""
 
-    def __init__(self, webhook: Webhook, secret: bytes) -> None:
+    def __init__(self, webhook: Webhook, secret: bytes, now_ms: Callable[[], int]) -> None:
+        self._now_ms = now_ms
+        self._attempts: deque[WebhookDelivery] = deque(maxlen=MAX_DELIVERIES)
+        self.problem = ""
+        self._open(webhook, secret)
+
+    def _open(self, webhook: Webhook, secret: bytes) -> None:
         self.label = f"webhook {urlsplit(webhook.url).netloc}"  # the path may contain a secret
-        self._url = webhook.url
+        self.paused = webhook.paused
+        self._webhook = webhook
         self._secret = secret
         self._resolver = CheckedResolver(internal=webhook.internal)
         self._client = SimpleAsyncHTTPClient(
-            force_instance=True, max_clients=MAX_CONCURRENT, resolver=self._resolver
+            force_instance=True,
+            max_clients=MAX_CONCURRENT + 1,  # one for a test event
+            resolver=self._resolver,
         )
-        self.problem = ""  # why the last attempt has failed
+
+    def update(self, webhook: Webhook, secret: bytes) -> bool:
+        """Use these settings for further requests; return whether they have changed."""
+        if (webhook, secret) == (self._webhook, self._secret):
+            return False
+        self.close()
+        self._open(webhook, secret)
+        return True
 
     async def send(self, events: Sequence[QueuedEvent]) -> int:
-        """Post the first of these events; see `sender.Send`."""
+        """Post the first of these events."""
         event = events[0].event
         if event is None:
             return 1  # its message was erased
+        result = await self._post(event)
+        problem = result.response if result.status is None else f"status {result.status}"
+        self._set_problem("" if result.ok else problem)
+        return int(result.ok)
+
+    async def send_test(self, desk: str) -> SendResult:
+        """Post a sample of the first kind of event that the webhook subscribes to."""
+        kind = EventKind(next(iter(self._webhook.events), EventKind.MESSAGE))
+        return await self._post(sample_event(kind, desk, self._now_ms()))
+
+    def take_attempts(self) -> list[WebhookDelivery]:
+        """Return the latest attempts since the previous call."""
+        attempts = list(self._attempts)
+        self._attempts.clear()
+        return attempts
+
+    async def _post(self, event: Event) -> SendResult:
+        at, started = self._now_ms(), time.monotonic()
+        result = await self._request(event)
+        duration_ms = round((time.monotonic() - started) * 1000)
+        kind = "test" if event.test else event.kind
+        response = result.response[:MAX_RESPONSE_CHARS]
+        self._attempts.append(
+            WebhookDelivery(at, kind, result.ok, result.status, response, duration_ms)
+        )
+        return result
+
+    async def _request(self, event: Event) -> SendResult:
+        excerpt = bytearray()
+
+        def on_chunk(chunk: bytes) -> None:
+            if event.test:  # the response to a real event may quote customer data
+                excerpt.extend(chunk[: MAX_RESPONSE_CHARS - len(excerpt)])
+
         body = encode_event(event)
         signed = signature_headers(self._secret, event.id, int(time.time()), body)
         request = HTTPRequest(
-            self._url,
+            self._webhook.url,
             method="POST",
             headers={"Content-Type": "application/json", **signed},
             body=body,
@@ -62,16 +119,16 @@ class WebhookClient:
             follow_redirects=False,
             connect_timeout=CONNECT_TIMEOUT_S,
             request_timeout=REQUEST_TIMEOUT_S,
-            streaming_callback=lambda _: None,  # ignores the body
+            streaming_callback=on_chunk,
         )
         try:
             response = await self._client.fetch(request, raise_error=False)
+        except NotPublicError as error:
+            return SendResult.not_sent(NotSent.NOT_PUBLIC, str(error))
         except Exception as error:  # noqa: BLE001 - a server may answer anything
-            self._set_problem(str(error) or type(error).__name__)
-            return 0
-        accepted = 200 <= response.code < 300
-        self._set_problem("" if accepted else f"status {response.code}")
-        return int(accepted)
+            return SendResult(ok=False, status=None, response=str(error) or type(error).__name__)
+        text = excerpt.decode(errors="replace").strip() or responses.get(response.code, "")
+        return SendResult(deliveries.is_accepted(response.code), response.code, text)
 
     def _set_problem(self, problem: str) -> None:
         if problem and not self.problem:
@@ -81,5 +138,23 @@ class WebhookClient:
         self.problem = problem
 
     def close(self) -> None:
+        """Accept no more events; requests in progress continue."""
+        self.paused = True
         self._client.close()
         self._resolver.close()
+
+
+def sample_event(kind: EventKind, desk: str, now_ms: int) -> Event:
+    """Return an event with all fields of its kind, about a customer who does not exist."""
+    customer, now = "v-0000000000000000", iso_time(now_ms)
+    message = case = rating = None
+    if kind is EventKind.MESSAGE:
+        message = Message("0" * 16, 1, customer, customer, desk, None, "Test", now, None, "text")
+    elif kind is EventKind.RATED:
+        rating = Rated(Rating.GOOD, "Test", None)
+    elif kind is EventKind.DONE:
+        case = Case(Status.DONE, None, None, version=2, entries=1)
+    else:
+        case = Case(Status.OPEN, now, None, version=1, entries=0)
+    event_id = f"test-{secrets.token_hex(8)}"
+    return Event(event_id, kind, now, customer, "Test", message, case, rating, test=True)

@@ -49,6 +49,7 @@ class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     message: Message | None = None
     case: Case | None = None  # its current state
     rating: Rated | None = None
+    test: bool = False  # sample data, sent on request of an admin
 
 
 encode_event = msgspec.json.Encoder().encode

@@ -66,6 +66,7 @@ class Store:
         self._searching = asyncio.Lock()  # concurrent searches would occupy all processors
         self._adding_chunk = asyncio.Lock()
         self._file_limits = files.FileLimits(file_quota, reserved, dialect.free_bytes)
+        self._statements = dialect.statements
         events = Events(dialect.statements, receivers)
         self._writer = Writer(
             dialect,
@@ -137,6 +138,12 @@ class Store:
         self._writer.ids = MessageIds(record.number, highest_id, record.incarnation)
         self._transactions.node = name
         return record
+
+    def set_receivers(self, receivers: Sequence[Receiver]) -> None:
+        """Queue events for these receivers; running transactions finish with the previous ones."""
+        events = Events(self._statements, receivers)
+        self._transactions.events = events
+        self._writer.events = events if receivers else None
 
     async def problems(self) -> dict[str, str | None]:
         """Check the database; return the problem of each check, None if it passed."""

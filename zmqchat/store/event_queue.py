@@ -2,7 +2,7 @@
 
 One node at a time delivers to a receiver: the one that holds and renews its lease. The events of a
 conversation are delivered in order. After a failure all of them wait, longer each time; events that
-fail for `MAX_AGE_MS` are discarded.
+fail for `MAX_AGE_MS` are discarded. After a receiver was paused, that period starts again.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.webhooks import EventKind, Rated
 from zmqchat.store import audit_log, conversations, settings
 from zmqchat.store.dialects.base import Database
+from zmqchat.store.leases import RECEIVER_PREFIX
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -32,11 +33,11 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
-LEASE_MS = 10_000
 MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
 BATCH_EVENTS = 20  # events of a conversation: messages may be long
-_NO_HOLDER = "- 0"
+_PAUSE_PREFIX = "paused_"
+_DELETE_ROWS = 500  # per transaction
 _STATE = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.ANSWER)
 
@@ -158,10 +159,23 @@ def settle(
 def backoff_ms(tries: int) -> int:
     """Return how long to wait after a number of failures.
 
-    >>> [pause_ms(tries) for tries in (1, 2, 3, 99)]
+    >>> [backoff_ms(tries) for tries in (1, 2, 3, 99)]
     [1000, 2000, 4000, 600000]
     """
     return min(500 << min(tries, 20), MAX_BACKOFF_MS)
+
+
+def retry_now(transactions: Transactions, receiver: str) -> None:
+    """Make all events of a receiver due, which ends their backoff."""
+    with transactions.write() as now_ms:
+        later = (EventTable.receiver == receiver) & (EventTable.due_at > now_ms)
+        EventTable.update(due_at=now_ms).where(later).execute(transactions.database)
+
+
+def postpone_expiry(transactions: Transactions, receiver: str) -> None:
+    """Keep all events of a paused receiver for another `MAX_AGE_MS`."""
+    with transactions.write() as now_ms:
+        settings.put(transactions.database, _PAUSE_PREFIX + receiver, str(now_ms))
 
 
 def discard_expired(transactions: Transactions, receiver: str, display_name: str) -> int:
@@ -170,6 +184,8 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
     ``display_name`` is the name of the receiver in that entry.
     """
     old = transactions.now_ms() - MAX_AGE_MS
+    if int(settings.get(transactions.reading, _PAUSE_PREFIX + receiver) or old) > old:
+        return 0
     # Each is tried at least once, unless it has waited for twice as long.
     expired = (EventTable.tries > 0) | (EventTable.at < old - MAX_AGE_MS)
     where = (EventTable.receiver == receiver) & (EventTable.at < old) & expired
@@ -184,29 +200,24 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
         return rows
 
 
-def acquire_lease(transactions: Transactions, receiver: str, owner: str) -> bool:
-    """Take or renew the lease of a receiver for `LEASE_MS`; False while another node holds it."""
-    key = f"delivers_{receiver}"
-    found = settings.get(transactions.reading, key)
-    if found is None:
-        found = settings.set_default(transactions.database, key, _NO_HOLDER)
-    holder, _, until = found.partition(" ")
-    if holder != owner and transactions.now_ms() < int(until):
-        return False
-    with transactions.write() as now_ms:
-        ours = SettingTable.update(value=f"{owner} {now_ms + LEASE_MS}")
-        ours = ours.where(SettingTable.key == key, SettingTable.value == found)
-        return bool(ours.execute(transactions.database))
+def receivers(database: Database) -> set[str]:
+    """Return the names of all receivers that have events or a lease."""
+    queued = EventTable.select(EventTable.receiver).distinct()
+    leases = SettingTable.select(SettingTable.key).where(
+        SettingTable.key.startswith(RECEIVER_PREFIX)
+    )
+    names = {name for (name,) in fetch_rows(database, queued)}
+    return names | {key.removeprefix(RECEIVER_PREFIX) for (key,) in fetch_rows(database, leases)}
 
 
-def release_lease(transactions: Transactions, receiver: str, owner: str) -> None:
-    """Release the lease, so that another node can continue immediately."""
-    key = f"delivers_{receiver}"
-    found = settings.get(transactions.reading, key)
-    if found is not None and found.startswith(f"{owner} "):
-        with transactions.write():
-            ours = (SettingTable.key == key) & (SettingTable.value == found)
-            SettingTable.update(value=_NO_HOLDER).where(ours).execute(transactions.database)
+def delete_receiver(transactions: Transactions, receiver: str) -> None:
+    """Delete the events and the lease of a receiver, in short transactions."""
+    query = EventTable.select(EventTable.id).where(EventTable.receiver == receiver)
+    while rows := fetch_rows(transactions.reading, query.limit(_DELETE_ROWS)):
+        settle(transactions, receiver, [row for (row,) in rows], [])
+    keys = [RECEIVER_PREFIX + receiver, _PAUSE_PREFIX + receiver]
+    with transactions.write():
+        SettingTable.delete().where(SettingTable.key.in_(keys)).execute(transactions.database)
 
 
 # For the export and the erasure of a person.

@@ -86,7 +86,7 @@ class Writer:
         self._loop = loop
         self._clock = clock
         self._name_hash = name_hash
-        self._events = events
+        self.events = events
         self._now_ms = 0
         self._queue = JobQueue(max_jobs, max_bytes)
         self._waking = False  # a wake is scheduled
@@ -199,7 +199,7 @@ class Writer:
         return _refusals(jobs, ErrorCode.BUSY, "the node is shutting down")
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
-        batch = Batch(jobs, self._name_hash, self._events, self._assign_ids)
+        batch = Batch(jobs, self._name_hash, self.events, self._assign_ids)
         database, has_begun = self.database, False
         try:
             database.connect(reuse_if_open=True)

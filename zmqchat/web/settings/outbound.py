@@ -1,1 +1,73 @@
 """REST handlers that test e-mail and webhooks."""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.outbound.outbound import SendResult
+from zmqchat.protocol.customer_profile import clean_email, smtp_address
+from zmqchat.store.deliveries import WebhookDelivery
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+
+
+class MailTest(msgspec.Struct):
+    """The recipient of a test e-mail."""
+
+    to: str
+    language: str = "en"
+
+
+class MailTestHandler(ApiHandler):
+    """Tests the mail settings."""
+
+    @operation(
+        "/api/mail/test",
+        Right.ADMIN,
+        "Send a test e-mail",
+        request=MailTest,
+        response=SendResult,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """Returns the reply of the mail server, or the `reason` why it was not contacted."""
+        body = self.body(MailTest)
+        try:
+            to = clean_email(body.to)
+        except ValueError:
+            to = ""
+        if not to:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "to: expected an e-mail address")
+        self.respond(await self.services.outbound.test_mail(smtp_address(to), body.language))
+
+
+class WebhookTestHandler(ApiHandler):
+    """Tests a webhook."""
+
+    @operation(
+        "/api/webhooks/{item}/test",
+        Right.ADMIN,
+        "Send a test event to a webhook",
+        response=SendResult,
+        accounts_only=True,
+    )
+    async def post(self, item: str) -> None:
+        """Returns the start of the response, or the `reason` why the webhook was not contacted."""
+        self.respond(await self.services.outbound.test_webhook(item))
+
+
+class WebhookDeliveriesHandler(ApiHandler):
+    """The delivery log of a webhook."""
+
+    @operation(
+        "/api/webhooks/{item}/deliveries",
+        Right.ADMIN,
+        "List the latest deliveries to a webhook",
+        response=list[WebhookDelivery],
+        accounts_only=True,
+    )
+    async def get(self, item: str) -> None:
+        """At most 50 attempts, newest first. `status` is null if there was no response."""
+        self.respond(await self.services.outbound.webhook_deliveries(item))

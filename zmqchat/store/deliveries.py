@@ -1,0 +1,98 @@
+"""The latest delivery attempts of each webhook, and the cleanup after a webhook is deleted.
+
+The log contains no customer data, so it is not part of exports and erasures.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Sequence
+
+import msgspec
+
+from zmqchat.store import event_queue
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ShopSettingTable, WebhookDeliveryTable, fetch_rows
+from zmqchat.store.transactions import Transactions
+
+MAX_DELIVERIES = 50  # per webhook
+MAX_RESPONSE_CHARS = 250
+_STORED_PREFIX = "hook-"
+_COLUMNS = (
+    WebhookDeliveryTable.at,
+    WebhookDeliveryTable.kind,
+    WebhookDeliveryTable.status,
+    WebhookDeliveryTable.response,
+    WebhookDeliveryTable.duration_ms,
+)
+
+
+class WebhookDelivery(msgspec.Struct, frozen=True, rename="camel"):
+    """An attempt to post an event."""
+
+    at: int  # milliseconds since 1970
+    kind: str  # of the event, or "test"
+    ok: bool
+    status: int | None  # None without a response
+    response: str
+    duration_ms: int
+
+
+def is_accepted(status: int | None) -> bool:
+    return status is not None and 200 <= status < 300
+
+
+def file_receiver(url: str) -> str:
+    """Return the receiver name of a webhook in nodes.yaml, which all releases share."""
+    return f"webhook-{_digest(url)}"
+
+
+def stored_receiver(item: str) -> str:
+    """Return the receiver name of a webhook in the database; its queue survives a new URL."""
+    return f"{_STORED_PREFIX}{_digest(item)}"
+
+
+def _digest(text: str) -> str:
+    return hashlib.blake2b(text.encode(), digest_size=8).hexdigest()
+
+
+def add(transactions: Transactions, receiver: str, attempts: Sequence[WebhookDelivery]) -> None:
+    """Log attempts, and delete all but the latest `MAX_DELIVERIES`."""
+    table, database = WebhookDeliveryTable, transactions.database
+    rows = [
+        (receiver, one.at, one.kind, one.status, one.response, one.duration_ms) for one in attempts
+    ]
+    with transactions.write():
+        table.insert_many(rows, [table.receiver, *_COLUMNS]).execute(database)
+        ids = table.select(table.id).where(table.receiver == receiver).order_by(table.id.desc())
+        if old := [row for (row,) in fetch_rows(database, ids)[MAX_DELIVERIES:]]:
+            table.delete().where(table.id.in_(old)).execute(database)
+
+
+def latest(database: Database, receiver: str) -> list[WebhookDelivery]:
+    """Return the logged attempts, newest first."""
+    table = WebhookDeliveryTable
+    query = table.select(*_COLUMNS).where(table.receiver == receiver)
+    query = query.order_by(table.at.desc(), table.id.desc()).limit(MAX_DELIVERIES)
+    return [
+        WebhookDelivery(at, kind, is_accepted(status), status, response, duration_ms)
+        for at, kind, status, response, duration_ms in fetch_rows(database, query)
+    ]
+
+
+def delete_orphans(transactions: Transactions) -> None:
+    """Delete the queue and the log of webhooks that were deleted from the database.
+
+    Webhooks of nodes.yaml are left alone: the file of another node may still have them.
+    """
+    table, reading = WebhookDeliveryTable, transactions.reading
+    names = event_queue.receivers(reading)
+    names |= {name for (name,) in fetch_rows(reading, table.select(table.receiver).distinct())}
+    # Read last, so that a webhook that was just added is not taken for an orphan.
+    cards = ShopSettingTable.select(ShopSettingTable.item)
+    cards = cards.where(ShopSettingTable.section == "webhook")
+    for name in names - {stored_receiver(item) for (item,) in fetch_rows(reading, cards)}:
+        if name.startswith(_STORED_PREFIX):
+            event_queue.delete_receiver(transactions, name)
+            with transactions.write():
+                table.delete().where(table.receiver == name).execute(transactions.database)
