@@ -18,6 +18,7 @@ export const phrases = Object.freeze({
   "reach.away": "Leave your e-mail address and we can answer there.",
   "reach.email": "E-mail address",
   "reach.save": "Save",
+  "reach.required": "Please enter your name and e-mail address to continue.",
   "reach.skip": "No, thanks",
   "mail.title": "Your conversation with us",
   "mail.open_intro": "Anyone who uses this browser can read the conversation afterwards.",

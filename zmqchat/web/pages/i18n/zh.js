@@ -17,6 +17,7 @@ export const phrases = Object.freeze({
   "reach.away": "留下邮箱，我们可以通过邮件回复您。",
   "reach.email": "邮箱地址",
   "reach.save": "保存",
+  "reach.required": "请填写您的姓名和邮箱以继续。",
   "reach.skip": "不用了",
   "mail.title": "您与我们的对话",
   "mail.open_intro": "打开后，使用此浏览器的人都能看到对话内容。",
