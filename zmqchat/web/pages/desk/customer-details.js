@@ -197,7 +197,7 @@ function timeIn(timeZone) {
 
 /**
  * @param {() => string} format
- * @returns {string} "" for an invalid language code or time zone
+ * @returns {string} "" for an invalid time zone
  */
 function tryFormat(format) {
   try {

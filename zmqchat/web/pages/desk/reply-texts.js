@@ -12,7 +12,7 @@ export class ReplyTexts {
 
   constructor() {
     const label = t("replies.other_language");
-    const options = knownLanguages().map(({ tag, name }) => new Option(name, tag));
+    const options = knownLanguages().map(({ tag, name }) => new Option(name, tag.toLowerCase()));
     const menu = make("select", "", new Option(label, ""), ...options);
     menu.setAttribute("aria-label", label);
     // A button is needed because arrow keys fire "change" for every option that they pass.

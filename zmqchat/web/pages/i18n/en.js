@@ -527,6 +527,7 @@ export const phrases = Object.freeze({
   "refused.rate_limited": "more often than allowed; please wait a little",
   "refused.too_many_connections": "too many connections are open",
   "refused.empty_message": "there is nothing to be seen in it",
+  "refused.reply_languages": "Only English and Chinese can be saved until all nodes are upgraded.",
   "refused.message_too_large": "it is longer than allowed",
   "refused.client_id_reused": "another text was sent in its place",
   "refused.name_in_use": "There is an account of this name already.",

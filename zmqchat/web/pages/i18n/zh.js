@@ -505,6 +505,7 @@ export const phrases = Object.freeze({
   "refused.rate_limited": "操作过于频繁，请稍候",
   "refused.too_many_connections": "连接数过多",
   "refused.empty_message": "内容为空",
+  "refused.reply_languages": "所有节点升级之前，只能保存英文和中文。",
   "refused.message_too_large": "内容过长",
   "refused.client_id_reused": "已以其他内容发送",
   "refused.name_in_use": "此账号已存在。",

@@ -28,6 +28,7 @@ const HITS_PAGE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
+  #repliesArePartial = false; // an older node lists only English and Chinese
   #nodes;
   #credentials;
 
@@ -203,8 +204,9 @@ export class Api {
   async replies() {
     /** @type {{name: string, en: string, zh: string, texts?: Reply["texts"]}[]} */
     const rows = (await this.#request({ path: "/api/replies" })).data;
+    this.#repliesArePartial = rows.some(({ texts }) => !texts);
     return rows.map(({ name, en, zh, texts }) => {
-      return { name, texts: texts ?? { ...(en && { en }), ...(zh && { zh }) } }; // an older node
+      return { name, texts: texts ?? { ...(en && { en }), ...(zh && { zh }) } };
     });
   }
 
@@ -213,8 +215,13 @@ export class Api {
    * @param {Reply & {insteadOf?: string}} reply `insteadOf`: its previous name
    */
   async saveReply(reply) {
-    const { en, zh } = reply.texts; // older nodes know only these
-    await this.#request({ path: "/api/replies", body: { ...reply, en, zh } });
+    const { en, zh, ...others } = reply.texts;
+    const hasOthers = Object.keys(others).length > 0;
+    // Without `texts`, the languages that were not listed are retained.
+    const texts = this.#repliesArePartial && !hasOthers ? undefined : reply.texts;
+    const body = { ...reply, en, zh, texts };
+    const { data } = await this.#request({ path: "/api/replies", body });
+    if (hasOthers && !data.texts) throw new Refused("the node is outdated", "reply_languages");
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
