@@ -12,6 +12,7 @@ import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
 import { Staff } from "./net/staff.js";
+import { makeAvatar, updateAvatar } from "./ui/avatar.js";
 import { byId, make, metaContent, setText } from "./ui/dom.js";
 import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
@@ -26,6 +27,7 @@ const dialog = byId("colleague", HTMLDialogElement);
 const fields = {
   user: byId("account", HTMLInputElement),
   displayName: byId("display-name", HTMLInputElement),
+  email: byId("email", HTMLInputElement),
   role: byId("role", HTMLSelectElement),
 };
 const save = byId("save", HTMLButtonElement);
@@ -59,11 +61,8 @@ async function start() {
 }
 
 function showAdminsOnly() {
-  const notice = byId("refused", HTMLElement);
-  const render = () => setText(notice, t("team.admins_only"));
-  notice.hidden = false;
-  watchLanguage(render);
-  render();
+  byId("settings-nav", HTMLElement).hidden = true;
+  byId("refused", HTMLElement).hidden = false;
 }
 
 async function read() {
@@ -102,16 +101,19 @@ function makeRow({ user }) {
   add("edit", edit);
   add("link", createLink);
   add("switch", disableOrEnable);
+  actions.append(Object.assign(make("a", "form-link"), { href: "/profile" }));
   const who = make("div", "", make("p", "", name), make("p", "account"));
   const status = make("div", "", make("p", "role"), make("p", "state"));
-  return make("li", "colleague", who, status, actions);
+  return make("li", "colleague", makeAvatar(), who, status, actions);
 }
 
 /**
  * @param {HTMLElement} row
  * @param {Colleague} colleague
  */
-function updateRow(row, { user, displayName, role, hasPassword, disabled: isDisabled, presence }) {
+function updateRow(row, colleague) {
+  const { user, displayName, picture, role, hasPassword, presence } = colleague;
+  const isDisabled = colleague.disabled;
   const isOwn = user === account.user;
   const part = (/** @type {string} */ name) => {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
@@ -119,16 +121,19 @@ function updateRow(row, { user, displayName, role, hasPassword, disabled: isDisa
   const states = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
   const isInvited = !hasPassword && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
+  updateAvatar(part("avatar"), { account: user, shownName: displayName, picture });
   setText(part("name"), displayName);
   setText(part("account"), isOwn ? t("team.own", { name: user }) : user);
   setText(part("role"), t(`team.${role}`));
   const isHere = isOwn && presence === "gone"; // on this page, though not at the desk
-  setText(part("state"), isInvited ? t("team.invited") : isHere ? "" : states[presence]);
+  setText(part("state"), isInvited ? t("team.invited") : states[presence]);
   setText(part("edit"), t("message.edit"));
   setText(part("link"), t("team.link"));
   setText(part("switch"), t(isDisabled ? "team.enable" : "team.disable"));
-  part("state").hidden = isDisabled;
-  part("edit").hidden = isDisabled;
+  setText(part("form-link"), t("header.profile"));
+  part("form-link").hidden = !isOwn;
+  part("state").hidden = isDisabled || isHere;
+  part("edit").hidden = isDisabled || isOwn;
   part("link").hidden = isDisabled || isOwn || role === "bot";
   part("switch").hidden = isOwn;
 }
@@ -143,10 +148,11 @@ function edit(colleague) {
   edited = colleague;
   fields.user.value = colleague?.user ?? "";
   fields.displayName.value = colleague?.displayName ?? "";
+  fields.email.value = colleague?.email ?? "";
   fields.role.value = colleague?.role ?? "agent";
   fields.user.readOnly = colleague !== null;
-  // To prevent a lockout, admins cannot change their own role or that of the desk account.
-  const isFixed = [account.user, metaContent("zmqchat-desk")].includes(fields.user.value);
+  // To prevent a lockout, admins cannot change the role of the desk account.
+  const isFixed = fields.user.value === metaContent("zmqchat-desk");
   fields.role.disabled = isFixed || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
   setText(save, t(colleague ? "replies.save" : "team.make_link"));
@@ -161,6 +167,7 @@ async function onSubmit(event) {
   const wanted = {
     user: fields.user.value.normalize("NFC").trim(),
     displayName: fields.displayName.value.normalize("NFC").trim(),
+    email: fields.email.value.trim(),
     role: fields.role.value,
   };
   save.disabled = true;
@@ -177,11 +184,12 @@ async function onSubmit(event) {
 
 /**
  * @param {Colleague} colleague
- * @param {{displayName: string, role: string}} wanted
+ * @param {{displayName: string, email: string, role: string}} wanted
  */
-async function change({ user, displayName, role }, wanted) {
+async function change({ user, displayName, email, role }, wanted) {
   await staff.change(user, {
     displayName: wanted.displayName === displayName ? undefined : wanted.displayName,
+    email: wanted.email === email ? undefined : wanted.email,
     role: wanted.role === role ? undefined : wanted.role,
   });
   return null;

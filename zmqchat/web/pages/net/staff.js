@@ -9,6 +9,7 @@
  * @property {string} displayName
  * @property {"agent" | "admin" | "bot"} role
  * @property {string | null} [picture] URL
+ * @property {string} email "" if there is none
  * @property {boolean} hasPassword
  * @property {boolean} disabled
  * @property {"here" | "away" | "gone"} presence
@@ -37,7 +38,7 @@ export class Staff {
   }
 
   /**
-   * @param {{user: string, displayName: string, role: string}} colleague
+   * @param {{user: string, displayName: string, email: string, role: string}} colleague
    * @returns {Promise<SignInLink>}
    */
   invite(colleague) {
@@ -46,7 +47,7 @@ export class Staff {
 
   /**
    * @param {string} user
-   * @param {{displayName?: string, role?: string, disabled?: boolean}} changes
+   * @param {{displayName?: string, email?: string, role?: string, disabled?: boolean}} changes
    * @returns {Promise<Colleague>}
    */
   change(user, changes) {
