@@ -93,7 +93,7 @@ def shop_server(folder: Path) -> Iterator[Shop]:
 
 @contextlib.contextmanager
 def shop_and_cluster(
-    folder: Path, *, shared: bool = False, own_argv: OwnArgv | None = None
+    folder: Path, *, shared: bool = False, own_argv: OwnArgv | None = None, role: Role = Role.AGENT
 ) -> Iterator[tuple[Shop, ClusterProcesses]]:
     """Run a site's server and two nodes in accounts mode, with an agent."""
     (folder / "shop.secret").write_text(SECRET)
@@ -105,7 +105,7 @@ def shop_and_cluster(
     ):
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(
-                transactions, AGENT, role=Role.AGENT, display_name="Anna", password=PASSWORD
+                transactions, AGENT, role=role, display_name="Anna", password=PASSWORD
             )
         shop.nodes = cluster.urls
         shop.chat = shop.nodes[0]

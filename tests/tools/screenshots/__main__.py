@@ -46,7 +46,7 @@ NARROW = {"viewport": {"width": 440, "height": 740}}
     help="Page language.",
 )
 def main(folder: Path, language: str) -> None:
-    """Take pictures of the customer's page, the desk, the sign-in and the widget.
+    """Take pictures of the customer's page, the desk, the sign-in, the widget and the settings.
 
     Each is taken light and dark, on a wide screen and on a phone.
     """

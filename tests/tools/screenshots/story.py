@@ -12,6 +12,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import open_contact_form
 from tests.support.browser.sites import AGENT, Shop, Widget, shop_and_cluster
+from zmqchat.protocol.client_events import Role
 
 TALKS = {
     "zh": (
@@ -87,6 +88,10 @@ class Story:
         yield "customer", customer
         yield "desk", desk
         yield "widget", self._on_the_site(name, asks)
+        desk.goto(f"{self._urls[1]}/settings/website")
+        desk.locator(".form-card").first.wait_for()
+        desk.wait_for_load_state("networkidle")  # the preview
+        yield "settings", desk
 
     def _open(self, address: str) -> Page:
         context: BrowserContext = self._browser.new_context(**self._context)
@@ -127,5 +132,5 @@ class Story:
 @contextlib.contextmanager
 def stage(folder: Path) -> Iterator[tuple[Shop, list[str]]]:
     """Run a site's web server, and two nodes in accounts mode."""
-    with shop_and_cluster(folder) as (shop, cluster):
+    with shop_and_cluster(folder, role=Role.ADMIN) as (shop, cluster):
         yield shop, list(cluster.urls)
