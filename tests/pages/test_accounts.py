@@ -14,6 +14,7 @@ from playwright.sync_api import expect
 from tests.pages.traffic import RequestLog
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import ChatPage, DeskPage, Windows, steer, unpin
+from tests.support.browser.staff import click_sign_out
 from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -94,7 +95,7 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     }
     assert str(renewal).startswith("Bearer ")
     expect(desk.page.locator("#problem")).to_have_text("")
-    page.get_by_role("button", name="Sign out").click()
+    click_sign_out(page)
     question = page.get_by_role("button", name="Sign out anyway")  # if Ada waits
     told = page.get_by_text("You are still signed in")
     expect(question.or_(told).first).to_be_visible()

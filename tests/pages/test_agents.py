@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.pages.test_appearance import watch_toasts
 from tests.pages.traffic import CASE, MESSAGE, RequestLog, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows, steer
-from tests.support.browser.staff import Staff, fill_in
+from tests.support.browser.staff import Staff, click_sign_out, fill_in
 from tests.support.client import DESK
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -129,11 +129,10 @@ def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
     desk = shift.open()
     desk.select("Olga")
     desk.box.fill("a draft")
-    sign_out = desk.page.get_by_role("button", name="Sign out", exact=True)
-    sign_out.click()
+    click_sign_out(desk.page)
     desk.page.keyboard.press("Escape")
     expect(desk.box).to_have_value("a draft")
-    sign_out.click()
+    click_sign_out(desk.page)
     desk.page.get_by_role("button", name="Sign out anyway").click()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
     assert desk.page.evaluate(KEPT) == [0, 0, ""]
@@ -150,11 +149,11 @@ def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, st
     desk.select("Otto")
     desk.page.get_by_role("button", name="Take", exact=True).click()
     expect(desk.page.locator("#case-whose")).to_have_text("Yours")
-    desk.page.get_by_role("button", name="Sign out", exact=True).click()
+    click_sign_out(desk.page)
     question = desk.page.get_by_role("dialog", name="One of your customers is waiting.")
     question.get_by_role("button", name="Stay").click()
     expect(desk.status).to_have_text("Connected")
-    desk.page.get_by_role("button", name="Sign out", exact=True).click()
+    click_sign_out(desk.page)
     question.get_by_role("button", name="Sign out anyway").click()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
 
@@ -169,7 +168,7 @@ def test_sign_out_in_another_tab_clears_conversations(
     desk.box.fill("a draft")
     other = DeskPage(desk.page.context.new_page())
     other.page.goto(desk.page.url)
-    other.page.get_by_role("button", name="Sign out", exact=True).click()
+    click_sign_out(other.page)
     other.page.get_by_role("button", name="Sign out anyway").click()  # drafts are shared
     for page in (other.page, desk.page):
         page.wait_for_url("**/sign-in?next=%2Fdesk")
@@ -208,7 +207,7 @@ def test_signing_out_after_another_tab_signed_in_again(
     other.goto(f"{staff.urls[0]}/sign-in#link={staff.link(agent)}")
     other.wait_for_url("**/desk")
     other.close()
-    desk.page.get_by_role("button", name="Sign out").click()
+    click_sign_out(desk.page)
     desk.page.wait_for_url("**/sign-in*")
     desk.page.goto(f"{staff.urls[0]}/desk")
     if again == "the same":
@@ -221,10 +220,10 @@ def test_signing_out_where_no_node_can_be_reached(shift: Shift) -> None:
     """The failure is reported and the agent can retry."""
     desk = shift.open()
     desk.page.context.set_offline(True)
-    desk.page.get_by_role("button", name="Sign out").click()
+    click_sign_out(desk.page)
     expect(desk.page.get_by_text("You are still signed in")).to_be_visible()
     desk.page.context.set_offline(False)
-    desk.page.get_by_role("button", name="Sign out").click()
+    click_sign_out(desk.page)
     desk.page.wait_for_url("**/sign-in*")
 
 

@@ -217,9 +217,12 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     desk.page.keyboard.press("Escape")
     desk.page.get_by_role("button", name="Stay").click()
     editor.get_by_label("English").fill("Hi {name}, I am {agent}.")
-    editor.get_by_label("中文").fill("{name}，您好！")
+    for language, text in {"Chinese": "{name}，您好！", "Greek": "Γεια!"}.items():
+        editor.get_by_label("Another language").select_option(label=language)
+        editor.get_by_role("button", name="Add").click()
+        editor.get_by_role("textbox", name=language).fill(text)
     editor.get_by_role("button", name="Save").click()
-    expect(editor.get_by_role("combobox").locator("option")).to_have_count(2)
+    expect(editor.get_by_label("Saved replies").locator("option")).to_have_count(2)
     editor.get_by_role("button", name="Close").click()
     expect(desk.page.locator("dialog")).to_have_count(0)  # the text box has the focus again
     desk.page.keyboard.type("/greet")
@@ -235,6 +238,10 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     expect(listed.first).to_contain_text("您好")
     desk.box.press("Enter")
     expect(desk.box).to_have_value("Xiu，您好！")
+    xiu.say("Καλημέρα")
+    desk.sees("Καλημέρα")
+    desk.box.fill("/greet")
+    expect(listed.first).to_contain_text("Γεια!")
 
 
 def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) -> None:

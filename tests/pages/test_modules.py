@@ -563,3 +563,21 @@ def test_interrupted_audio_resumes_on_next_input(windows: Windows, urls: list[st
     assert page.evaluate(can_chime) is False
     page.keyboard.press("a")
     assert page.evaluate(can_chime) is True
+
+
+@pytest.mark.parametrize(
+    ("message", "language", "chosen"),
+    [
+        ("Hallo", "de-CH", "de"),
+        ("Oi", "pt-BR", "pt-br"),
+        ("Bonjour", "fr", "en"),
+        ("Hello", "zh-CN", "en"),
+        ("4711", "zh-CN", "zh"),
+        ("你好", "", "zh"),
+        ("注文について", "en", "ja"),
+    ],
+)
+def test_language_of_a_saved_reply(page: Page, message: str, language: str, chosen: str) -> None:
+    texts = {tag: tag for tag in ("de", "en", "ja", "pt", "pt-br", "zh")}
+    arguments = json.dumps([texts, {"message": message, "language": language}])
+    assert run(page, "desk/reply-language.js", f"return m.chooseText(...{arguments});") == chosen

@@ -8,7 +8,7 @@ from playwright.sync_api import Locator, Page, expect
 from tests.pages.test_appearance import PHONE, is_accessible
 from tests.pages.test_i18n import OWN_NAMES, UNMARKED, is_time, mark_words
 from tests.support.browser.pages import Windows
-from tests.support.browser.staff import Staff, fill_in
+from tests.support.browser.staff import Staff, click_sign_out, fill_in
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -76,10 +76,14 @@ def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> 
     row.get_by_role("button", name="Edit").click()
     expect(dialog.get_by_label("Account", exact=True)).not_to_be_editable()
     dialog.get_by_label("Name, as others see it").fill("Tom Tailor")
+    dialog.get_by_label("E-mail").fill("tom@example.com")
     dialog.get_by_label("Role").select_option("Admin")
     dialog.get_by_role("button", name="Save").click()
     expect(row).to_contain_text("Tom Tailor")
     expect(row).to_contain_text("Admin")
+    row.get_by_role("button", name="Edit").click()
+    expect(dialog.get_by_label("E-mail")).to_have_value("tom@example.com")
+    page.keyboard.press("Escape")
 
     row.get_by_role("button", name="New link").click()
     dialog.get_by_role("button", name="Create link").click()
@@ -87,7 +91,7 @@ def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> 
     his = windows.page(link)
     his.get_by_label("New password").fill("another password")
     his.get_by_role("button", name="Save and open the desk").click()
-    his.get_by_role("button", name="Sign out").click()
+    click_sign_out(his)
     his.wait_for_url("**/sign-in**")
     fill_in(his, name, "another password")
     his.wait_for_url("**/desk")
@@ -112,7 +116,7 @@ def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: S
     page = windows.page(address, prepare=mark_words)
     expect(page.locator("#disabled-list .colleague").first).to_be_visible()
     is_accessible(page)
-    names = page.locator(".colleague :is(.name, .account)").all_text_contents()
+    names = page.locator(".colleague :is(.name, .account, .avatar)").all_text_contents()
     left = {text for text in page.evaluate(UNMARKED) if not is_time(text)}
     assert left <= {*names, *OWN_NAMES}
     page.set_viewport_size(PHONE)  # type: ignore[arg-type]

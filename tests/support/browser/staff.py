@@ -86,3 +86,12 @@ def fill_in(page: Page, name: str, password: str = PASSWORD) -> None:
     page.get_by_label("Account", exact=True).fill(name)
     page.get_by_label("Password", exact=True).fill(password)
     page.keyboard.press("Enter")
+
+
+def click_sign_out(page: Page) -> None:
+    """Choose "Sign out" in the header's menu."""
+    page.locator("#settings-button .avatar").wait_for()
+    button = page.get_by_role("button", name="Sign out", exact=True)
+    if not button.is_visible():
+        page.get_by_role("button", name="Personal settings").click()
+    button.click()
