@@ -177,8 +177,8 @@ def test_site_token_identifies_user() -> None:
         (site_claims(sub=""), "`sub`"),
         (site_claims(sub=True), "`sub`"),
         (site_claims(name=["Zoé"]), "`name`"),
-        (site_claims(iss="other"), "with a secret_file"),
-        (site_claims(iss=None), "with a secret_file"),
+        (site_claims(iss="other"), "with a secret"),
+        (site_claims(iss=None), "with a secret"),
         (site_claims(iss="bank"), "invalid token: "),
         (site_claims(SECRET[::-1]), "invalid token: "),
         (
