@@ -145,7 +145,8 @@ async def test_erasure_removes_all_customer_data(db: TempDatabase) -> None:
         rows = erase(db, "u1")
         expected = {"login": 1, "message": 2, "conversation": 1, "account": 1}
         expected |= {"case entry": 1, "wait": 1, "details": 1}
-        assert rows == expected | {"audit": 0, "scheduled message": 0, "file": 0, "event": 0}
+        unused = ("audit", "scheduled message", "file", "event", "picture", "setting")
+        assert rows == expected | dict.fromkeys(unused, 0)
         assert left(db, "u1") == {}
         assert await store.read(conversations.last_seq, "u1") == 0
         assert (await store.read(conversations.page, "u2")).messages == others

@@ -34,7 +34,7 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
     """Invited, renamed, promoted, given another password, disabled, and re-enabled."""
     async with world(tmp_path) as here:
         root = here["root"]
-        rosa = {"user": " rosa ", "displayName": "Rosa", "role": "agent"}
+        rosa = {"user": " rosa ", "displayName": "Rosa", "role": "agent", "email": "r@shop.example"}
         invited = data_of(await post(here, root, ACCOUNTS, rosa))
         assert invited["user"] == "rosa"
         assert error_of(await post(here, root, ACCOUNTS, rosa)) == (409, "name_in_use")
@@ -48,6 +48,8 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
             "hasPassword": True,
             "disabled": False,
             "presence": "gone",
+            "email": "r@shop.example",
+            "picture": None,
         }
         assert changed in data_of(await ask(here.url + ACCOUNTS, first))
 

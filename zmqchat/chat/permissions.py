@@ -27,6 +27,7 @@ class Identity(NamedTuple):
     password_version: int = 0  # of the password used to sign in; 0 without one
     sign_in: str = ""  # id of the sign-in; "" without one
     has_password: bool = False
+    picture: str | None = None  # its URL; not known in WebSocket sessions
 
     @property
     def agent(self) -> bool:

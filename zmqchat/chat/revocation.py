@@ -101,6 +101,9 @@ class Revocation:
         if account.disabled:
             self._end(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
         elif self._check_passwords:
+            if account.role.is_agent:  # open desks write under the new name
+                for session in sessions:
+                    session.identity = session.identity._replace(display_name=account.display_name)
             version = account.password_version
             old = [session for session in sessions if session.identity.password_version < version]
             is_customer = account.role is Role.CUSTOMER

@@ -88,6 +88,7 @@ class Purpose(enum.StrEnum):
     DEVICE = "device"  # to try passwords without the delays caused by others
     MAIL = "mail"  # an identity, from the link in a mail
     COMMAND = "command"  # requests of operator commands to nodes
+    PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     MAIL_STOP = "mail stop"  # to unsubscribe the address whose key is the jti
 
 

@@ -28,7 +28,7 @@ from zmqchat.store.transactions import OPERATOR, Transactions
 LINK_BYTES = 24
 LINK_MINUTES = 15
 INVITATION_MINUTES = 24 * 60  # invitations are often read later
-_NO_LINK = {"link_hash": None, "link_expires_at": None}
+NO_LINK = {"link_hash": None, "link_expires_at": None}
 
 
 def add_user(
@@ -38,6 +38,7 @@ def add_user(
     role: Role,
     display_name: str | None = None,
     password: str | None,
+    email: str = "",
     by: str | None = None,
 ) -> AccountRecord:
     """Create an account; raise `Refused` if it exists, or if the name was erased."""
@@ -48,7 +49,7 @@ def add_user(
         check_name_available(database, name)
         get_or_create(transactions, now_ms, name, role, display_name)
         version = 0 if hashed is None else 1
-        UserTable.update(password_hash=hashed, password_version=version).where(
+        UserTable.update(password_hash=hashed, password_version=version, email=email or None).where(
             UserTable.name == name
         ).execute(database)
         return get(database, name)
@@ -65,14 +66,14 @@ def set_password(transactions: Transactions, name: str, password: str) -> Accoun
             name,
             password_hash=hashed,
             password_version=version,
-            **_NO_LINK,
+            **NO_LINK,
         )
 
 
 def set_first_password(
-    transactions: Transactions, name: str, hashed: str, display_name: str
+    transactions: Transactions, name: str, hashed: str, display_name: str, email: str = ""
 ) -> AccountRecord:
-    """Store the hash of an account's first password, and its display name.
+    """Store the hash of an account's first password, its display name, and any new address.
 
     Raise `Refused` if it already has a password: only an operator may replace that.
     """
@@ -87,7 +88,8 @@ def set_first_password(
             password_hash=hashed,
             password_version=account.password_version + 1,
             display_name=display_name,
-            **_NO_LINK,
+            email=email or account.email or None,
+            **NO_LINK,
         )
 
 
@@ -95,7 +97,7 @@ def disable_user(transactions: Transactions, name: str, *, by: str | None = None
     """Disable an account; once this returns, no more of its messages are stored."""
     with audited(transactions, "user_disabled", name, by=by, exclusive=True) as now_ms:
         _check_no_lockout(transactions.database, name, by)
-        return change(transactions.database, now_ms, name, disabled_at=now_ms, **_NO_LINK)
+        return change(transactions.database, now_ms, name, disabled_at=now_ms, **NO_LINK)
 
 
 def enable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:

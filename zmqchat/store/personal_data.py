@@ -7,6 +7,7 @@ erasure, all columns that may contain a name are searched: those not listed in
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
@@ -23,6 +24,7 @@ from zmqchat.store import (
     event_queue,
     files,
     logins,
+    pictures,
     scheduled,
 )
 from zmqchat.store.dialects.base import Database
@@ -41,14 +43,20 @@ from zmqchat.store.models import (
     LoginTable,
     MessageTable,
     NodeTable,
+    PictureTable,
+    ReplyTranslationTable,
     SavedReplyTable,
     ScheduledMessageTable,
     SearchTextTable,
+    SecretTable,
     SettingTable,
+    ShopSettingTable,
     SignOutTable,
+    SiteSightingTable,
     Table,
     UserTable,
     UserWordTable,
+    WebhookDeliveryTable,
     fetch_rows,
 )
 from zmqchat.store.paging import MAX_PARAMETERS, batched
@@ -75,7 +83,43 @@ class PersonalData(NamedTuple):
 def _account(database: Database, name: str) -> Iterator[Record]:
     account = accounts.find(database, name)
     if account is not None:
-        yield account.to_record() | {"changedAt": iso_time(account.changed_at_ms)}
+        record = account.to_record() | {"changedAt": iso_time(account.changed_at_ms)}
+        profile = {"email": account.email, "picture": account.picture}
+        yield record | {key: value for key, value in profile.items() if value}
+
+
+def _pictures(database: Database, name: str) -> Iterator[Record]:
+    for key in pictures.uploaded_by(database, name):
+        if (picture := pictures.find(database, key)) is not None:
+            yield {
+                "id": key,
+                "type": picture.type,
+                "base64": base64.b64encode(picture.data).decode(),
+            }
+
+
+def _erase_pictures(database: Database, person: Person) -> int:
+    """Delete the person's uploads, except for logos in use."""
+    rows = pictures.delete_except_logos(database, pictures.uploaded_by(database, person.name))
+    logos = PictureTable.update(uploader=person.pseudonym)
+    return rows + int(logos.where(PictureTable.uploader == person.name).execute(database))
+
+
+def _settings(database: Database, name: str) -> Iterator[Record]:
+    """Yield the settings cards that the person changed last."""
+    for row in ShopSettingTable.select().where(ShopSettingTable.changed_by == name).bind(database):
+        yield {"section": row.section, "item": row.item, "changedAt": iso_time(row.changed_at)}
+
+
+def _erase_settings(database: Database, person: Person) -> int:
+    anonymized = ShopSettingTable.update(changed_by="")
+    return int(anonymized.where(ShopSettingTable.changed_by == person.name).execute(database))
+
+
+def _erase_events(database: Database, person: Person) -> int:
+    """Delete the person's events, and all stored webhook responses: any may quote one."""
+    WebhookDeliveryTable.update(response="").execute(database)
+    return event_queue.delete_for_person(database, person.name)
 
 
 def _details(database: Database, name: str) -> Iterator[Record]:
@@ -269,11 +313,7 @@ PERSONAL_DATA = (
     PersonalData("conversation", _conversation, _delete_by(ConversationTable.customer)),
     PersonalData("case entry", _entries, _erase_entries),
     PersonalData("wait", _waits, _erase_waits),
-    PersonalData(
-        "event",
-        event_queue.for_person,
-        lambda db, person: event_queue.delete_for_person(db, person.name),
-    ),
+    PersonalData("event", event_queue.for_person, _erase_events),
     PersonalData("message", _messages, _erase_messages),
     PersonalData(
         "scheduled message",
@@ -281,6 +321,8 @@ PERSONAL_DATA = (
         lambda database, person: scheduled.delete_for_person(database, person.name),
     ),
     PersonalData("file", _files, _erase_files),
+    PersonalData("picture", _pictures, _erase_pictures),
+    PersonalData("setting", _settings, _erase_settings),
     PersonalData("login", _login, _delete_by(LoginTable.user)),
     PersonalData("audit", _audit, _erase_audit),
 )
@@ -324,6 +366,24 @@ COLUMNS_WITHOUT_NAMES = frozenset(
         UserTable.display_name,
         UserTable.password_hash,
         UserTable.link_hash,
+        UserTable.email,
+        UserTable.picture,
+        PictureTable.key,
+        PictureTable.type,
+        ShopSettingTable.section,
+        ShopSettingTable.item,
+        ShopSettingTable.value,
+        SecretTable.name,
+        SecretTable.value,
+        SiteSightingTable.site,
+        SiteSightingTable.origin,
+        WebhookDeliveryTable.receiver,
+        WebhookDeliveryTable.kind,
+        WebhookDeliveryTable.response,
+        ReplyTranslationTable.name,
+        ReplyTranslationTable.texts,
+        AuditTable.old_values,
+        AuditTable.new_values,
         AuditTable.node,
         AuditTable.action,
         ErasureTable.name_hash,

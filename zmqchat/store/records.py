@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import enum
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import File, Message, Role
+
+PICTURE_PATH = "/api/pictures/"  # followed by the key
 
 
 class Draft(msgspec.Struct, frozen=True, gc=False):
@@ -152,7 +154,13 @@ class AccountRecord(msgspec.Struct, frozen=True):
     password_hash: str | None  # None: no sign-in by password
     password_version: int  # incremented by each new password; 0 before the first
     disabled: bool
-    changed_at_ms: int  # the last change of any of these
+    changed_at_ms: int  # the last change of any field
+    email: str = ""  # of a team member, for password resets
+    picture: str | None = None  # its key
+
+    @property
+    def picture_url(self) -> str | None:
+        return None if self.picture is None else PICTURE_PATH + self.picture
 
     def to_record(self) -> dict[str, object]:
         """Return the fields that operators may see."""
@@ -194,6 +202,8 @@ class AuditEntry(msgspec.Struct, frozen=True):
     detail: str | None = None  # free text, which must not contain names of people
     at_ms: int = 0  # this and the node are set by the store
     node: str = ""  # "" for a command
+    before: dict[str, Any] | None = None  # of changed settings, by path
+    after: dict[str, Any] | None = None
 
 
 class Erasure(msgspec.Struct, frozen=True):

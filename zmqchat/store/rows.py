@@ -119,12 +119,15 @@ ACCOUNT_ROW = (
     UserTable.disabled_at,
     UserTable.changed_at,
     UserTable.is_bot,
+    UserTable.email,
+    UserTable.picture,
 )
 
 
 def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
-    name, role, display_name, password_hash, password_version, disabled_at, changed_at, is_bot = row
+    name, role, display_name, hashed, version, disabled_at, changed_at, is_bot, email, picture = row
     disabled = disabled_at is not None
-    password = (password_hash, password_version)
     role = Role.BOT if is_bot else Role(role)
-    return AccountRecord(name, role, display_name, *password, disabled, changed_at)
+    return AccountRecord(
+        name, role, display_name, hashed, version, disabled, changed_at, email or "", picture
+    )

@@ -1,1 +1,105 @@
-"""REST handlers that change profiles."""
+"""REST API for a team member's own profile and password."""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.customer_profile import check_email
+from zmqchat.protocol.names import read_name
+from zmqchat.store import accounts, profiles
+from zmqchat.store.records import AccountRecord
+from zmqchat.web.auth.api import AuthHandler, SignedIn
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.operations import operation
+
+
+class OwnProfile(msgspec.Struct, rename="camel"):
+    """The caller's profile."""
+
+    user: str
+    display_name: str
+    email: str  # "" if there is none
+    picture: str | None
+
+
+class ProfileChange(msgspec.Struct, rename="camel"):
+    """Changes to a profile; None changes nothing."""
+
+    display_name: str | None = None
+    email: str | None = None
+    picture: str | None = None
+    current_password: str = ""
+
+
+class PasswordChange(msgspec.Struct, rename="camel"):
+    """The current password and the new one."""
+
+    current_password: str
+    password: str
+
+
+class ProfileHandler(AuthHandler):
+    """The caller's own profile."""
+
+    @operation(
+        "/api/profile", Right.AGENT, "Get your profile", response=OwnProfile, accounts_only=True
+    )
+    async def get(self) -> None:
+        self._respond_with(await self.services.store.read(accounts.get, self.caller.user))
+
+    @operation(
+        "/api/profile",
+        Right.AGENT,
+        "Change your name, e-mail address or picture",
+        request=ProfileChange,
+        response=OwnProfile,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """Send only the fields to change; `""` removes `email` or `picture`.
+
+        `picture` is the `url` of one of your uploads. `email` requires `currentPassword`, since
+        the address can reset the password. Bots cannot change their profile.
+        """
+        body, user = self.body(ProfileChange), self.caller.user
+        if self.caller.role is Role.BOT and body != ProfileChange():
+            raise Refused(ErrorCode.FORBIDDEN, "a bot cannot change its profile")
+        name = None if body.display_name is None else read_name(body.display_name, "displayName")
+        email = None if body.email is None else check_email(body.email)
+        if email is not None:
+            await self.sign_ins.check_credentials(user, body.current_password, self.request)
+        account = await self.services.store.write(
+            profiles.update, user, by=user, display_name=name, email=email, picture_url=body.picture
+        )
+        self.services.chat.account_changed()
+        self._respond_with(account)
+
+    def _respond_with(self, account: AccountRecord) -> None:
+        self.respond(
+            OwnProfile(account.name, account.display_name, account.email, account.picture_url)
+        )
+
+
+class PasswordHandler(AuthHandler):
+    """Changes the caller's password."""
+
+    @operation(
+        "/api/profile/password",
+        Right.AGENT,
+        "Change your password",
+        request=PasswordChange,
+        response=SignedIn,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """All earlier sign-ins are revoked. The response sets a new cookie, with a new `xsrf`.
+
+        A wrong `currentPassword` counts as a failed sign-in.
+        """
+        body, sign_ins, request = self.body(PasswordChange), self.sign_ins, self.request
+        account = await sign_ins.check_credentials(self.caller.user, body.current_password, request)
+        identity = await sign_ins.replace_password(account, body.password, "password_set", request)
+        self.services.chat.account_changed()
+        self.complete_sign_in(identity)

@@ -9,8 +9,9 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import read_name
-from zmqchat.store import accounts
+from zmqchat.store import accounts, profiles
 from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
@@ -25,6 +26,7 @@ class Invitation(msgspec.Struct, rename="camel"):
     user: str
     display_name: str
     role: Role = Role.AGENT
+    email: str = ""  # for password resets
 
 
 class AccountChange(msgspec.Struct, rename="camel"):
@@ -33,6 +35,7 @@ class AccountChange(msgspec.Struct, rename="camel"):
     display_name: str | None = None
     role: Role | None = None
     disabled: bool | None = None
+    email: str | None = None  # "" removes it
 
 
 class SignInLink(msgspec.Struct, rename="camel"):
@@ -52,6 +55,8 @@ class StaffAccount(msgspec.Struct, rename="camel"):
     has_password: bool
     disabled: bool
     presence: str  # here, away or gone
+    email: str  # "" if there is none
+    picture: str | None
 
 
 class StaffHandler(ApiHandler):
@@ -78,6 +83,8 @@ class StaffHandler(ApiHandler):
             account.password_hash is not None,
             account.disabled,
             self.services.chat.availability.presence_of(account.name),
+            account.email,
+            account.picture_url,
         )
 
 
@@ -110,6 +117,7 @@ class AccountsHandler(StaffHandler):
             role=_check_staff_role(body.role),
             display_name=display_name,
             password=None,
+            email=check_email(body.email),
             by=self.caller.user,
         )
         await self.respond_with_link(name)
@@ -130,6 +138,7 @@ class AccountChangesHandler(StaffHandler):
         body, by, store = self.body(AccountChange), self.caller.user, self.services.store
         account = await self.colleague(user)
         name = account.name
+        email = None if body.email is None else check_email(body.email)
         if body.role is not None:
             if name == self.services.config.support.account:
                 raise Refused(ErrorCode.FORBIDDEN, "the desk's own account must remain an admin")
@@ -139,6 +148,8 @@ class AccountChangesHandler(StaffHandler):
         if body.display_name is not None:
             display_name = read_name(body.display_name, "displayName")
             account = await store.write(accounts.rename_user, name, display_name, by=by)
+        if email is not None:
+            account = await store.write(profiles.update, name, by=by, email=email)
         if body.disabled is not None:
             change = accounts.disable_user if body.disabled else accounts.enable_user
             account = await store.write(change, name, by=by)

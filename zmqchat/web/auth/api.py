@@ -31,10 +31,11 @@ class Credentials(msgspec.Struct):
 
 
 class FirstPassword(msgspec.Struct, rename="camel"):
-    """The first password of an account, and its display name."""
+    """The first password of an account, its display name, and optionally its e-mail address."""
 
     password: str
     display_name: str
+    email: str = ""
 
 
 class IdentityRequest(msgspec.Struct, rename="camel"):
@@ -54,6 +55,7 @@ class SignedIn(msgspec.Struct, rename="camel"):
     display_name: str
     has_password: bool
     xsrf: str | None  # must be sent with the cookie; None without one
+    picture: str | None
 
 
 class NewIdentity(msgspec.Struct, rename="camel"):
@@ -96,7 +98,7 @@ class AuthHandler(ApiHandler):
 
     def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
         fields = (identity.user, identity.role, identity.display_name, identity.has_password)
-        self.respond(SignedIn(*fields, xsrf))
+        self.respond(SignedIn(*fields, xsrf, identity.picture))
 
 
 class SignInHandler(AuthHandler):
@@ -171,7 +173,7 @@ class MeHandler(AuthHandler):
         if cookie is None or not self.sign_ins.authenticator.is_fresh(cookie, LINK_MINUTES * 60):
             raise Refused(ErrorCode.FORBIDDEN, "sign in with a new link first")
         identity = await self.sign_ins.set_first_password(
-            self.caller, body.password, body.display_name, self.request
+            self.caller, body.password, body.display_name, body.email, self.request
         )
         self.complete_sign_in(identity)
 

@@ -16,7 +16,7 @@ from tornado.httputil import HTTPServerRequest
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.customer_profile import RawFacts
+from zmqchat.protocol.customer_profile import RawFacts, check_email
 from zmqchat.protocol.names import (
     MAX_NAME_CHARS,
     VISITOR_PREFIX,
@@ -28,7 +28,7 @@ from zmqchat.protocol.names import (
     read_name,
 )
 from zmqchat.protocol.tokens import BadToken, Purpose, SiteTokens, UserToken
-from zmqchat.store import access_checks, accounts, customer_profile
+from zmqchat.store import access_checks, accounts, customer_profile, profiles
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import check_password, hash_password, verify_password
 from zmqchat.store.records import AccountRecord
@@ -78,7 +78,13 @@ class SignIns:
     # Accounts.
 
     async def by_password(self, name: str, password: str, request: HTTPServerRequest) -> Identity:
-        """Sign in; raise `Refused` without revealing whether the account exists."""
+        account = await self.check_credentials(name, password, request)
+        return self._complete_sign_in(account, "sign_in", request)
+
+    async def check_credentials(
+        self, name: str, password: str, request: HTTPServerRequest
+    ) -> AccountRecord:
+        """Check a password; raise `Refused` without revealing whether the account exists."""
         name = normalize_name(name)
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
         account = None
@@ -93,7 +99,7 @@ class SignIns:
                 self._limiter.sign_ins.record_failure(account_key, request, device)
                 self._audit_failure(request, name, "a wrong name or password")
                 raise Refused(ErrorCode.SIGN_IN_FAILED, "wrong name or password")
-        return self._complete_sign_in(account, "sign_in", request)
+        return account
 
     async def by_link(self, link: str, request: HTTPServerRequest) -> Identity:
         self._limiter.sign_ins.check(None, request)
@@ -105,19 +111,36 @@ class SignIns:
         return self._complete_sign_in(account, "sign_in_by_link", request)
 
     async def set_first_password(
-        self, identity: Identity, password: str, display_name: str, request: HTTPServerRequest
+        self,
+        identity: Identity,
+        password: str,
+        display_name: str,
+        email: str,
+        request: HTTPServerRequest,
     ) -> Identity:
         """Set the password of an agent who signed in with a link."""
         if not identity.agent:
             raise Refused(ErrorCode.FORBIDDEN, "only agents have a password")
         new_name = _checked_display_name(display_name)
-        check_password(password, identity.user)
-        async with self._hashing_slot(identity.user):
-            password_hash = await asyncio.to_thread(hash_password, password)
+        email = check_email(email)
+        password_hash = await self._hash_new_password(password, identity.user)
         account = await self._store.write(
-            accounts.set_first_password, identity.user, password_hash, new_name
+            accounts.set_first_password, identity.user, password_hash, new_name, email
         )
         return self._complete_sign_in(account, "password_set", request)
+
+    async def replace_password(
+        self, account: AccountRecord, password: str, action: str, request: HTTPServerRequest
+    ) -> Identity:
+        """Set a new password for an authenticated owner; ``action`` is for the audit log."""
+        password_hash = await self._hash_new_password(password, account.name)
+        account = await self._store.write(profiles.replace_password, account, password_hash)
+        return self._complete_sign_in(account, action, request)
+
+    async def _hash_new_password(self, password: str, user: str) -> str:
+        check_password(password, user)
+        async with self._hashing_slot(user):
+            return await asyncio.to_thread(hash_password, password)
 
     async def sign_out(self, identity: Identity, request: HTTPServerRequest) -> None:
         """Revoke the sign-in and all tokens issued for it."""

@@ -195,6 +195,7 @@ class TokenAuthenticator:
             account.display_name,
             account.password_version,
             has_password=account.password_hash is not None,
+            picture=account.picture_url,
         )
 
     # Issued tokens.

@@ -7,15 +7,20 @@ from tornado.httputil import HTTPServerRequest
 from zmqchat.errors import ErrorCode, Limited
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.failed_sign_ins import FailedSignIns
+from zmqchat.web.limits.rates import Buckets
 from zmqchat.web.server.proxies import limit_key
+
+RESET_BURST = 10  # password reset requests per address
+RESETS_PER_S = 1 / 60
 
 
 class SignInLimiter:
-    """Slows down password guessing."""
+    """Slows down password guessing and password reset requests."""
 
     def __init__(self, context: LimitContext) -> None:
         self._context = context
         self._failed_sign_ins = FailedSignIns()
+        self._resets = Buckets(RESETS_PER_S, RESET_BURST)
 
     def check(
         self, account: str | None, request: HTTPServerRequest, device: str | None = None
@@ -35,6 +40,11 @@ class SignInLimiter:
         self, account: str | None, request: HTTPServerRequest, device: str | None = None
     ) -> None:
         self._failed_sign_ins.failed(*self._keys(account, request, device), self._context.now())
+
+    def check_reset_request(self, request: HTTPServerRequest) -> None:
+        """Count a request by its address, whatever the account; raise `Limited`."""
+        address = limit_key(self._context.proxies.address_of(request))
+        self._context.take(address, self._resets, "sign_in", "too many password reset requests")
 
     def _keys(
         self, account: str | None, request: HTTPServerRequest, device: str | None

@@ -1,0 +1,77 @@
+"""Logos and profile pictures. They are public, and never change under their random key."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import PictureTable, ShopSettingTable, UserTable, fetch_rows
+from zmqchat.store.paging import batched
+from zmqchat.store.records import PICTURE_PATH
+from zmqchat.store.transactions import Transactions
+
+KEY_BYTES = 16
+MAX_PER_UPLOADER = 200
+GRACE_MS = 3600 * 1000  # time to save the profile or setting that uses an upload
+
+
+class Picture(NamedTuple):
+    """A picture's MIME type and content."""
+
+    type: str
+    data: bytes
+
+
+def key_of(url: str | None) -> str | None:
+    """Return the key of an uploaded picture, None for any other URL."""
+    return url.removeprefix(PICTURE_PATH) if url and url.startswith(PICTURE_PATH) else None
+
+
+def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
+    """Store a picture and return its URL; raise `Refused`."""
+    database, key = transactions.database, secrets.token_hex(KEY_BYTES)
+    with transactions.write() as now_ms:
+        if transactions.names.is_erased(database, uploader):
+            raise Refused(ErrorCode.ERASED, repr(uploader))
+        if len(uploaded_by(database, uploader)) >= MAX_PER_UPLOADER:
+            raise Refused(ErrorCode.NO_ROOM, "too many pictures; unused ones are deleted daily")
+        row = {"key": key, "uploader": uploader, "created_at": now_ms, **picture._asdict()}
+        PictureTable.insert(row).execute(database)
+    return PICTURE_PATH + key
+
+
+def find(database: Database, key: str) -> Picture | None:
+    query = PictureTable.select(PictureTable.type, PictureTable.data).where(PictureTable.key == key)
+    return next((Picture(mime, bytes(data)) for mime, data in fetch_rows(database, query)), None)
+
+
+def uploaded_by(database: Database, name: str) -> list[str]:
+    """List the keys of the pictures that an account has uploaded."""
+    query = PictureTable.select(PictureTable.key).where(PictureTable.uploader == name)
+    return [key for (key,) in fetch_rows(database, query.order_by(PictureTable.id))]
+
+
+def delete_unused(transactions: Transactions, logos: Iterable[str | None] = ()) -> int:
+    """Delete pictures that no profile or setting uses; ``logos`` has the URLs in nodes.yaml."""
+    database, urls = transactions.database, " ".join(filter(None, logos))
+    with transactions.exclusive() as now_ms:
+        in_profile = (UserTable.name == PictureTable.uploader) & (
+            UserTable.picture == PictureTable.key
+        )
+        query = PictureTable.select(PictureTable.key).left_outer_join(UserTable, on=in_profile)
+        query = query.where(UserTable.id.is_null(), PictureTable.created_at < now_ms - GRACE_MS)
+        unused = [key for (key,) in fetch_rows(database, query) if key not in urls]
+        return delete_except_logos(database, unused)
+
+
+def delete_except_logos(database: Database, keys: Iterable[str]) -> int:
+    """Delete pictures inside a transaction, unless a stored setting refers to them."""
+    rows = fetch_rows(database, ShopSettingTable.select(ShopSettingTable.value))
+    settings = " ".join(value for (value,) in rows)
+    return sum(
+        PictureTable.delete().where(PictureTable.key.in_(batch)).execute(database)
+        for batch in batched([key for key in keys if key not in settings])
+    )

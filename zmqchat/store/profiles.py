@@ -1,0 +1,93 @@
+"""Team members' profiles: display name, e-mail address, picture, and password changes."""
+
+from __future__ import annotations
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import name_problem
+from zmqchat.store import accounts, audit_log, pictures
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import AuditTable
+from zmqchat.store.records import AccountRecord, AuditEntry
+from zmqchat.store.transactions import Transactions
+
+RESET_MINUTES = 60  # lifetime of a reset link
+# Per account within `RESET_MINUTES`. If a stranger uses them up, the links sent are still valid.
+MAX_RESETS = 3
+
+
+def update(
+    transactions: Transactions,
+    name: str,
+    *,
+    by: str,
+    display_name: str | None = None,
+    email: str | None = None,
+    picture_url: str | None = None,
+) -> AccountRecord:
+    """Change the fields that are not None; "" removes the address or the picture."""
+    database = transactions.database
+    with transactions.write() as now_ms:
+        account = accounts.get(database, name)
+        values: dict[str, str | None] = {}
+        if display_name not in (None, account.display_name):
+            values["display_name"] = display_name
+        if email not in (None, account.email):
+            values["email"] = email or None
+        if picture_url not in (None, account.picture_url or ""):
+            values["picture"] = key = pictures.key_of(picture_url)
+            if picture_url and key not in pictures.uploaded_by(database, name):
+                raise Refused(ErrorCode.BAD_ARGUMENT, "picture: expected one of your own uploads")
+            if account.picture is not None:
+                pictures.delete_except_logos(database, [account.picture])
+        if not values:
+            return account
+        entry = AuditEntry("profile_changed", by, subject=name, detail=", ".join(values))
+        audit_log.add(transactions, now_ms, entry)
+        return accounts.change(database, now_ms, name, **values)
+
+
+def replace_password(
+    transactions: Transactions, account: AccountRecord, hashed: str
+) -> AccountRecord:
+    """Store a password hash, which ends all sign-ins and links.
+
+    Raise `Refused` if the account has changed since it was read: of two requests only one succeeds.
+    """
+    database = transactions.database
+    with transactions.exclusive() as now_ms:
+        if accounts.find(database, account.name) != account:
+            raise Refused(ErrorCode.SIGN_IN_FAILED, "the account has changed in the meantime")
+        return accounts.change(
+            database,
+            now_ms,
+            account.name,
+            password_hash=hashed,
+            password_version=account.password_version + 1,
+            **accounts.NO_LINK,
+        )
+
+
+def find_to_reset(database: Database, text: str) -> list[AccountRecord]:
+    """Find the accounts that can get a reset link, by name or e-mail address as typed."""
+    named = None if name_problem(text) else accounts.find_to_sign_in(database, text)
+    return [
+        account
+        for account in accounts.agents(database)
+        if account.email and account.password_hash is not None and account.role is not Role.BOT
+        if account == named or account.email.casefold() == text.casefold()
+    ]
+
+
+def record_reset_request(transactions: Transactions, entry: AuditEntry) -> bool:
+    """Add a request to the audit log, which counts for all nodes; False if over the limit."""
+    with transactions.exclusive() as now_ms:
+        recent = AuditTable.select().where(
+            AuditTable.subject == entry.subject,
+            AuditTable.action == entry.action,
+            AuditTable.at > now_ms - RESET_MINUTES * 60_000,
+        )
+        if recent.bind(transactions.database).count() >= MAX_RESETS:
+            return False
+        audit_log.add(transactions, now_ms, entry)
+        return True
