@@ -1,8 +1,6 @@
 """The kinds of personal data, and how each is exported and erased.
 
-`PERSONAL_DATA` lists the kinds: every new kind of personal data must be added there. To verify an
-erasure, all columns that may contain a name are searched: those not listed in
-`COLUMNS_WITHOUT_NAMES`.
+`PERSONAL_DATA` lists the kinds: every new kind of personal data must be added there.
 """
 
 from __future__ import annotations
@@ -12,7 +10,6 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 import msgspec
-import peewee
 
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.customer_profile import Details
@@ -30,32 +27,16 @@ from zmqchat.store import (
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.ids import id_text
 from zmqchat.store.models import (
-    AnnouncementTable,
     AuditTable,
     CaseEntryTable,
     ConversationTable,
     CustomerDetailsTable,
-    DetailsWordTable,
     EndedWaitTable,
-    ErasureTable,
-    EventTable,
-    FileTable,
     LoginTable,
     MessageTable,
-    NodeTable,
     PictureTable,
-    ReplyTranslationTable,
-    SavedReplyTable,
-    ScheduledMessageTable,
-    SearchTextTable,
-    SecretTable,
-    SettingTable,
     ShopSettingTable,
-    SignOutTable,
-    SiteSightingTable,
-    Table,
     UserTable,
-    UserWordTable,
     WebhookDeliveryTable,
     fetch_rows,
 )
@@ -326,77 +307,3 @@ PERSONAL_DATA = (
     PersonalData("login", _login, _delete_by(LoginTable.user)),
     PersonalData("audit", _audit, _erase_audit),
 )
-
-# Columns that don't contain account names, though a text may happen to be the same. Display names
-# and messages are not account names.
-COLUMNS_WITHOUT_NAMES = frozenset(
-    {
-        CaseEntryTable.kind,
-        CaseEntryTable.agent,
-        CaseEntryTable.msg,
-        CaseEntryTable.client_id,
-        EndedWaitTable.site,
-        EventTable.receiver,
-        EventTable.kind,
-        CustomerDetailsTable.told,
-        SavedReplyTable.name,
-        SavedReplyTable.en,
-        SavedReplyTable.zh,
-        MessageTable.client_id,
-        MessageTable.kind,
-        MessageTable.msg,
-        MessageTable.file,
-        SearchTextTable.tokens,
-        UserWordTable.word,
-        DetailsWordTable.word,
-        AnnouncementTable.msg,
-        AnnouncementTable.audience,
-        *(getattr(ScheduledMessageTable, name) for name in ("agent", "client_id", "msg", "file")),
-        FileTable.key,
-        FileTable.name,
-        FileTable.type,
-        NodeTable.name,
-        NodeTable.http,
-        NodeTable.url,
-        NodeTable.mesh,
-        LoginTable.session,
-        SettingTable.key,
-        SettingTable.value,
-        UserTable.role,
-        UserTable.display_name,
-        UserTable.password_hash,
-        UserTable.link_hash,
-        UserTable.email,
-        UserTable.picture,
-        PictureTable.key,
-        PictureTable.type,
-        ShopSettingTable.section,
-        ShopSettingTable.item,
-        ShopSettingTable.value,
-        SecretTable.name,
-        SecretTable.value,
-        SiteSightingTable.site,
-        SiteSightingTable.origin,
-        WebhookDeliveryTable.receiver,
-        WebhookDeliveryTable.kind,
-        WebhookDeliveryTable.response,
-        ReplyTranslationTable.name,
-        ReplyTranslationTable.texts,
-        AuditTable.old_values,
-        AuditTable.new_values,
-        AuditTable.node,
-        AuditTable.action,
-        ErasureTable.name_hash,
-        SignOutTable.sign_in,
-    }
-)
-
-
-def columns_with_names(model: type[Table]) -> list[peewee.Field]:
-    """Return the columns of a table that may contain account names."""
-    return [
-        field
-        for field in model._meta.sorted_fields  # noqa: SLF001 - public in peewee
-        if isinstance(field, peewee.CharField | peewee.TextField)
-        and field not in COLUMNS_WITHOUT_NAMES
-    ]

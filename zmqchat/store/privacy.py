@@ -35,12 +35,12 @@ from zmqchat.store.models import (
     UserWordTable,
     tables,
 )
+from zmqchat.store.name_columns import columns_with_names
 from zmqchat.store.paging import batched
 from zmqchat.store.personal_data import (
     PERSONAL_DATA,
     Person,
     Record,
-    columns_with_names,
     written_elsewhere,
 )
 from zmqchat.store.purge import PAUSE_S
