@@ -6,7 +6,8 @@ import logging
 import time
 from collections.abc import Callable
 
-from zmqchat.store import files
+from zmqchat.config import Config
+from zmqchat.store import files, pictures
 from zmqchat.store.database import Store
 from zmqchat.tasks import Repeating
 
@@ -15,6 +16,7 @@ log = logging.getLogger(__name__)
 CLOCK_SYNC_INTERVAL_S = 60.0  # clocks of machines drift by some milliseconds in that time
 INDEX_RETRY_S = 5.0  # after an error
 UPLOAD_CLEANUP_INTERVAL_S = 600.0
+PICTURE_CLEANUP_INTERVAL_S = 3600.0
 
 
 MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
@@ -65,8 +67,8 @@ class StoreClock:
             log.info("the clock of this machine is in sync with the database's again")
 
 
-def maintenance_tasks(store: Store) -> tuple[Repeating, ...]:
-    """Return the tasks that index messages for search and delete unattached uploads."""
+def maintenance_tasks(store: Store, file_config: Config | None = None) -> tuple[Repeating, ...]:
+    """Return the tasks that index messages for search and delete unused uploads and pictures."""
     pause_s = 0.0
 
     async def index() -> None:
@@ -78,9 +80,16 @@ def maintenance_tasks(store: Store) -> tuple[Repeating, ...]:
         if deleted := await store.write(files.delete_unsent):
             log.info("deleted %d unattached uploads", deleted)
 
+    async def delete_pictures() -> None:
+        sites = file_config.auth.sites if file_config else []
+        await store.write(pictures.delete_unused, [site.look.logo for site in sites])
+
     indexing = Repeating("index messages", index, lambda: pause_s, min_s=0)
     deleting = Repeating(
         "delete unattached uploads", delete_unsent, lambda: UPLOAD_CLEANUP_INTERVAL_S
     )
     deleting.soon()
-    return indexing, deleting
+    cleaning = Repeating(
+        "delete unused pictures", delete_pictures, lambda: PICTURE_CLEANUP_INTERVAL_S
+    )
+    return indexing, deleting, cleaning

@@ -210,6 +210,7 @@ class Colleague(msgspec.Struct, rename="camel"):
     display_name: str
     role: Role
     here: bool
+    picture: str | None  # its URL
 
 
 class TeamHandler(ApiHandler):
@@ -221,7 +222,13 @@ class TeamHandler(ApiHandler):
         presence_of = self.services.chat.availability.presence_of
         self.respond(
             [
-                Colleague(one.name, one.display_name, one.role, presence_of(one.name) == "here")
+                Colleague(
+                    one.name,
+                    one.display_name,
+                    one.role,
+                    presence_of(one.name) == "here",
+                    one.picture_url,
+                )
                 for one in agents
             ]
         )
