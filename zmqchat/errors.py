@@ -137,6 +137,8 @@ class Refused(ZmqchatError):  # noqa: N818 - a response to the client, not a bug
     ``client_id`` is the client's own id of the rejected message, if it sent one.
     """
 
+    data: object = None  # details for programs, in a REST response
+
     def __init__(self, code: ErrorCode, detail: str = "", client_id: str | None = None) -> None:
         super().__init__(f"{code.text}: {detail}" if detail else code.text)
         self.code = code

@@ -17,7 +17,7 @@ from tornado.netutil import bind_sockets
 
 from zmqchat.chat.chat import Chat
 from zmqchat.cluster.cluster import Cluster
-from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret, site_secrets
+from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
 from zmqchat.errors import CloseCode, DatabaseDown, NodeReplaced, StartError, StoreUnavailable
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
@@ -25,15 +25,20 @@ from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup_handler
 from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.mesh_frames import Announced
 from zmqchat.protocol.tokens import Tokens
+from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store import accounts, cases, nodes
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock, maintenance_tasks
 from zmqchat.store.records import NodeRecord
+from zmqchat.store.retention import retention_job
+from zmqchat.store.timed_worker import TimedWorker
 from zmqchat.tasks import Tasks
 from zmqchat.web.app import make_app
-from zmqchat.web.auth.access import Secrets, make_access
+from zmqchat.web.auth.access import make_access
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.metrics import make_registry
 from zmqchat.web.node_status import NodeMonitor
@@ -145,11 +150,7 @@ async def running(
     ``stopping`` is set when an operator asks the node to stop.
     """
     stopping = stopping or asyncio.Event()
-    secret, sites, settings = (
-        read_cluster_secret(),
-        site_secrets(config),
-        LiveSettings(config),
-    )
+    secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
     async with contextlib.AsyncExitStack() as stack:
         # First, so that a second copy of a node fails before it changes anything. In a thread, like
         # the bus below, since resolving a host name may take long.
@@ -192,7 +193,9 @@ async def running(
                 await store.write(accounts.make_desk, desk, desk)
             if secret is None:
                 secret = await store.write(nodes.cluster_secret)
-            secrets = Secrets(secret, sites)
+            sources = SettingsSources(config, file_secrets, SecretCipher(secret))
+            settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
+            await settings.reload()
             epoch = await store.write(nodes.database_epoch)
             await store.write(cases.mark_waiting)
             started = RunningNode(
@@ -200,7 +203,7 @@ async def running(
                 record,
                 store,
                 bus,
-                secrets,
+                secret,
                 settings,
                 epoch,
                 certificate,
@@ -253,7 +256,7 @@ class RunningNode:
         record: NodeRecord,
         store: Store,
         bus: Bus,
-        secrets: Secrets,
+        secret: bytes,
         settings: LiveSettings,
         database_epoch: str,
         certificate: Certificate | None,
@@ -268,12 +271,14 @@ class RunningNode:
         self._certificate = certificate
         self._sockets = OpenSockets()
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
-        chat = Chat(config, store, bus, cluster, secrets.cluster, self._rng)
+        chat = Chat(settings, store, bus, cluster, secret, self._rng)
         clock, tasks = StoreClock(store), Tasks()
+        jobs = [retention_job(store, lambda: settings.config.retention, clock.now_ms)]
+        self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
         proxies = Proxies(config.trusted_proxies)
         connections = max(1, file_limit() - RESERVED_FILES)
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
-        tokens = Tokens(secrets.cluster, config.cluster)
+        tokens = Tokens(secret, config.cluster)
         self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
         monitor = NodeMonitor(config, store, clock, chat, bus, self._outbound, certificate)
         self.services = Services(
@@ -284,7 +289,7 @@ class RunningNode:
             cluster=cluster,
             chat=chat,
             outbound=self._outbound,
-            access=make_access(config, store, cluster, proxies, limiter, secrets, tasks, clock),
+            access=make_access(settings, store, cluster, proxies, limiter, tokens, tasks, clock),
             limiter=limiter,
             registry=make_registry(
                 bus, store, chat, self._sockets, limiter, monitor, self._outbound
@@ -322,12 +327,17 @@ class RunningNode:
         for part in (
             services.clock.measuring,
             services.cluster.peers.refreshing,
+            services.settings.recheck,
             *services.chat.repeating,
             self._sockets.pinging,
         ):
             self._loops.spawn(part.run())
         self._loops.spawn(services.monitor.run())
-        for part in (*maintenance_tasks(services.store), *self._outbound.repeating):
+        for part in (
+            *maintenance_tasks(services.store, services.settings.file),
+            self._timed_worker.polling,
+            *self._outbound.repeating,
+        ):
             self._maintenance.spawn(part.run())
         if self._certificate is not None:
             self._certificate.watching.soon()

@@ -21,6 +21,7 @@ from zmqchat.outbound.sender import NOT_YET
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.protocol.webhooks import Event, EventKind
 from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.merging import MAIL, SettingsSources
 from zmqchat.store import customer_profile
 from zmqchat.store.event_queue import MAX_AGE_MS, QueuedEvent
 from zmqchat.store.records import Side
@@ -40,8 +41,9 @@ async def answers(node: RunningNode, *times: int) -> list[QueuedEvent]:
 
 def mailer(node: RunningNode, now_ms: list[int], mail: Mail | None = None) -> Mailer:
     """Create a mailer whose clock the test controls."""
-    parts, settings = node.services, LiveSettings(Config(nodes=[], mail=mail or Mail()))
-    settings.mail_password = PASSWORD
+    parts, config = node.services, Config(nodes=[], mail=mail or Mail())
+    sources = SettingsSources(config, {MAIL: PASSWORD.encode()}, parts.settings.sources.cipher)
+    settings = LiveSettings(sources, parts.store, announce=lambda: None)
     return Mailer(settings, parts.store, parts.cluster, parts.tokens, lambda: now_ms[0])
 
 

@@ -23,7 +23,6 @@ from zmqchat.chat.trace import HEARD, Trace
 from zmqchat.chat.typing_status import TypingRelay
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.members import Transition
-from zmqchat.config import Config
 from zmqchat.errors import ErrorCode
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import (
@@ -49,6 +48,7 @@ from zmqchat.protocol.mesh_frames import (
     State,
     Takeover,
 )
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.tasks import Repeating
 
@@ -64,13 +64,15 @@ class Chat:
 
     def __init__(
         self,
-        config: Config,
+        settings: LiveSettings,
         store: Store,
         bus: Bus,
         cluster: Cluster,
         secret: bytes,
         rng: random.Random,
     ) -> None:
+        config = settings.file
+        self._settings = settings
         self.cluster = cluster
         self._bus = bus
         self.hub = Hub()
@@ -211,6 +213,7 @@ class Chat:
             return
         if isinstance(control, Announced):
             self.announcements.recheck.soon()
+            self._settings.recheck.soon()
             return
         if isinstance(control, Beat) and control.state is not State.LEAVING:
             self.recovery.on_beat(header.node, header.incarnation, control.chat_oseq)

@@ -35,6 +35,7 @@ from zmqchat.cli.db import db_commands
 from zmqchat.cli.doctor import doctor
 from zmqchat.cli.ops import ops_commands
 from zmqchat.cli.privacy import privacy_commands
+from zmqchat.cli.settings import settings_commands
 from zmqchat.cli.token import token_commands
 from zmqchat.cli.trace import trace
 from zmqchat.cli.user import user_commands
@@ -111,6 +112,7 @@ def commands() -> None:
 
 for command in (
     config_commands,
+    settings_commands,
     db_commands,
     user_commands,
     token_commands,

@@ -178,6 +178,8 @@ _Days = Annotated[int, Meta(ge=1, le=36_500)] | None
 class Retention(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How long data is retained; by default, for ever. One node deletes older data once a day."""
 
-    conversations_days: Annotated[_Days, SHOP, "Days until a conversation is deleted."] = None
+    conversations_days: Annotated[
+        _Days, SHOP, "Days until messages, notes and customer details are deleted."
+    ] = None
     files_days: Annotated[_Days, SHOP, "Days until a file is deleted."] = None
     audit_days: Annotated[_Days, SHOP, "Days until an audit log entry is deleted."] = None

@@ -163,7 +163,10 @@ class AccountChanged(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Announced(msgspec.Struct, frozen=True, array_like=True):
-    """A new announcement is in the database."""
+    """A new announcement or a changed setting is in the database.
+
+    Both share this frame, since the previous release would count a new type as an error.
+    """
 
 
 Control = (

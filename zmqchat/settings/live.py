@@ -2,34 +2,95 @@
 
 from __future__ import annotations
 
+import asyncio
+import logging
 from collections.abc import Callable
 
-from zmqchat.config import Config, Webhook, mail_password, site_secrets, webhook_secrets
-from zmqchat.config.cards import CardId, file_cards, values_of, webhook_id, without_defaults
+from zmqchat.config import Config, Webhook
+from zmqchat.config.cards import CardId
+from zmqchat.settings.merging import MergedSettings, SettingsSources
+from zmqchat.store import shop_settings
+from zmqchat.store.database import Store
+from zmqchat.store.shop_settings import StoredSettings
+from zmqchat.tasks import Repeating
+
+log = logging.getLogger(__name__)
+
+POLL_S = 3.0  # finds changes by commands, and those whose mesh frame was lost
 
 
 class LiveSettings:
-    """The configuration and secrets in effect."""
+    """The configuration and secrets in effect; ``announce`` makes other nodes reload theirs."""
 
-    def __init__(self, file: Config) -> None:
-        self.file = self.config = file
-        self.site_secrets = site_secrets(file)
-        self.webhooks = {webhook_id(hook.url): hook for hook in file.webhooks}
-        urls = [hook.url for hook in file.webhooks]
-        self.webhook_secrets = dict(zip(urls, webhook_secrets(file), strict=True))
-        self.mail_password = mail_password(file)
+    def __init__(
+        self, sources: SettingsSources, store: Store, announce: Callable[[], object]
+    ) -> None:
+        self.sources = sources
+        self.file = sources.file
+        self._store = store
+        self._announce = announce
+        self._stored = StoredSettings({}, {})
         self._callbacks: list[Callable[[], object]] = []
+        self._reloading = asyncio.Lock()  # an older read must not replace a newer one
+        self.merged = MergedSettings(sources, self._stored)
+        self.recheck = Repeating("reload the settings", self.reload, lambda: POLL_S)
 
-    def is_locked(self, section: str, item: str, path: str) -> bool:
-        part = file_cards(self.file).get(CardId(section, item))
-        return part is not None and path in without_defaults(section, values_of(section, part))
+    @property
+    def config(self) -> Config:
+        return self.merged.config
+
+    @property
+    def site_secrets(self) -> dict[str, bytes]:
+        """By the name of the site."""
+        return self.merged.site_secrets
+
+    @property
+    def webhooks(self) -> dict[str, Webhook]:
+        """By item, including those that have no secret yet."""
+        return self.merged.webhooks
+
+    @property
+    def webhook_secrets(self) -> dict[str, bytes]:
+        """By URL."""
+        return self.merged.webhook_secrets
+
+    @property
+    def mail_password(self) -> str | None:
+        return self.merged.mail_password
 
     def webhook(self, item: str) -> Webhook | None:
-        return next((hook for hook in self.config.webhooks if webhook_id(hook.url) == item), None)
+        return self.webhooks.get(item)
+
+    def is_locked(self, section: str, item: str, path: str) -> bool:
+        """Whether nodes.yaml sets this value."""
+        card = self.merged.cards.get(CardId(section, item))
+        return card is not None and path in card.locked
 
     def on_change(self, callback: Callable[[], object]) -> None:
+        """Call a function after each change, in the event loop."""
         self._callbacks.append(callback)
 
     async def changed(self) -> None:
+        """Apply a committed change on this node, and notify the others."""
+        self._announce()
+        await self.reload()
+
+    async def reload(self) -> None:
+        if self.file.auth.mode == "open":
+            return
+        async with self._reloading:
+            stored = await self._store.read(shop_settings.read)
+            if stored != self._stored:
+                self._apply(stored)
+
+    def _apply(self, stored: StoredSettings) -> None:
+        reported = self.merged.problems
+        self._stored, self.merged = stored, MergedSettings(self.sources, stored)
+        for problem in self.merged.problems:
+            if problem not in reported:
+                log.warning("cannot use a stored setting: %s", problem)
         for callback in self._callbacks:
-            callback()
+            try:
+                callback()
+            except Exception:  # the other components must still get the change
+                log.exception("cannot apply the changed settings")

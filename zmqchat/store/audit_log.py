@@ -1,4 +1,4 @@
-"""The audit log: actions on accounts, by nodes and by commands. Rows are only added."""
+"""The audit log: actions on accounts and settings, by nodes and commands. Rows are only added."""
 
 from __future__ import annotations
 
@@ -30,8 +30,18 @@ def add(transactions: Transactions, now_ms: int, entry: AuditEntry) -> None:
         "subject": _truncate(subject, 64),
         "address": _truncate(entry.address, 64),
         "detail": _truncate(entry.detail, 255),
+        "old_values": _encode(entry.before),
+        "new_values": _encode(entry.after),
     }
     AuditTable.insert(row).execute(transactions.database)
+
+
+def _encode(values: dict[str, Any] | None) -> str | None:
+    return None if values is None else msgspec.json.encode(values).decode()
+
+
+def _decode(text: str | None) -> dict[str, Any] | None:
+    return None if text is None else msgspec.json.decode(text, type=dict[str, Any])
 
 
 def _name_or_pseudonym(transactions: Transactions, name: str) -> str:
@@ -51,11 +61,16 @@ def read(
     query = AuditTable.select(*_ENTRY).order_by(AuditTable.id.desc()).limit(limit)
     if user is not None:
         query = query.where((AuditTable.actor == user) | (AuditTable.subject == user))
-    return [AuditEntry(*row) for row in fetch_rows(database, query)]
+    return [
+        msgspec.structs.replace(AuditEntry(*row), before=_decode(before), after=_decode(after))
+        for *row, before, after in fetch_rows(database, query)
+    ]
 
 
 def as_record(entry: AuditEntry) -> dict[str, Any]:
     values = msgspec.structs.asdict(entry)
+    if entry.before is None and entry.after is None:
+        del values["before"], values["after"]
     return {"at": iso_time(values.pop("at_ms")), "node": values.pop("node"), **values}
 
 
@@ -67,4 +82,6 @@ _ENTRY = (
     AuditTable.detail,
     AuditTable.at,
     AuditTable.node,
+    AuditTable.old_values,
+    AuditTable.new_values,
 )

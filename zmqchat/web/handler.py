@@ -256,7 +256,7 @@ class ApiHandler(ReadHandler):
         if isinstance(error, Refused):
             if isinstance(error, Limited):
                 self.set_header("Retry-After", str(math.ceil(error.retry_after_s)))
-            self.refuse(error.code, error.text)
+            self.refuse(error.code, error.text, error.data)
         elif isinstance(error, QueryTimeout):  # clients should not retry on another node
             self.refuse(ErrorCode.QUERY_TIMEOUT, ErrorCode.QUERY_TIMEOUT.text)
         elif isinstance(error, StoreUnavailable):

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import NamedTuple
 
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config
 from zmqchat.protocol.tokens import SiteTokens, Tokens
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
@@ -18,13 +18,6 @@ from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import TokenAuthenticator
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.proxies import Operators, Proxies
-
-
-class Secrets(NamedTuple):
-    """The keys that sign tokens."""
-
-    cluster: bytes
-    sites: Mapping[str, bytes]  # by the site's name
 
 
 class AccessControl(NamedTuple):
@@ -40,26 +33,27 @@ class AccessControl(NamedTuple):
 
 
 def make_access(
-    config: Config,
+    settings: LiveSettings,
     store: Store,
     cluster: Cluster,
     proxies: Proxies,
     limiter: Limiter,
-    secrets: Secrets,
+    tokens: Tokens,
     tasks: Tasks,
     clock: StoreClock,
 ) -> AccessControl:
+    config = settings.config
     auth, desk = config.auth, config.support.account
     audit_trail = AuditTrail(store, proxies, tasks)
     origins = Origins(cluster.peers.all_urls, config.allowed_origins)
-    tokens = Tokens(secrets.cluster, config.cluster)
     operators = Operators(config.operators, proxies, cluster.peers.all_urls, tokens, clock.now_ms)
     if auth.mode == "open":
         frame_ancestors = FrameAncestors(None, config.allowed_origins)
         return AccessControl(
             OpenAuthenticator(desk), None, frame_ancestors, origins, operators, proxies, audit_trail
         )
-    customers = CustomerPolicy(auth.identity, secrets.sites)
+    customers = CustomerPolicy(auth.identity, settings.site_secrets)
+    site_tokens = SiteTokens(settings.site_secrets)
     authenticator = TokenAuthenticator(
         tokens,
         store,
@@ -73,12 +67,23 @@ def make_access(
         authenticator,
         store,
         customers,
-        SiteTokens(secrets.sites),
+        site_tokens,
         audit_trail,
         limiter,
         now_ms=clock.now_ms,
     )
-    frame_ancestors = FrameAncestors({site.name: site.origins for site in auth.sites})
+    frame_ancestors = FrameAncestors(_origins_by_site(config))
+
+    def apply_settings() -> None:
+        customers.update(settings.config.auth.identity, settings.site_secrets)
+        site_tokens.update(settings.site_secrets)
+        frame_ancestors.update(_origins_by_site(settings.config))
+
+    settings.on_change(apply_settings)
     return AccessControl(
         authenticator, sign_ins, frame_ancestors, origins, operators, proxies, audit_trail
     )
+
+
+def _origins_by_site(config: Config) -> dict[str, list[str]]:
+    return {site.name: site.origins for site in config.auth.sites}

@@ -24,6 +24,9 @@ class FrameAncestors:
         self._by_site = by_site
         self._allowed = allowed
 
+    def update(self, by_site: Mapping[str, Sequence[str]]) -> None:
+        self._by_site = by_site
+
     def for_site(self, site: str) -> Sequence[str] | None:
         """Return the origins for the chat of a site, None if there is no such site."""
         if self._by_site is None:

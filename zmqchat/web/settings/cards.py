@@ -1,1 +1,180 @@
 """REST handlers that read and change settings."""
+
+from __future__ import annotations
+
+import secrets
+from typing import Annotated, Any
+
+import msgspec
+
+from zmqchat.config.cards import LIST_SECTIONS
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.settings import editing
+from zmqchat.settings.merging import MAIL, Card, SecretState
+from zmqchat.settings.parsing import check_id
+from zmqchat.store import accounts
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+
+
+class SettingsCard(msgspec.Struct, rename="camel"):
+    """A group of settings, by dotted path. Paths in ``locked`` are set in nodes.yaml."""
+
+    section: str
+    item: str
+    version: int
+    values: dict[str, Any]
+    locked: list[str]
+    in_file: bool
+    secret: SecretState
+    changed_at: int | None
+    changed_by: str | None
+
+
+class SettingsCards(msgspec.Struct):
+    """All settings."""
+
+    cards: list[SettingsCard]
+
+
+class CardChange(msgspec.Struct, forbid_unknown_fields=True):
+    """New values by path, and the values that they are meant to replace."""
+
+    changes: dict[str, Any]
+    expected: dict[str, Any] = {}
+
+
+class SecretChange(msgspec.Struct, forbid_unknown_fields=True):
+    """The password of the mail server; an empty one deletes it."""
+
+    value: Annotated[str, msgspec.Meta(max_length=1000)] | None = None
+
+
+class ChangedSecret(msgspec.Struct, omit_defaults=True):
+    """The card, and its secret if the node generated it."""
+
+    card: SettingsCard
+    secret: str | None = None
+
+
+class CardsHandler(ApiHandler):
+    """Base class of the settings handlers."""
+
+    @property
+    def editor(self) -> editing.Editor:
+        address = self.services.access.proxies.address_of(self.request)
+        return editing.Editor(self.services.settings.sources, self.caller.user, address)
+
+    async def describe(self, *cards: Card) -> list[SettingsCard]:
+        authors = {card.row.changed_by for card in cards}
+        names = await self.services.store.read(accounts.display_names, authors)
+        return [
+            SettingsCard(
+                section=card.id.section,
+                item=card.id.item,
+                version=card.row.version,
+                values=card.values,
+                locked=card.locked,
+                in_file=card.in_file,
+                secret=card.secret_state,
+                changed_at=card.row.changed_at,
+                changed_by=names.get(card.row.changed_by, card.row.changed_by) or None,
+            )
+            for card in cards
+        ]
+
+
+class SettingsHandler(CardsHandler):
+    """All cards."""
+
+    @operation(
+        "/api/settings",
+        Right.ADMIN,
+        "List the settings",
+        response=SettingsCards,
+        accounts_only=True,
+    )
+    async def get(self) -> None:
+        """Returns the effective values, never secrets."""
+        settings = self.services.settings
+        await settings.reload()
+        self.respond(SettingsCards(await self.describe(*settings.merged.cards.values())))
+
+
+class SettingsCardHandler(CardsHandler):
+    """One card."""
+
+    @operation(
+        "/api/settings/{section}/{item}",
+        Right.ADMIN,
+        "Change settings",
+        request=CardChange,
+        response=SettingsCard,
+        accounts_only=True,
+    )
+    async def post(self, section: str, item: str) -> None:
+        """Creates the site or webhook if necessary. `null` resets a value.
+
+        The error `invalid_setting` lists `problems` in `data`. If a value to change differs from
+        the one in `expected`, the error is `setting_conflict`, with the current `card` in `data`.
+        """
+        body = self.body(CardChange)
+        try:
+            card = await self.services.store.write(
+                editing.change, self.editor, check_id(section, item), body.changes, body.expected
+            )
+        except editing.SettingConflict as conflict:
+            (current,) = await self.describe(conflict.card)
+            self.refuse(conflict.code, conflict.text, {"card": current})
+            return
+        await self.services.settings.changed()
+        (saved,) = await self.describe(card)
+        self.respond(saved)
+
+
+class SettingsDeleteHandler(CardsHandler):
+    """Deletion of a card."""
+
+    @operation(
+        "/api/settings/{section}/{item}/delete",
+        Right.ADMIN,
+        "Delete a site or webhook, or reset a section",
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self, section: str, item: str) -> None:
+        """Sites and webhooks in nodes.yaml, and sites with customers, cannot be deleted."""
+        await self.services.store.write(editing.delete, self.editor, check_id(section, item))
+        await self.services.settings.changed()
+        self.respond(None)
+
+
+class SettingsSecretHandler(CardsHandler):
+    """The secret of a card."""
+
+    @operation(
+        "/api/settings/{section}/{item}/secret",
+        Right.ADMIN,
+        "Replace a secret",
+        request=SecretChange,
+        response=ChangedSecret,
+        accounts_only=True,
+    )
+    async def post(self, section: str, item: str) -> None:
+        """Generates the secret of a site or webhook, or stores the mail password.
+
+        A generated secret is returned only this once.
+        """
+        card_id, secret = check_id(section, item), self.body(SecretChange).value
+        generated = None
+        if section in LIST_SECTIONS and secret is None:
+            secret = generated = secrets.token_hex(32)
+        elif card_id != MAIL or secret is None:
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, "expected mail with a value, or a site or webhook without"
+            )
+        card = await self.services.store.write(editing.set_secret, self.editor, card_id, secret)
+        await self.services.settings.changed()
+        (saved,) = await self.describe(card)
+        self.respond(ChangedSecret(saved, generated))

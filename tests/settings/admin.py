@@ -1,0 +1,49 @@
+"""An admin who changes settings over REST, on nodes inside the test's event loop."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+
+from tests.support.accounts import Person, ask, cookie_of, data_of, error_of
+from tests.support.client import DESK
+from tests.web.one_node import GENEROUS, one_node
+from zmqchat.config import Auth
+from zmqchat.store import accounts
+
+
+class Admin:
+    """Cards are written as in URLs: ``site/shop``, ``mail/-``."""
+
+    def __init__(self, node, person):
+        self.node, self.person = node, person
+        self.url = node.record.url
+        self.settings, self.store = node.services.settings, node.services.store
+
+    async def post(self, path, **body):
+        return await ask(f"{self.url}/api/settings/{path}", self.person, body)
+
+    async def change(self, card, changes):
+        return data_of(await self.post(card, changes=changes))
+
+    async def secret(self, card, **body):
+        return data_of(await self.post(f"{card}/secret", **body)).get("secret")
+
+    async def cards(self):
+        cards = data_of(await ask(f"{self.url}/api/settings", self.person))["cards"]
+        return {f"{card['section']}/{card['item']}": card for card in cards}
+
+    async def problems(self, path, **body):
+        """Return the reason for each rejected path."""
+        response = await self.post(path, **body)
+        assert error_of(response) == (400, "invalid_setting")
+        return {one["path"]: one["reason"] for one in json.loads(response.body)["data"]["problems"]}
+
+
+@contextlib.asynccontextmanager
+async def admin_node(folder, **file):
+    async with one_node(folder, **{"auth": Auth(), "limits": GENEROUS, **file}) as node:
+        link = await node.services.store.write(accounts.make_link, DESK)
+        response = await ask(f"{node.record.url}/api/sign-in", body={"link": link})
+        headers = {"Cookie": cookie_of(response), "X-XSRF-Token": data_of(response)["xsrf"]}
+        yield Admin(node, Person(DESK, headers))

@@ -1,0 +1,60 @@
+"""`zmqchat settings`: exports and imports the settings that admins make in the browser."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from zmqchat.cli.common import open_database, with_config
+from zmqchat.config import Config
+from zmqchat.config.yaml_file import read_yaml
+from zmqchat.errors import ConfigError, Refused
+
+
+@click.group("settings")
+def settings_commands() -> None:
+    """Export and import the settings made in the browser."""
+
+
+@settings_commands.command("export")
+@with_config
+def export_settings(config: Config) -> None:
+    """Print the stored settings as YAML, without secrets."""
+    from zmqchat.settings import merging, transfer
+
+    _require_accounts(config)
+    with open_database(config) as transactions:
+        settings = merging.read_settings(transactions, config)
+    for problem in settings.problems:
+        click.echo(f"warning: {problem}", err=True)
+    click.echo(transfer.to_yaml(settings), nl=False)
+
+
+@settings_commands.command("import")
+@with_config
+@click.argument("source", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE")
+def import_settings(config: Config, source: Path) -> None:
+    """Store the settings in FILE, all or none.
+
+    Settings that FILE does not mention stay as they are. Nodes need no restart.
+    """
+    from zmqchat.settings import editing, merging, transfer
+
+    _require_accounts(config)
+    document = read_yaml(source)
+    with open_database(config, may_create=True) as transactions:
+        editor = editing.Editor(merging.read_sources(transactions, config))
+        try:
+            cards = transfer.from_document(document, merging.read_settings(transactions, config))
+            skipped = editing.change_all(transactions, editor, cards)
+        except Refused as refused:
+            raise ConfigError(f"{source}: {refused.detail}") from None
+    for note in skipped:
+        click.echo(f"skipped {note}", err=True)
+    click.echo(f"Imported {source}. Add secrets and uploaded logos in the browser.")
+
+
+def _require_accounts(config: Config) -> None:
+    if config.auth.mode == "open":
+        raise ConfigError("auth.mode: stored settings require accounts, got open")

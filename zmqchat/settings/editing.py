@@ -1,0 +1,228 @@
+"""Changes stored settings: checks locks, conflicts and rules, and writes the audit log.
+
+The functions block. Each runs one exclusive transaction, since rules can span several cards.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
+
+import msgspec
+
+from zmqchat.config.cards import LIST_SECTIONS, CardId, Values, without_defaults
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.settings.merging import (
+    MAIL,
+    Card,
+    MergedSettings,
+    SecretState,
+    SettingsSources,
+    decode_values,
+    duplicate_url,
+    new_card,
+)
+from zmqchat.settings.parsing import InvalidSetting, SettingProblem, parse_changes, problem
+from zmqchat.store import audit_log, shop_settings
+from zmqchat.store.records import AuditEntry
+from zmqchat.store.shop_settings import CardRow
+from zmqchat.store.transactions import OPERATOR, Transactions
+
+MAX_CARDS = 200
+_LOCKED = "is set in nodes.yaml"
+
+
+class Editor(NamedTuple):
+    """The author of a change, and the sources of the process that makes it."""
+
+    sources: SettingsSources
+    account: str = ""  # "" for a command
+    address: str | None = None
+
+
+class SettingConflict(Refused):
+    """A value is no longer the one that the admin saw; ``card`` is the current state."""
+
+    def __init__(self, card: Card) -> None:
+        super().__init__(ErrorCode.SETTING_CONFLICT)
+        self.card = card
+
+
+def change(
+    transactions: Transactions,
+    editor: Editor,
+    card_id: CardId,
+    typed: Mapping[str, Any],
+    expected: Mapping[str, Any],
+) -> Card:
+    """Change some values of a card, and create it if necessary; raise `Refused`."""
+    values = parse_changes(card_id, typed)
+    with _editing(transactions, editor) as edit:
+        card = edit.card(card_id)
+        current, defaults = card.values, new_card(card_id).values
+        for path in values.keys() & expected.keys():
+            seen = defaults[path] if expected[path] is None else expected[path]
+            if current[path] not in (seen, values[path]):
+                raise SettingConflict(card)
+        edit.change(card, values)
+    return edit.card(card_id)
+
+
+def change_all(
+    transactions: Transactions, editor: Editor, typed: Mapping[CardId, Mapping[str, Any]]
+) -> list[str]:
+    """Change all these cards or none; return a note for each value that nodes.yaml overrides."""
+    parsed = {card_id: parse_changes(card_id, values) for card_id, values in typed.items()}
+    skipped = []
+    with _editing(transactions, editor) as edit:
+        for card_id, values in parsed.items():
+            card = edit.card(card_id)
+            skipped += [one.message for one in _locked_values(card, values)]
+            edit.change(card, {path: values[path] for path in values if path not in card.locked})
+    return skipped
+
+
+def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
+    """Delete a site or webhook, or reset another card, with its secret; raise `Refused`."""
+    if card_id.section == "site":
+        with transactions.reading.connection_context():
+            if shop_settings.has_customers(transactions.reading, card_id.item):
+                raise InvalidSetting([problem(card_id, "name", "in_use", "the site has customers")])
+    with _editing(transactions, editor) as edit:
+        card = edit.card(card_id)
+        if card.in_file and card_id.section in LIST_SECTIONS:
+            raise InvalidSetting([problem(card_id, "name", "locked", _LOCKED)])
+        if card.row.version:
+            shop_settings.delete(transactions.database, card_id)
+            edit.record("setting_deleted", card, card.stored, {})
+
+
+def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secret: str) -> Card:
+    """Replace the secret of a card; an empty one deletes it. Raise `Refused`."""
+    with _editing(transactions, editor) as edit:
+        card = edit.card(card_id)
+        if card.secret_state == SecretState.FILE:
+            raise InvalidSetting([problem(card_id, "secret", "locked", _LOCKED)])
+        if secret and card_id == MAIL and card.part.server is None:
+            raise InvalidSetting(
+                [problem(MAIL, "server", "required", "enter it before the password")]
+            )
+        edit.save(card, {})
+        edit.set_secret(card, secret)
+    return edit.card(card_id)
+
+
+@contextlib.contextmanager
+def _editing(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
+    """Run a transaction; roll it back if it violates a rule that was not violated before."""
+    with transactions.exclusive() as now_ms:
+        edit = _Edit(transactions, editor, now_ms)
+        known = list(edit.merged.violations.values())
+        yield edit
+        if problems := [one for one in edit.merged.violations.values() if one not in known]:
+            raise InvalidSetting(problems)
+
+
+class _Edit:
+    """The writes of one transaction; `record` completes each of them."""
+
+    def __init__(self, transactions: Transactions, editor: Editor, now_ms: int) -> None:
+        self._transactions = transactions
+        self._database = transactions.database
+        self._editor = editor
+        self._now_ms = now_ms
+        self.merged = self._merge()
+
+    def _merge(self) -> MergedSettings:
+        return MergedSettings(self._editor.sources, shop_settings.read(self._database))
+
+    def card(self, card_id: CardId) -> Card:
+        return self.merged.cards.get(card_id) or new_card(card_id)
+
+    def change(self, card: Card, values: Values) -> None:
+        current = card.values
+        ignored = (decode_values(card.row) or {}).keys() - card.stored.keys()
+        changes = {
+            path: value
+            for path, value in values.items()
+            if value != current[path] or path in ignored
+        }
+        if problems := [*_locked_values(card, changes)] or [*self._bad_addresses(card, changes)]:
+            raise InvalidSetting(problems)
+        if not changes and card.id in self.merged.cards:
+            return
+        self.save(card, changes)
+        self.record("setting_changed", card, {path: current[path] for path in changes}, changes)
+        if (
+            card.id == MAIL
+            and "server" in changes
+            and card.secret_state in (SecretState.STORED, SecretState.UNREADABLE)
+        ):
+            self.set_secret(card, "")
+
+    def save(self, card: Card, changes: Values) -> None:
+        if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites and webhooks")
+        stored = decode_values(card.row) or {}  # including keys of a newer release
+        values = {path: value for path, value in stored.items() if path not in changes}
+        text = msgspec.json.encode(values | without_defaults(card.id.section, changes)).decode()
+        row = CardRow(text, card.row.version + 1, self._now_ms, self._editor.account)
+        shop_settings.save(self._database, card.id, row)
+
+    def set_secret(self, card: Card, secret: str) -> None:
+        cipher = self._editor.sources.cipher
+        encrypted = cipher.encrypt(secret, card.secret_purpose) if secret else None
+        shop_settings.set_secret(self._database, card.id, encrypted)
+        state = SecretState.STORED if secret else SecretState.NONE
+        self.record("secret_changed", card, {"secret": card.secret_state}, {"secret": state})
+
+    def record(self, action: str, card: Card, before: Values, after: Values) -> None:
+        """Add a write to the audit log, and update ``merged``."""
+        entry = AuditEntry(
+            action,
+            self._editor.account or OPERATOR,
+            address=self._editor.address,
+            detail=str(card.id),
+            before=_redact(card.id, before),
+            after=_redact(card.id, after),
+        )
+        audit_log.add(self._transactions, self._now_ms, entry)
+        self.merged = self._merge()
+
+    def _bad_addresses(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+        text = "addresses in the internal network must be allowed in nodes.yaml"
+        if card.id.section == "webhook" and (url := changes.get("url")):
+            if any(hook.url == url for hook in self.merged.webhooks.values()):
+                yield duplicate_url(card.id)
+            elif _is_internal(url):
+                yield problem(card.id, "url", "internal_address", text)
+        server = changes.get("server") if card.id == MAIL else None
+        if server and not card.part.internal and _is_internal(f"//{server}"):
+            yield problem(MAIL, "server", "internal_address", text)
+
+
+def _locked_values(card: Card, values: Values) -> Iterator[SettingProblem]:
+    for path in card.locked:
+        if path in values and values[path] != card.values[path]:
+            yield problem(card.id, path, "locked", _LOCKED)
+
+
+def _is_internal(url: str) -> bool:
+    """Recognize obvious cases early; `outbound` checks the resolved address on every connect."""
+    host = ""
+    try:
+        host = urlsplit(url).hostname or ""
+        return not ipaddress.ip_address(host).is_global
+    except ValueError:
+        return host.rpartition(".")[2] in ("", "localhost")
+
+
+def _redact(card_id: CardId, values: Values) -> Values:
+    """Remove the path from the URL of a webhook, since it may contain a token."""
+    if card_id.section != "webhook" or not values.get("url"):
+        return values
+    url = urlsplit(values["url"])
+    return values | {"url": f"{url.scheme}://{url.netloc}/…"}

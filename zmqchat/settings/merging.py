@@ -1,0 +1,268 @@
+"""Merges nodes.yaml, stored settings and defaults, in this order of precedence.
+
+A stored value that is invalid is ignored and reported, so that it can never stop a node.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import enum
+from collections.abc import Iterator
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqchat.config import (
+    Config,
+    Mail,
+    Webhook,
+    mail_password,
+    parse_address,
+    read_cluster_secret,
+    site_secrets,
+    webhook_secrets,
+)
+from zmqchat.config.cards import (
+    DEFAULTS,
+    SINGLE_SECTIONS,
+    CardId,
+    Values,
+    file_cards,
+    shop_keys,
+    values_of,
+    webhook_id,
+    with_values,
+    without_defaults,
+)
+from zmqchat.config.formats import SHIFTS
+from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.parsing import (
+    SettingProblem,
+    check_value,
+    is_valid_id,
+    normalize_hours,
+    problem,
+)
+from zmqchat.store import settings, shop_settings
+from zmqchat.store.shop_settings import CardRow, StoredSettings
+from zmqchat.store.transactions import Transactions
+
+MAIL, AUTH = CardId("mail"), CardId("auth")
+_WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
+
+
+class SecretState(enum.StrEnum):
+    """Whether a card has a secret, and where it comes from."""
+
+    NONE = "none"
+    STORED = "stored"
+    FILE = "file"
+    UNREADABLE = "unreadable"
+
+
+@dataclasses.dataclass(frozen=True, repr=False)
+class SettingsSources:
+    """The inputs of a merge that do not change while a process runs."""
+
+    file: Config
+    file_secrets: dict[CardId, bytes]
+    cipher: SecretCipher
+
+
+def read_file_secrets(file: Config) -> dict[CardId, bytes]:
+    """Read the secret files that nodes.yaml names; raise `ConfigError`."""
+    secrets = {CardId("site", name): secret for name, secret in site_secrets(file).items()}
+    for hook, secret in zip(file.webhooks, webhook_secrets(file), strict=True):
+        secrets[CardId("webhook", webhook_id(hook.url))] = secret
+    # This password must not be sent to a server that an admin enters.
+    if (password := mail_password(file)) is not None and file.mail.server is not None:
+        secrets[MAIL] = password.encode(errors="surrogateescape")
+    return secrets
+
+
+def read_sources(transactions: Transactions, file: Config) -> SettingsSources:
+    """Return the sources for a command, which must not create the cluster's secret."""
+    with transactions.database.connection_context():
+        stored = settings.get(transactions.database, settings.CLUSTER_SECRET)
+    secret = read_cluster_secret() or bytes.fromhex(stored or "")
+    return SettingsSources(file, read_file_secrets(file), SecretCipher(secret))
+
+
+def read_settings(transactions: Transactions, file: Config) -> MergedSettings:
+    """Return the settings in effect, for a command; raise `ConfigError`."""
+    sources = read_sources(transactions, file)
+    with transactions.database.connection_context():
+        return MergedSettings(sources, shop_settings.read(transactions.database))
+
+
+@dataclasses.dataclass(repr=False)
+class Card:
+    """A card with its effective values."""
+
+    id: CardId
+    part: Any  # its section of the configuration, such as a `Site`
+    row: CardRow = dataclasses.field(default_factory=CardRow)
+    stored: Values = dataclasses.field(default_factory=dict)  # the valid values of the row
+    locked: list[str] = dataclasses.field(default_factory=list)
+    in_file: bool = False
+    secret: bytes | None = None
+    secret_state: SecretState = SecretState.NONE
+
+    @property
+    def values(self) -> Values:
+        keys = shop_keys(self.id.section)
+        return {
+            path: normalize_hours(value) if keys[path].value_format is SHIFTS and value else value
+            for path, value in values_of(self.id.section, self.part).items()
+        }
+
+    @property
+    def secret_purpose(self) -> str:
+        """Binds a secret to its card, and a mail password to its server."""
+        return f"{self.id} {self.part.server}" if self.id == MAIL else str(self.id)
+
+
+def new_card(card_id: CardId) -> Card:
+    name = {"name": card_id.item} if card_id.section == "site" else {}
+    return Card(card_id, with_values(DEFAULTS[card_id.section], name))
+
+
+def decode_values(row: CardRow) -> Values | None:
+    """Return the unvalidated values of a row, None if it is damaged."""
+    try:
+        return msgspec.json.decode(row.value, type=Values)
+    except (msgspec.DecodeError, RecursionError):
+        return None
+
+
+class MergedSettings:
+    """The cards at one moment, and the configuration and secrets that result from them.
+
+    ``config`` lacks webhooks and a mail server that are incomplete or violate a rule.
+    ``problems`` describes all stored values that cannot be used, without secrets.
+    """
+
+    def __init__(self, sources: SettingsSources, stored: StoredSettings) -> None:
+        self.problems: list[str] = []
+        self.cards = {card.id: card for card in _cards_in_file(sources)}
+        if sources.file.auth.mode == "accounts":
+            for card_id, row in stored.cards.items():
+                if is_valid_id(card_id):  # otherwise it is from a newer release
+                    card = self._add_row(card_id, row)
+                    self._add_secret(card, stored.secrets.get(str(card_id)), sources.cipher)
+        self.violations = dict(self._find_violations(sources.file))
+        self.problems += [violation.message for violation in self.violations.values()]
+
+        hooks = [
+            card
+            for card in self._section("webhook")
+            if card.part.url and card.id not in self.violations
+        ]
+        self.webhooks: dict[str, Webhook] = {card.id.item: card.part for card in hooks}
+        self.webhook_secrets: dict[str, bytes] = {
+            card.part.url: card.secret for card in hooks if card.secret
+        }
+        self.site_secrets = {
+            card.id.item: card.secret
+            for card in self._section("site")
+            if card.secret and self.cards[AUTH].part.identity != "off"
+        }
+        mail = self.cards[MAIL]
+        password = mail.secret if mail.part.user is not None else None
+        self.mail_password = None if password is None else password.decode(errors="surrogateescape")
+        self.config: Config = with_values(
+            sources.file,
+            {section: self.cards[CardId(section)].part for section in SINGLE_SECTIONS}
+            | {
+                "auth.sites": [card.part for card in self._section("site")],
+                "webhooks": [card.part for card in hooks if card.secret],
+                "mail": self._usable_mail(mail.part),
+            },
+        )
+
+    def _section(self, section: str) -> list[Card]:
+        return [card for card in self.cards.values() if card.id.section == section]
+
+    def _add_row(self, card_id: CardId, row: CardRow) -> Card:
+        stored = dict(self._valid_values(card_id, row))
+        card = (
+            self.cards.get(card_id) or self._take_file_webhook(card_id, stored) or new_card(card_id)
+        )
+        card.id, card.row, card.stored = card_id, row, stored
+        unlocked = {path: value for path, value in stored.items() if path not in card.locked}
+        card.part = with_values(card.part, unlocked)
+        self.cards[card_id] = card
+        return card
+
+    def _valid_values(self, card_id: CardId, row: CardRow) -> Iterator[tuple[str, Any]]:
+        if (values := decode_values(row)) is None:
+            self.problems.append(f"{card_id}: the stored values are damaged")
+            return
+        for path, value in values.items():
+            if (found := check_value(card_id, path, value)) is None:
+                yield path, value
+            elif found.reason != "unknown":  # a newer release may have more keys
+                self.problems.append(found.message)
+
+    def _take_file_webhook(self, card_id: CardId, stored: Values) -> Card | None:
+        """Remove and return the webhook in nodes.yaml that has the URL of a stored one."""
+        if card_id.section == "webhook":
+            for card in self._section("webhook"):
+                if card.part.url == stored.get("url") and card.row.version == 0:
+                    return self.cards.pop(card.id)
+        return None
+
+    def _add_secret(self, card: Card, encrypted: str | None, cipher: SecretCipher) -> None:
+        if encrypted is None or card.secret_state == SecretState.FILE:
+            return
+        card.secret = cipher.decrypt(encrypted, card.secret_purpose)
+        card.secret_state = SecretState.UNREADABLE if card.secret is None else SecretState.STORED
+        if card.secret is None:
+            self.problems.append(
+                f"{card.id}: cannot decrypt the secret; check ZMQCHAT_SECRET, or set a new secret"
+            )
+
+    def _find_violations(self, file: Config) -> Iterator[tuple[CardId, SettingProblem]]:
+        """Check the combinations of values that `config.rules` checks in nodes.yaml."""
+        urls = {hook.url for hook in file.webhooks}
+        for card in self._section("webhook"):
+            if card.in_file or not card.part.url:
+                continue
+            if card.part.url in urls:
+                yield card.id, duplicate_url(card.id)
+            elif card.part.url.startswith("http:"):
+                yield card.id, problem(card.id, "url", "https_required", "expected https://")
+            urls.add(card.part.url)
+        mail = self.cards[MAIL].part
+        server = parse_address(mail.server or "")
+        if mail.security == "none" and server is not None and not server.is_loopback:
+            yield MAIL, problem(MAIL, "security", "encryption_required", "expected starttls or tls")
+        auth = self.cards[AUTH].part
+        has_secret = any(card.secret for card in self._section("site"))
+        if auth.mode == "accounts" and auth.identity == "required" and not has_secret:
+            yield AUTH, problem(AUTH, "identity", "secret_required", "no site has a secret")
+
+    def _usable_mail(self, mail: Mail) -> Mail:
+        is_complete = mail.sender and (mail.user is None or self.mail_password is not None)
+        return mail if is_complete and MAIL not in self.violations else replace(mail, server=None)
+
+
+def duplicate_url(card_id: CardId) -> SettingProblem:
+    return problem(card_id, "url", "duplicate", "another webhook has this address")
+
+
+def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
+    for card_id, part in file_cards(sources.file).items():
+        locked = list(without_defaults(card_id.section, values_of(card_id.section, part)))
+        if "hours.weekdays" in locked:  # single days would override it
+            locked += [day for day in _WEEKDAYS if day not in locked]
+        secret = sources.file_secrets.get(card_id)
+        yield Card(
+            card_id,
+            part,
+            locked=locked,
+            in_file=bool(locked) or card_id.section not in SINGLE_SECTIONS,
+            secret=secret,
+            secret_state=SecretState.NONE if secret is None else SecretState.FILE,
+        )

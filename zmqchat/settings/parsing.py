@@ -1,0 +1,163 @@
+"""Converts values as people type them to their normal form, and explains invalid ones.
+
+A form accepts more than nodes.yaml does, since it shows at once how it understood the input.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+import msgspec
+
+from zmqchat.config import formats
+from zmqchat.config.cards import LIST_SECTIONS, SINGLE, SINGLE_SECTIONS, CardId, Values, shop_keys
+from zmqchat.config.key_specs import KeySpec
+from zmqchat.config.loading import find_errors, normalize
+from zmqchat.config.opening_hours import parse_shifts
+from zmqchat.errors import ErrorCode, Refused
+
+MAX_ITEMS = 400  # of a list, or languages of a text
+_MAX_CHARS = {formats.TITLE: 60, formats.ORIGIN: 255, formats.HOST_PORT: 255}
+_DEFAULT_MAX_CHARS = 1000
+_DAY_MINUTES = 24 * 60
+_WEBHOOK_ID = re.compile(r"[a-z0-9]{1,32}")
+_URL = re.compile(r"(?:(?P<scheme>[A-Za-z]+)://)?(?P<host>[^/?#\s]+)(?P<rest>\S*)")
+
+
+class SettingProblem(msgspec.Struct, frozen=True):
+    """Why a value was rejected; ``reason`` is a stable word, see docs/settings.md."""
+
+    path: str
+    reason: str
+    message: str
+
+
+class InvalidSetting(Refused):
+    """A change was rejected, and nothing was stored."""
+
+    def __init__(self, problems: Sequence[SettingProblem]) -> None:
+        super().__init__(ErrorCode.INVALID_SETTING, "; ".join(one.message for one in problems))
+        self.problems = problems
+        self.data = {"problems": problems}
+
+
+def problem(card: CardId, path: str, reason: str, text: str) -> SettingProblem:
+    return SettingProblem(path, reason, f"{card}: {path}: {text}")
+
+
+def is_valid_id(card: CardId) -> bool:
+    if card.section not in LIST_SECTIONS:
+        return card.section in SINGLE_SECTIONS and card.item == SINGLE
+    if card.section == "site":
+        return formats.LABEL.is_valid(card.item)
+    return _WEBHOOK_ID.fullmatch(card.item) is not None
+
+
+def check_id(section: str, item: str) -> CardId:
+    card = CardId(section, item)
+    if not is_valid_id(card):
+        raise Refused(ErrorCode.NOT_FOUND, f"no settings named {str(card)[:100]!r}")
+    return card
+
+
+def parse_changes(card: CardId, typed: Mapping[str, Any]) -> Values:
+    """Return the normal form of each value; empty ones become the default. Raise `Refused`."""
+    keys = shop_keys(card.section)
+    values = {
+        path: _parse(value, keys[path]) if path in keys else value for path, value in typed.items()
+    }
+    if problems := [found for item in values.items() if (found := check_value(card, *item))]:
+        raise InvalidSetting(problems)
+    return values
+
+
+def check_value(card: CardId, path: str, value: object) -> SettingProblem | None:
+    key = shop_keys(card.section).get(path)
+    if key is None:
+        return problem(card, path[:100], "unknown", "unknown key, or allowed in nodes.yaml only")
+    if value is None and key.required:
+        return problem(card, path, "required", "must not be empty")
+    items = _items(value)
+    if len(items) > MAX_ITEMS:
+        return problem(card, path, "too_long", f"expected at most {MAX_ITEMS} entries")
+    limit = _MAX_CHARS.get((key.item or key).value_format or formats.TEXT, _DEFAULT_MAX_CHARS)
+    if any(isinstance(item, str) and len(item) > limit for item in items):
+        return problem(card, path, "too_long", f"expected at most {limit} characters")
+    error = next(find_errors(value, key, path), None)
+    return None if error is None else SettingProblem(path, "invalid", f"{card}: {error}")
+
+
+def _items(value: object) -> list[Any]:
+    if isinstance(value, dict):
+        return list(value.values())
+    return value if isinstance(value, list) else [value]
+
+
+def _is_empty(value: object) -> bool:
+    return value is None or (isinstance(value, str) and not value.strip())
+
+
+def _parse(value: Any, key: KeySpec) -> Any:
+    if _is_empty(value):
+        return None if key.required else key.default
+    if key.item is not None and isinstance(value, list) and len(value) <= MAX_ITEMS:
+        items = [_parse(item, key.item) for item in value if not _is_empty(item)]
+        return [item for index, item in enumerate(items) if item not in items[:index]]
+    if isinstance(value, str) and len(value) <= _DEFAULT_MAX_CHARS:
+        if key.range is not None and value.strip().isdecimal():
+            return int(value)
+        if key.value_format in _PARSERS:
+            value = _PARSERS[key.value_format](value.strip())
+    return normalize(value, key)
+
+
+def _split_url(text: str) -> tuple[str, str]:
+    """Return the origin of an address and the rest; without a scheme it is HTTPS, unless local."""
+    match = _URL.fullmatch(unicodedata.normalize("NFKC", text))
+    if match is None:
+        return text, ""
+    is_local = re.fullmatch(r"(?i)(localhost|127\.0\.0\.1|\[::1\])(:\d+)?", match["host"])
+    if not (match["scheme"] or is_local or "." in match["host"]):
+        return text, ""  # a single word
+    scheme = match["scheme"] or ("http" if is_local else "https")
+    return formats.ORIGIN.normalize(f"{scheme}://{match['host']}"), match["rest"]
+
+
+def _parse_url(text: str) -> str:
+    return "".join(_split_url(text))
+
+
+def _parse_mail_server(text: str) -> str:
+    """Add the submission port if there is none."""
+    server = text.lower().removeprefix("smtp://").removesuffix("/")
+    return server if ":" in server else f"{server}:587"
+
+
+def normalize_hours(text: str) -> str:
+    shifts = parse_shifts(text)
+    if shifts is None:
+        return text
+    return ", ".join(f"{_clock(start)}-{_clock(end)}" for start, end in shifts) or "closed"
+
+
+def _clock(minutes: int) -> str:
+    hour, minute = divmod(minutes - _DAY_MINUTES if minutes > _DAY_MINUTES else minutes, 60)
+    return f"{hour}:{minute:02}"
+
+
+def _one_line(text: str) -> str:
+    return " ".join(re.sub(r"[\x00-\x1f\x7f]", " ", text).split())
+
+
+_PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
+    formats.ORIGIN: lambda text: _split_url(text)[0],
+    formats.HTTP_URL: _parse_url,
+    formats.IMAGE_URL: _parse_url,
+    formats.HOST_PORT: _parse_mail_server,
+    formats.SHIFTS: normalize_hours,
+    formats.TITLE: _one_line,
+    formats.TEXT: _one_line,
+}

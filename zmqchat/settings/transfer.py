@@ -1,0 +1,84 @@
+"""Converts stored settings to and from YAML in the layout of nodes.yaml, without secrets."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Iterator
+from typing import Any
+
+import yaml
+
+from zmqchat.config.cards import SINGLE, CardId, Values, shop_keys
+from zmqchat.errors import ConfigError
+from zmqchat.settings.merging import MergedSettings
+from zmqchat.settings.parsing import check_id, parse_changes
+
+_HEADER = (
+    "# Settings made in the browser, without secrets. Load them with zmqchat settings import.\n"
+)
+
+
+def to_yaml(settings: MergedSettings) -> str:
+    document: dict[str, Any] = {}
+    for (section, item), card in settings.cards.items():
+        values = _nest(card.stored)
+        if section == "site" and card.row.version:
+            document.setdefault("auth", {}).setdefault("sites", []).append({"name": item} | values)
+        elif section == "webhook":
+            if values and card.part.url:
+                document.setdefault("webhooks", []).append({"url": card.part.url} | values)
+        elif values:
+            document.setdefault(section, {}).update(values)
+    return _HEADER + yaml.safe_dump(document, allow_unicode=True)
+
+
+def _nest(values: Values) -> dict[str, Any]:
+    nested: dict[str, Any] = {}
+    for path, value in values.items():
+        *parents, name = path.split(".")
+        target = nested
+        for parent in parents:
+            target = target.setdefault(parent, {})
+        target[name] = value
+    return nested
+
+
+def from_document(document: object, settings: MergedSettings) -> dict[CardId, Values]:
+    """Return the unvalidated values of each card; raise `ConfigError` or `Refused`."""
+    sections = _mapping("the file", document)
+    hooks = _list("webhooks", sections.pop("webhooks", []))
+    sections["auth"] = _mapping("auth", sections.get("auth", {}))
+    sites = _list("auth.sites", sections["auth"].pop("sites", []))
+    cards = {check_id(name, SINGLE): _mapping(name, part) for name, part in sections.items()}
+    for site in sites:
+        if not isinstance(name := site.pop("name", None), str):
+            raise ConfigError("auth.sites: expected a name for each site")
+        cards[check_id("site", name)] = site
+    items = {hook.url: item for item, hook in settings.webhooks.items()}
+    for hook in hooks:
+        url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]
+        cards[CardId("webhook", items.setdefault(url, secrets.token_hex(8)))] = hook
+    return {card: dict(_flatten(card.section, part)) for card, part in cards.items()}
+
+
+def _flatten(section: str, part: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
+    for name, value in part.items():
+        path = f"{prefix}{name}"
+        if isinstance(value, dict) and any(
+            key.startswith(f"{path}.") for key in shop_keys(section)
+        ):
+            yield from _flatten(section, value, f"{path}.")
+        else:
+            yield path, value
+
+
+def _mapping(path: str, value: object) -> dict[str, Any]:
+    if not isinstance(value, dict):
+        raise ConfigError(f"{path}: expected keys with values")
+    return {str(name): item for name, item in value.items()}
+
+
+def _list(path: str, value: object) -> list[dict[str, Any]]:
+    if not isinstance(value, list):
+        raise ConfigError(f"{path}: expected a list")
+    return [_mapping(f"{path}[{index}]", item) for index, item in enumerate(value)]
