@@ -363,6 +363,17 @@ export const phrases = Object.freeze({
   "sign_in.password": "Password",
   "sign_in.used_link": "This link was used already, or is too old. Sign in with your password, or ask your administrator for a new link.",
 
+  "reset.forgot": "Forgot your password?",
+  "reset.name": "Sign-in name or e-mail address",
+  "reset.send": "Send me a link",
+  "reset.sent": "If this account has an e-mail address, a link is on its way. It works once, for an hour. No e-mail? Ask your administrator.",
+  "reset.unavailable": "This chat cannot send e-mail yet. Ask your administrator for a new link.",
+  "reset.expired": "This link was used already, or is too old. Please ask for a new one.",
+  "reset.back": "Back",
+  "reset.password": "Choose a password, at least 8 characters",
+
+  "first_password.email": "E-mail address for password resets (optional)",
+  "first_password.continue": "Save and continue",
   "first_password.title": "Set a password",
   "first_password.intro": "That link works only once. From now on, sign in with your account and a password.",
   "first_password.display_name": "Your name, as customers and colleagues see it",

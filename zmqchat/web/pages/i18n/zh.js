@@ -348,6 +348,17 @@ export const phrases = Object.freeze({
   "sign_in.password": "密码",
   "sign_in.used_link": "此链接已使用过或已过期。请用密码登录，或向管理员索取新链接。",
 
+  "reset.forgot": "忘记密码？",
+  "reset.name": "登录名或邮箱地址",
+  "reset.send": "发送链接",
+  "reset.sent": "如果该账号设有邮箱，链接已发出，一小时内可使用一次。没有收到？请联系管理员。",
+  "reset.unavailable": "暂时无法发送邮件。请向管理员索取新链接。",
+  "reset.expired": "此链接已使用过或已过期，请重新申请。",
+  "reset.back": "返回",
+  "reset.password": "请设置密码，至少 8 个字符",
+
+  "first_password.email": "用于找回密码的邮箱（选填）",
+  "first_password.continue": "保存并继续",
   "first_password.title": "设置密码",
   "first_password.intro": "此链接只能使用一次。以后请用账号和密码登录。",
   "first_password.display_name": "您的名字（客户和同事可见）",

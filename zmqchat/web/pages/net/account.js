@@ -7,7 +7,7 @@
 import { sendRequest } from "./rest.js";
 
 // Password hashing is deliberately slow, and other sign-ins may be queued.
-const SIGN_IN_TIMEOUT_MS = 20_000;
+export const SIGN_IN_TIMEOUT_MS = 20_000;
 
 const SIGN_IN = "/sign-in";
 
@@ -31,7 +31,7 @@ export async function signIn(credentials) {
 
 /**
  * @param {Account} account that has no password yet
- * @param {{password: string, displayName: string}} fields
+ * @param {{password: string, displayName: string, email?: string}} fields
  * @throws {import("./rest.js").Refused} if the password is not acceptable
  */
 export async function setFirstPassword({ xsrf }, fields) {
@@ -58,6 +58,6 @@ export function goToSignIn(isDisabled = false) {
  * @param {import("./rest.js").RestRequest} request
  * @param {Record<string, string>} headers
  */
-function requestOwnNode(request, headers = {}) {
+export function requestOwnNode(request, headers = {}) {
   return sendRequest(location.origin, request, { credentials: "same-origin", headers });
 }

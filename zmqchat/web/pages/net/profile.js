@@ -1,0 +1,95 @@
+/**
+ * The agent's own profile and password, at the node that served this page.
+ *
+ * @typedef {object} Profile
+ * @property {string} user
+ * @property {string} displayName
+ * @property {string} email "" if there is none
+ * @property {string | null} picture
+ *
+ * @typedef {object} ProfileChange
+ * @property {string} [displayName]
+ * @property {string} [picture] "" removes it
+ * @property {string} [email] "" removes it
+ * @property {string} [currentPassword] required with `email`
+ */
+
+import { currentAccount, requestOwnNode, SIGN_IN_TIMEOUT_MS } from "./account.js";
+import { Refused } from "./rest.js";
+
+const PROFILE = "/api/profile";
+const RESET = "/api/password-reset";
+
+/** @returns {Promise<Profile>} */
+export function readProfile() {
+  return call(PROFILE);
+}
+
+/**
+ * @param {string} user
+ * @param {ProfileChange} changes
+ * @returns {Promise<Profile>}
+ */
+export function changeProfile(user, changes) {
+  return postAs(user, PROFILE, changes);
+}
+
+/**
+ * @param {string} user
+ * @param {string} currentPassword
+ * @param {string} password
+ */
+export async function changePassword(user, currentPassword, password) {
+  await postAs(user, `${PROFILE}/password`, { currentPassword, password });
+}
+
+/** @returns {Promise<boolean>} */
+export async function canResetPassword() {
+  return (await call(RESET)).available;
+}
+
+/**
+ * @param {string} name of the account, or its e-mail address
+ * @param {string} language of the e-mail
+ */
+export async function requestResetLink(name, language) {
+  await call(RESET, { name, language });
+}
+
+/**
+ * @param {string} token
+ * @returns {Promise<string>} the account that the link is for
+ */
+export async function checkResetLink(token) {
+  return (await call(`${RESET}/check`, { token })).user;
+}
+
+/**
+ * Set a new password and sign in.
+ * @param {string} token
+ * @param {string} password
+ * @returns {Promise<import("./protocol.js").Account>}
+ */
+export function resetPassword(token, password) {
+  return call(`${RESET}/complete`, { token, password });
+}
+
+/**
+ * @param {string} user
+ * @param {string} path
+ * @param {object} body
+ */
+async function postAs(user, path, body) {
+  const account = await currentAccount(); // another tab may have replaced the cookie
+  if (account.user !== user) throw new Refused("signed in as another user", "unauthenticated");
+  return call(path, body, { "X-XSRF-Token": account.xsrf });
+}
+
+/**
+ * @param {string} path
+ * @param {object} [body]
+ * @param {Record<string, string>} [headers]
+ */
+async function call(path, body, headers) {
+  return (await requestOwnNode({ path, body, deadlineMs: SIGN_IN_TIMEOUT_MS }, headers)).data;
+}

@@ -1,0 +1,184 @@
+/** The profile page, where agents change their own name, picture, e-mail address and password. */
+
+import { signedInAgent } from "./desk/agent.js";
+import { input, VERBATIM } from "./forms/controls.js";
+import { Field } from "./forms/field.js";
+import { button, formCard, hint, row } from "./forms/parts.js";
+import { goToSignIn, setFirstPassword } from "./net/account.js";
+import { describeError } from "./net/failures.js";
+import { canResetPassword, changePassword, changeProfile, readProfile } from "./net/profile.js";
+import { Refused } from "./net/rest.js";
+import { activateAppHeader, showAccount } from "./ui/app-header.js";
+import { makeAvatar, updateAvatar } from "./ui/avatar.js";
+import { byId, make } from "./ui/dom.js";
+import { uploadPicture } from "./ui/picture-upload.js";
+import { t, watchLanguage } from "./i18n.js";
+
+const cards = byId("cards", HTMLElement);
+const avatar = makeAvatar();
+let account = await signedInAgent();
+/** @type {import("./net/profile.js").Profile} */
+let profile;
+let hasMail = false;
+
+activateAppHeader(account);
+byId("settings-nav", HTMLElement).hidden = account.role !== "admin";
+byId("profile-frame", HTMLElement).hidden = false;
+try {
+  [profile, hasMail] = await Promise.all([readProfile(), canResetPassword()]);
+  watchLanguage(render);
+  render();
+} catch (error) {
+  cards.append(make("p", "problem", describeError(error)));
+}
+
+function render() {
+  const accountName = hint(`${t("sign_in.account")}: ${account.user}`);
+  cards.replaceChildren(
+    formCard(t("profile.about"), nameField(), pictureField(), accountName),
+    ...(account.hasPassword ? [emailCard(), passwordCard()] : [firstPasswordCard()]),
+  );
+  showProfile();
+}
+
+function showProfile() {
+  const { user, displayName, picture } = profile;
+  updateAvatar(avatar, { account: user, shownName: displayName, picture });
+  showAccount(profile);
+}
+
+/** @param {import("./net/profile.js").ProfileChange} changes */
+async function update(changes) {
+  profile = await changeProfile(account.user, changes);
+  showProfile();
+}
+
+function nameField() {
+  const name = input({ value: profile.displayName, autocomplete: "name", maxLength: 64 });
+  const field = new Field(t("first_password.display_name"), name);
+  name.addEventListener("change", () => save(field, () => update({ displayName: name.value })));
+  return field.element;
+}
+
+function pictureField() {
+  const chooser = input({ type: "file", accept: "image/*", hidden: true });
+  const upload = button(t("profile.upload"), () => chooser.click());
+  const remove = button(t("profile.remove"), () => setPicture(null), "quiet");
+  const field = new Field(t("profile.picture"), row(avatar, upload, remove, chooser));
+  remove.hidden = profile.picture === null;
+  chooser.addEventListener("change", () => {
+    const file = chooser.files?.[0];
+    chooser.value = ""; // so that the same file can be chosen again
+    if (file) setPicture(file);
+  });
+  return field.element;
+
+  /** @param {File | null} file */
+  async function setPicture(file) {
+    if (file === null) upload.focus(); // the other button disappears
+    await save(field, async () => update({ picture: file ? await uploadPicture(file) : "" }));
+    remove.hidden = profile.picture === null;
+  }
+}
+
+function emailCard() {
+  const email = input({ ...VERBATIM, inputMode: "email", autocomplete: "email" });
+  email.value = profile.email;
+  const help = [t("profile.email_hint"), hasMail ? "" : t("profile.no_mail")].join(" ");
+  const field = new Field(t("profile.email"), email, help);
+  const current = passwordInput("current-password");
+  const confirmation = new Field(t("profile.confirm"), current);
+  const send = async () => {
+    await update({ email: email.value, currentPassword: current.value });
+    [email.value, current.value] = [profile.email, ""];
+  };
+  const submit = () => save(field, send, { sign_in_failed: wrongPassword(confirmation) });
+  const fields = [field, confirmation];
+  return formCard(t("profile.recovery"), form(fields, t("profile.save_email"), submit));
+}
+
+function passwordCard() {
+  const [current, password] = [passwordInput("current-password"), passwordInput("new-password")];
+  const confirmation = new Field(t("profile.current_password"), current);
+  const field = new Field(t("first_password.password"), password, t("profile.password_hint"));
+  const send = async () => {
+    await changePassword(account.user, current.value, password.value);
+    account = await signedInAgent(); // passes the new XSRF token to other tabs
+    current.value = password.value = "";
+  };
+  const submit = () =>
+    save(field, send, {
+      sign_in_failed: wrongPassword(confirmation),
+      bad_argument: () => field.showProblem(t("first_password.bad")),
+    });
+  const fields = [confirmation, field];
+  return formCard(t("sign_in.password"), form(fields, t("profile.change_password"), submit));
+}
+
+/** For an agent who signed in with a link and skipped setting a password. */
+function firstPasswordCard() {
+  const password = passwordInput("new-password");
+  const field = new Field(t("first_password.password"), password);
+  const send = async () => {
+    await setFirstPassword(account, { password: password.value, displayName: profile.displayName });
+    location.reload();
+  };
+  const submit = () =>
+    save(field, send, {
+      forbidden: () => field.showProblem(t("profile.needs_link")),
+      bad_argument: () => field.showProblem(t("first_password.bad")),
+    });
+  return formCard(t("sign_in.password"), form([field], t("first_password.title"), submit));
+}
+
+/** @param {"current-password" | "new-password"} autocomplete */
+function passwordInput(autocomplete) {
+  return input({ type: "password", autocomplete, required: true });
+}
+
+/** @param {Field} field */
+function wrongPassword(field) {
+  return () => {
+    field.showProblem(t("profile.wrong_password"));
+    field.focus();
+  };
+}
+
+/**
+ * Create a form with a hidden account name for password managers.
+ * @param {Field[]} fields
+ * @param {string} label of its button
+ * @param {() => Promise<void>} submit
+ */
+function form(fields, label, submit) {
+  const user = input({ autocomplete: "username", value: account.user, hidden: true });
+  const send = make("button", "light", label);
+  const element = make("form", "form-stack", user, ...fields.map((one) => one.element), row(send));
+  element.addEventListener("submit", (event) => {
+    event.preventDefault();
+    if (send.hasAttribute("aria-disabled")) return;
+    send.setAttribute("aria-disabled", "true");
+    for (const field of fields) field.clear();
+    submit().finally(() => send.removeAttribute("aria-disabled"));
+  });
+  return element;
+}
+
+/**
+ * Send a change and show the outcome at its field.
+ * @param {Field} field
+ * @param {() => Promise<void>} send
+ * @param {Record<string, () => void>} [onRefusal] handlers by error code
+ */
+async function save(field, send, onRefusal = {}) {
+  field.clear();
+  try {
+    await send();
+    field.showSaved();
+  } catch (error) {
+    const code = error instanceof Refused ? error.code : "";
+    if (code === "unauthenticated") goToSignIn();
+    else if (code in onRefusal) onRefusal[code]();
+    else field.showProblem(describeError(error));
+  }
+}
