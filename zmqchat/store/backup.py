@@ -42,7 +42,7 @@ from zmqchat.store.models import (
     fetch_rows,
     tables,
 )
-from zmqchat.store.personal_data import columns_with_names
+from zmqchat.store.name_columns import columns_with_names
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.table_copy import replace_rows
 from zmqchat.store.transactions import (
