@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 import subprocess
-import tarfile
+import zipfile
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
@@ -18,8 +18,8 @@ LAST = RELEASES[-1]
 
 def unpack(release: str, folder: Path) -> None:
     """Write the package of a release into a folder, from which it can be run."""
-    with tarfile.open(fileobj=io.BytesIO(_git("archive", release, "zmqchat"))) as files:
-        files.extractall(folder, filter="data")
+    with zipfile.ZipFile(io.BytesIO(_git("archive", "--format=zip", release, "zmqchat"))) as files:
+        files.extractall(folder)
 
 
 def by_release(source: Path, upgraded: Collection[str]) -> OwnArgv:
