@@ -10,18 +10,23 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
+from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 import click
 import msgspec
 
 from zmqchat import __version__, config
+from zmqchat.cli.checks import read_merged
 from zmqchat.cli.common import config_option, load
 from zmqchat.cli.doctor import run_checks
 from zmqchat.cli.nodes import ask_nodes
 from zmqchat.cli.ops import fetch_status
-from zmqchat.errors import ConfigError
+from zmqchat.errors import ConfigError, StartError
 from zmqchat.file_access import reason
+
+if TYPE_CHECKING:
+    from zmqchat.settings.merging import MergedSettings
 
 REDACTED = b"(a secret)"
 _SECRET_PATTERNS = (
@@ -52,10 +57,12 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
     logs. Secrets and message texts are left out; logs may contain account names and addresses.
     """
     target = target or Path(f"zmqchat-{time.strftime('%Y%m%d-%H%M%S')}.tar.gz")
-    parts = dict(_parts(file, logs))
-    secrets = sorted(_secrets(file), key=len, reverse=True)  # one may contain another
-    # Without a readable configuration, any URL may be a secret webhook URL.
-    patterns = _SECRET_PATTERNS if "config.yaml" in parts else (_URL_WITH_PATH, *_SECRET_PATTERNS)
+    parts, merged = dict(_parts(file, logs)), _merged_settings(file)
+    if merged is not None:
+        parts["effective-config.yaml"] = config.as_yaml(merged.config).encode()
+    secrets = sorted(_secrets(file, merged), key=len, reverse=True)  # one may contain another
+    # Without the configuration or the database, any URL may be a secret webhook URL.
+    patterns = _SECRET_PATTERNS if merged is not None else (_URL_WITH_PATH, *_SECRET_PATTERNS)
     try:
         # Readable by its owner only: it still reveals much about the cluster.
         descriptor = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -112,20 +119,38 @@ def _node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
         yield f"metrics/{answer.node.name}.txt", (answer.problem or answer.data).encode()
 
 
-def _secrets(file: Path | None) -> Iterator[bytes]:
+def _merged_settings(file: Path | None) -> MergedSettings | None:
+    try:
+        return read_merged(load(file))
+    except (ConfigError, StartError):  # doctor.json has the errors
+        return None
+
+
+def _secrets(file: Path | None, merged: MergedSettings | None) -> Iterator[bytes]:
     """Yield all known secrets, to remove them from the archive."""
-    for text in _raw_secrets(file):
+    for text in (*_file_secrets(file), *(_stored_secrets(merged) if merged else ())):
         if len(secret := text.strip()) >= MIN_REDACTED_BYTES:
             yield secret
 
 
-def _raw_secrets(file: Path | None) -> Iterator[bytes]:
+def _stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
+    for card in merged.cards.values():
+        yield card.secret or b""
+        if isinstance(card.part, config.Webhook):
+            yield _secret_path(card.part)
+
+
+def _secret_path(webhook: config.Webhook) -> bytes:
+    """Return the part of a webhook's URL that may be a secret."""
+    return urlsplit(webhook.url)._replace(scheme="", netloc="").geturl().encode()
+
+
+def _file_secrets(file: Path | None) -> Iterator[bytes]:
     for variable in (config.SECRET_VARIABLE, config.KEYS_VARIABLE, "ZMQCHAT_DB_PASSWORD"):
         yield os.fsencode(os.environ.get(variable, ""))
     with suppress(ConfigError):
         settings = load(file)
-        for webhook in settings.webhooks:  # its URL may be a secret
-            yield urlsplit(webhook.url)._replace(scheme="", netloc="").geturl().encode()
+        yield from map(_secret_path, settings.webhooks)
         files = [site.secret_file for site in settings.auth.sites]
         files += [webhook.secret_file for webhook in settings.webhooks]
         files.append(settings.mail.password_file)

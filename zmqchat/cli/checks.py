@@ -11,13 +11,18 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 import msgspec
 
 from zmqchat import config
 from zmqchat.cli.common import open_database
+from zmqchat.cli.nodes import nodes_secret
 from zmqchat.errors import ConfigError, StartError
+
+if TYPE_CHECKING:
+    from zmqchat.settings.merging import MergedSettings
 
 MAX_CLOCK_ERROR_MS = 30_000  # with a larger one, nodes reject the identity tokens of sites
 CONNECT_TIMEOUT_S = 2.0
@@ -173,6 +178,27 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
     yield check_clock("this machine", behind_ms)
     if free is not None and not overview.full_disk:
         yield _check_disk(free, settings.limits.free_disk_bytes)
+
+
+def read_merged(settings: config.Config) -> MergedSettings:
+    """Add the settings made in the browser; raise `ConfigError` or `StartError`."""
+    from zmqchat.settings.merging import read_settings
+
+    with open_database(settings) as transactions:
+        nodes_secret(transactions)  # fails if only the nodes have ZMQCHAT_SECRET
+        return read_settings(transactions, settings)
+
+
+def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
+    """Check that the settings made in the browser are valid, and their secrets readable."""
+    try:
+        merged = read_merged(settings)
+    except (ConfigError, StartError):  # reported with the secrets or the database
+        return
+    for problem in merged.problems:
+        yield wrong("settings", problem, "correct it in the browser, at /settings")
+    if not merged.problems:
+        yield fine("settings", "the settings made in the browser are valid")
 
 
 def check_clock(machine: str, behind_ms: int) -> Finding:

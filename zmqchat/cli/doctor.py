@@ -56,6 +56,7 @@ def run_checks(file: Path | None) -> list[Finding]:
     found += checks.check_secrets(settings, file or find_file() or DEFAULT_FILE)
     found += checks.check_certificate_file(settings)
     found += checks.check_database(settings)
+    found += checks.check_stored_settings(settings)
     found += _check_nodes(settings)
     return found
 

@@ -39,7 +39,7 @@ _yes = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 )
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def audit(settings: Config, name: str | None, limit: int, json: bool) -> None:
-    """List the audit log of account changes, newest first."""
+    """List the audit log of account and settings changes, newest first."""
     from zmqchat.store import audit_log as entries
 
     with open_database(settings) as transactions:
@@ -48,8 +48,15 @@ def audit(settings: Config, name: str | None, limit: int, json: bool) -> None:
     if json:
         common.write_json(records)
     else:
-        rows = [[str(record[column] or "") for column in _AUDIT_COLUMNS] for record in records]
-        common.print_table(_AUDIT_COLUMNS, rows)
+        common.print_table(_AUDIT_COLUMNS, [_audit_row(record) for record in records])
+
+
+def _audit_row(record: dict[str, Any]) -> list[str]:
+    row = [str(record[column] or "") for column in _AUDIT_COLUMNS]
+    if record.get("before") or record.get("after"):
+        before, after = (msgspec.json.encode(record.get(key)) for key in ("before", "after"))
+        row[-1] += f": {before.decode()} -> {after.decode()}"
+    return row
 
 
 @click.command()
