@@ -67,7 +67,7 @@ class StoreClock:
             log.info("the clock of this machine is in sync with the database's again")
 
 
-def maintenance_tasks(store: Store, file_config: Config | None = None) -> tuple[Repeating, ...]:
+def maintenance_tasks(store: Store, file_config: Config) -> tuple[Repeating, ...]:
     """Return the tasks that index messages for search and delete unused uploads and pictures."""
     pause_s = 0.0
 
@@ -81,8 +81,8 @@ def maintenance_tasks(store: Store, file_config: Config | None = None) -> tuple[
             log.info("deleted %d unattached uploads", deleted)
 
     async def delete_pictures() -> None:
-        sites = file_config.auth.sites if file_config else []
-        await store.write(pictures.delete_unused, [site.look.logo for site in sites])
+        logos = [site.look.logo for site in file_config.auth.sites]
+        await store.write(pictures.delete_unused, logos)
 
     indexing = Repeating("index messages", index, lambda: pause_s, min_s=0)
     deleting = Repeating(

@@ -41,9 +41,9 @@ def _by_stored_name(database: Database) -> dict[str, Reply]:
     """Read all replies, by the name under which their translations are stored."""
     query = SavedReplyTable.select(SavedReplyTable.name, SavedReplyTable.en, SavedReplyTable.zh)
     rows = fetch_rows(database, query.order_by(SavedReplyTable.id))
-    query = ReplyTranslationTable.select(ReplyTranslationTable.name, ReplyTranslationTable.texts)
+    stored = ReplyTranslationTable.select(ReplyTranslationTable.name, ReplyTranslationTable.texts)
     translations = {
-        name: msgspec.json.decode(texts, type=Texts) for name, texts in fetch_rows(database, query)
+        name: msgspec.json.decode(texts, type=Texts) for name, texts in fetch_rows(database, stored)
     }
     orphans = sorted(translations.keys() - {name for name, _, _ in rows})
     replies: dict[str, Reply] = {}
