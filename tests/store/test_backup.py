@@ -82,3 +82,22 @@ async def test_verify_detects_corruption(db: TempDatabase, tmp_path: Path) -> No
     file.write_bytes(gzip.compress(whole))
     with pytest.raises(StartError, match="decompress it first"):
         backup.verify(file)
+
+
+async def test_backup_contains_the_shop_settings(db: TempDatabase, tmp_path: Path) -> None:
+    rows = {
+        "shop_setting": "1, 'site', 'shop', '{}', 1, 2, 'anna'",
+        "secret": "1, 'site/shop', 'encrypted'",
+        "picture": "1, 'key', 'image/png', X'89FF00', 'anna', 2",
+        "site_sighting": "1, 'shop', 'https://shop.example', 2",
+        "reply_translation": "1, 'Grüße', '{}'",
+    }
+    async with opened(db):
+        for table, values in rows.items():
+            db.run(f"INSERT INTO {table} VALUES ({values})")
+    before = {table: db.run(f"SELECT * FROM {table}") for table in rows}
+    backup.save(db.url, tmp_path / "chat.backup")
+    for table in rows:
+        db.run(f"DELETE FROM {table}")
+    backup.restore(db.url, tmp_path / "chat.backup", desk=DESK)
+    assert {table: db.run(f"SELECT * FROM {table}") for table in rows} == before

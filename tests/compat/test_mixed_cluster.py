@@ -1,0 +1,141 @@
+"""Browser settings, saved replies and the restore hold, beside a node of the last release."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.compat.releases import by_release
+from tests.compat.test_interfaces import run
+from tests.store.stores import TempSqlite, opened
+from tests.support.accounts import (
+    Person,
+    address_for,
+    ask,
+    connected_at,
+    data_of,
+    error_of,
+    sign_in,
+    visitor,
+)
+from tests.support.client import V1Client, until
+from tests.support.processes import PATIENCE_S, ClusterProcesses
+from tests.web.auth.test_rights import add_people
+from tests.web.test_setup import as_admin
+from zmqchat.protocol.client_events import Key
+from zmqchat.store import leases, nodes, restore_hold
+
+pytestmark = pytest.mark.cluster
+
+
+@pytest.fixture(scope="module")
+def cluster(
+    tmp_path_factory: pytest.TempPathFactory, last_release: Path
+) -> Iterator[ClusterProcesses]:
+    """n1 runs the last release, and n2 this version."""
+    with ClusterProcesses(
+        tmp_path_factory.mktemp("mixed"),
+        nodes=2,
+        own_argv=by_release(last_release, {"n2"}),
+        auth={"mode": "accounts"},
+    ) as started:
+        add_people(f"sqlite:///{started.database}")
+        yield started
+
+
+async def connected_to(url: str, person: Person) -> V1Client:
+    """Connect to one particular node; nodes hand out the addresses of all."""
+    async with asyncio.timeout(PATIENCE_S):
+        while url.removeprefix("http") not in (address := await address_for(url, person)):
+            pass
+    return await connected_at(address, person)
+
+
+async def receives(client: V1Client, text: str) -> None:
+    await until(text, lambda: text in str(client.of(Key.MESSAGE)), lambda: client.events)
+
+
+async def test_people_are_served_while_settings_change(cluster: ClusterProcesses) -> None:
+    old, new = cluster.urls
+    admin, ann = await as_admin(new), await visitor(new)
+    customer = await connected_to(old, ann)
+    agent = await connected_to(new, await sign_in(old, "anna"))
+    for card, changes in {
+        "site/shop": {"origins": ["https://shop.example"], "look.greeting": {"de": "Hallo"}},
+        "support/-": {"hours.mon": "9am-5pm"},
+        "retention/-": {"conversations_days": 30},
+    }.items():
+        data_of(await ask(f"{new}/api/settings/{card}", admin, {"changes": changes}))
+        await customer.say(f"question {card}")
+        await receives(agent, f"question {card}")
+        await agent.say(f"answer {card}", ann.user)
+        await receives(customer, f"answer {card}")
+    assert data_of(await ask(f"{new}/api/setup", admin))["oldNodes"] == ["n1"]
+    problems = data_of(await ask(f"{new}/api/cluster", admin))["troubles"]
+    assert ("outdated", "n1") in {(one["kind"], one["subject"]) for one in problems}
+    assert "config" not in {one["kind"] for one in problems}
+    assert len(data_of(await ask(f"{old}/api/cluster", admin))["nodes"]) == 2
+    assert (await ask(f"{old}/readyz")).code == 200
+    await customer.close()
+    await agent.close()
+
+
+async def test_old_nodes_and_programs_keep_other_languages(cluster: ClusterProcesses) -> None:
+    old, new = (f"{url}/api/replies" for url in cluster.urls)
+    admin = await as_admin(cluster.urls[1])
+
+    async def save(url: str, name: str, **fields: Any) -> dict[str, dict[str, str]]:
+        data_of(await ask(url, admin, {"name": name, **fields}))
+        return {one["name"]: one["texts"] for one in data_of(await ask(new, admin))}
+
+    german = {"de-ch": "Grüezi"}
+    await save(new, "a", texts={"en": "Hi", "de_CH": " Grüezi "})
+    assert data_of(await ask(old, admin)) == [{"name": "a", "en": "Hi", "zh": ""}]
+    assert await save(old, "a", insteadOf="a", zh="你好") == {"a": {"zh": "你好", **german}}
+    assert await save(new, "b", insteadOf="a", en="Hey") == {"b": {"en": "Hey", **german}}
+    assert await save(old, "c", insteadOf="b", en="Hey") == {"c": {"en": "Hey", **german}}
+    french = {"fr": "Salut"}
+    assert await save(new, "b", texts=french) == {"b": french, "c": {"en": "Hey", **german}}
+    assert await save(old, "c") == {"b": french}
+    assert await save(new, "b", insteadOf="b", texts=german) == {"b": german}
+    for body in ({"name": "b", "en": "taken"}, {"name": "d", "texts": {"no tag!": "x"}}):
+        assert error_of(await ask(new, admin, body)) == (400, "bad_argument")
+    assert await save(new, "b", en="", zh="") == {}
+
+
+OLD_NODE = """
+import asyncio, sys
+from zmqchat.store import event_queue
+from zmqchat.store.database import Store
+
+async def main():
+    store = Store.open(sys.argv[1], asyncio.get_running_loop())
+    await store.register("n1", http="h:1", url="http://h:1", mesh="")
+    print(await store.write(event_queue.hold, "mail", "n1"))
+    await store.close()
+
+asyncio.run(main())
+"""
+
+
+async def test_restore_hold_stops_a_downgraded_node(tmp_path: Path, last_release: Path) -> None:
+    db = TempSqlite(tmp_path)
+
+    async def old_node_may_send() -> str:
+        return (await asyncio.to_thread(run, last_release, "-c", OLD_NODE, db.url)).strip()
+
+    async with opened(db) as store:
+        for change in (leases.acquire, leases.release):
+            await store.write(change, f"{leases.RECEIVER_PREFIX}mail", "n1")
+        await store.write(restore_hold.begin)
+        assert await store.read(nodes.outdated) == []
+        assert await old_node_may_send() == "False"
+        assert await store.read(nodes.outdated) == ["n1"]
+        await store.write(restore_hold.confirm, "anna")
+        assert await old_node_may_send() == "True"
+    async with opened(db) as store:
+        assert await store.read(nodes.outdated) == []

@@ -1,0 +1,60 @@
+"""The setup status, and retention and the restore hold on a running node."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.store.stores import TempSqlite, draft, opened, store_draft
+from tests.support.accounts import Person, ask, data_of, error_of, sign_in
+from tests.support.client import until
+from tests.web.auth.test_rights import add_people
+from tests.web.one_node import one_node
+from zmqchat.config import Auth
+from zmqchat.store import restore_hold, setup
+from zmqchat.store.purge import DAY_MS
+
+
+async def as_admin(url: str) -> Person:
+    admin = await sign_in(url, "root")
+    return admin._replace(headers={**admin.headers, "X-XSRF-Token": admin.xsrf})
+
+
+async def test_checklist_follows_the_shop(tmp_path: Path) -> None:
+    db = TempSqlite(tmp_path)
+    async with one_node(tmp_path, database=db.url, auth=Auth()) as node:
+        url, store = node.record.url, node.services.store
+        nothing = setup.SetupSteps(False, False, False, False)
+        assert (await store.read(setup.read, node.services.config)).steps == nothing
+        add_people(db.url)
+        admin = await as_admin(url)
+        assert data_of(await ask(f"{url}/api/setup", admin))["isNew"]
+        assert not data_of(await ask(f"{url}/api/setup/finish", admin, {}))["isNew"]
+        hours = {"changes": {"hours.mon": "9-17"}}
+        data_of(await ask(f"{url}/api/settings/support/-", admin, hours))
+        await store_draft(store, draft("u1", "hello"))
+        db.run("INSERT INTO site_sighting VALUES (1, 'shop', 'https://shop.example', 1)")
+        assert all(data_of(await ask(f"{url}/api/setup", admin))["steps"].values())
+
+
+async def test_retention_starts_once_the_restore_is_confirmed(tmp_path: Path) -> None:
+    db = TempSqlite(tmp_path)
+    async with opened(db, clock=lambda: DAY_MS) as store:
+        await store_draft(store, draft("u1", "old"))
+        await store.write(restore_hold.begin)
+    add_people(db.url)
+    async with one_node(tmp_path, database=db.url, auth=Auth()) as node:
+        api, admin = f"{node.record.url}/api", await as_admin(node.record.url)
+        month = {"changes": {"conversations_days": 30}}
+        data_of(await ask(f"{api}/settings/retention/-", admin, month))
+        assert data_of(await ask(f"{api}/setup", admin))["restoreHold"]
+        assert data_of(await ask(f"{api}/cluster", admin))["troubles"][0]["kind"] == "restore"
+        preview = f"{api}/retention/preview"
+        counts = data_of(await ask(preview, admin, {"conversationsDays": 30, "auditDays": 2**62}))
+        assert counts == {"conversations": 1, "files": 0, "auditEntries": 0}
+        assert error_of(await ask(preview, admin, {"filesDays": 0}))[0] == 400
+        assert not data_of(await ask(f"{api}/restore/confirm", admin, {}))["restoreHold"]
+
+        def audit() -> list[tuple[str, ...]]:
+            return db.run("SELECT action, detail FROM audit")
+
+        await until("the deletion", lambda: ("retention", "deleted messages 1") in audit(), audit)
