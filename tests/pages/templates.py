@@ -10,14 +10,6 @@ from tornado.template import Loader
 import zmqchat.web
 
 PAGES = Path(zmqchat.web.__file__).parent / "pages"
-_partials = {
-    "app-header.html",
-    "preferences.html",
-    "restore-banner.html",
-    "base.html",
-    "page-config.html",
-    "preferences-menu.html",
-}
 
 _texts = {path.name: path.read_text(encoding="utf-8") for path in sorted(PAGES.glob("*.html"))}
 _partials = re.findall(r'\{% (?:extends|include) "(.+?)"', "".join(_texts.values()))
@@ -26,5 +18,7 @@ _values = {**dict.fromkeys(_names, "any"), "language": "en", "sites": []}
 _loader = Loader(str(PAGES))
 
 HTML = {
-    name: _loader.load(name).generate(**_values).decode() for name in _texts if name not in PARTIALS
+    name: _loader.load(name).generate(**_values).decode()
+    for name in _texts
+    if name not in _partials
 }

@@ -12,6 +12,8 @@ import pytest
 from tests.pages.templates import HTML, PAGES
 from zmqchat.errors import CloseCode, may_reconnect
 from zmqchat.protocol.client_events import PROOF_PREFIX, PROTOCOL_V1, Key
+from zmqchat.protocol.file_types import FILE_TYPES
+from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 from zmqchat.web.bundle import widget_script
 
 SCRIPTS = sorted(PAGES.rglob("*.js"))
@@ -38,7 +40,8 @@ def test_pages_exist() -> None:
     """Guards against the checks below passing vacuously."""
     assert len(SCRIPTS) > 10
     pages = ["customer", "desk", "framed", "look", "mail", "no-site", "not-found", "ops"]
-    assert [*HTML] == [f"{page}.html" for page in [*pages, "sign-in", "statistics", "team"]]
+    pages += ["preview", "profile", "settings", "sign-in", "statistics", "team", "welcome"]
+    assert [*HTML] == [f"{page}.html" for page in pages]
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
@@ -101,6 +104,13 @@ def test_keys_agree() -> None:
     assert keys == {key.name: key.value for key in Key}
     assert constant("PROOF_PREFIX") == f'"{PROOF_PREFIX}"'
     assert constant("SUBPROTOCOL") == f'"{PROTOCOL_V1}"'
+
+
+def test_settings_offer_every_file_type_and_webhook_event() -> None:
+    types = (PAGES / "settings/file-types.js").read_text(encoding="utf-8")
+    assert re.findall(r'"(.+)":', types) == list(FILE_TYPES)
+    webhooks = (PAGES / "settings/webhooks.js").read_text(encoding="utf-8")
+    assert re.findall(r'(\w+): "webhooks\.', webhooks) == list(WEBHOOK_KINDS)
 
 
 def test_types_hold() -> None:

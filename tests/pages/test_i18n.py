@@ -19,8 +19,10 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 WORDS = PAGES / "i18n"
 LANGUAGES = sorted(WORDS.glob("*.js"))
 WIDGET = PAGES / "widget/i18n.js"  # standalone, since it runs on third-party pages
+SAMPLES = PAGES / "settings/code-samples.js"  # source code, the same in every language
 SCRIPTS = sorted(
-    set(PAGES.rglob("*.js")) - {*LANGUAGES, *WIDGET.parent.glob("*.js"), PAGES / "widget.js"}
+    set(PAGES.rglob("*.js"))
+    - {*LANGUAGES, *WIDGET.parent.glob("*.js"), PAGES / "widget.js", SAMPLES}
 )
 ENTRY = re.compile(r'^  "([\w.]+)":\s*(.+?),$(?=\n(?:  "|\n|\}|  //))', re.MULTILINE | re.DOTALL)
 COMMENT = re.compile(r"/\*.*?\*/|(?<![:\"'])//[^\n]*", re.DOTALL)
@@ -157,10 +159,10 @@ def mark_words(page: Page) -> None:
     """Mark every phrase of a page that is about to be loaded."""
 
     def marked(route: Route) -> None:
-        text = (WORDS / "en.js").read_text(encoding="utf-8")
+        text = (WORDS / Path(route.request.url).name).read_text(encoding="utf-8")
         route.fulfill(body=PHRASE.sub(r'\1"⟦', text), content_type="text/javascript")
 
-    page.route("**/i18n/en.js", marked)
+    page.route("**/i18n/*en.js", marked)
 
 
 def test_customer_page_is_fully_translated(windows: Windows, urls: list[str]) -> None:

@@ -112,7 +112,7 @@ function optionGroup(type, className, options) {
   const element = make("div", className);
   const boxes = options.map(([, label]) => {
     const box = input({ type, name: idOf(element) });
-    element.append(make("label", "", box, make("span", "", label)));
+    element.append(make("label", "choice", box, make("span", "", label)));
     return box;
   });
   return {

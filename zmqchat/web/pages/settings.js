@@ -1,0 +1,88 @@
+/**
+ * The settings pages. To add one, list it here, in settings-nav.html and in the server's routes.
+ *
+ * @typedef {object} Page
+ * @property {Node[]} cards
+ * @property {Node} [aside] the second column
+ * @property {Node[]} [actions] shown beside the title
+ */
+
+import { allowUnload } from "./compose/unload-guard.js";
+import { panel } from "./forms/parts.js";
+import { account, credentials } from "./settings/api.js";
+import { loadCards } from "./settings/cards.js";
+import { dataPage } from "./settings/data.js";
+import { hoursPage } from "./settings/hours.js";
+import { mailPage } from "./settings/mail.js";
+import { hasUnsaved, navigate } from "./settings/setting.js";
+import { textsPage } from "./settings/texts.js";
+import { webhooksPage } from "./settings/webhooks.js";
+import { websitePage } from "./settings/website.js";
+import { activateAppHeader } from "./ui/app-header.js";
+import { byId, make, setText } from "./ui/dom.js";
+import { SetupStatus } from "./ui/setup-status.js";
+import { t, watchLanguage } from "./i18n.js";
+
+/** @type {Record<string, () => Page>} */
+const PAGES = {
+  website: websitePage,
+  texts: textsPage,
+  hours: hoursPage,
+  mail: mailPage,
+  webhooks: webhooksPage,
+  data: dataPage,
+};
+
+const menu = byId("settings-nav", HTMLElement);
+
+activateAppHeader(account);
+menu.hidden = account.role !== "admin";
+watchLanguage(() => {
+  allowUnload(); // unsaved values survive a reload
+  location.reload();
+});
+if (await loadCards(byId("problem", HTMLElement))) {
+  const name = location.pathname.split("/")[2];
+  byId("frame", HTMLElement).classList.toggle("shows-menu", !name);
+  showPage(name || "website");
+  new SetupStatus(credentials, upgradeNotice()).refresh();
+  document.addEventListener("click", saveBeforeLeaving);
+}
+
+/** @param {string} name */
+function showPage(name) {
+  const entry = /** @type {HTMLElement} */ (menu.querySelector(`[href="/settings/${name}"]`));
+  entry.setAttribute("aria-current", "page");
+  const title = entry.textContent?.trim() ?? "";
+  setText(byId("title", HTMLElement), title);
+  document.title = `${title} · ${document.title}`;
+  const { cards, aside = "", actions = [] } = PAGES[name]();
+  byId("actions", HTMLElement).append(...actions);
+  byId("content", HTMLElement).append(make("div", "form-stack", ...cards), aside);
+}
+
+/** Explain what is unavailable while nodes of the previous release are running. */
+function upgradeNotice() {
+  const text = make("p");
+  const notice = panel(t("pages.upgrading"), text);
+  notice.hidden = true;
+  byId("upgrade", HTMLElement).append(notice);
+  return {
+    isVisible: false,
+    /** @param {import("./ui/setup-status.js").Setup} setup */
+    show({ oldNodes }) {
+      this.isVisible = oldNodes.length > 0;
+      notice.hidden = !this.isVisible;
+      setText(text, t("pages.old_nodes", { nodes: oldNodes.join(", ") }));
+    },
+  };
+}
+
+/** @param {MouseEvent} event */
+function saveBeforeLeaving(event) {
+  const link = event.target instanceof Element ? event.target.closest("a") : null;
+  const opensTab = event.ctrlKey || event.metaKey || event.shiftKey;
+  if (link?.origin !== location.origin || opensTab || !hasUnsaved()) return;
+  event.preventDefault();
+  navigate(link.href);
+}

@@ -1,0 +1,74 @@
+/**
+ * The addresses of a site, each with the time when the chat was last seen there.
+ *
+ * @typedef {{origin: string, seenAt: string}} Sighting
+ */
+
+import { input, notifyChange, VERBATIM } from "../forms/controls.js";
+import { button, iconButton, labelled, row } from "../forms/parts.js";
+import { icon, make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { timeAgo } from "./formats.js";
+
+/**
+ * @param {HTMLElement} line
+ * @param {Sighting | undefined} sighting
+ * @param {string} otherwise
+ */
+export function showSighting(line, sighting, otherwise) {
+  line.dataset["tone"] = sighting ? "good" : "";
+  setText(line, sighting ? t("website.seen", { time: timeAgo(sighting.seenAt) }) : otherwise);
+}
+
+/** @param {string[]} addresses with commas instead of dots, or several in one field */
+export function correctAddresses(addresses) {
+  return addresses.flatMap((text) => text.split(/,\s+/)).map((text) => text.replaceAll(",", "."));
+}
+
+export function addressesControl() {
+  const list = make("div", "addresses");
+  const add = button(t("website.add_address"), () => addRow().focus(), "quiet");
+  add.prepend(icon("add"));
+  const element = make("div", "", list, row(add));
+  const boxes = () => [...list.querySelectorAll("input")];
+  const get = () => boxes().map((box) => box.value.trim()).filter(Boolean);
+  return { element, get, set, showSightings };
+
+  function addRow() {
+    const box = input({ ...VERBATIM, inputMode: "url", placeholder: "www.shop.example" });
+    const remove = iconButton("remove", t("website.remove_address"), () => {
+      entry.remove();
+      add.focus();
+      notifyChange(element);
+    });
+    const controls = row(labelled(box, t("website.address")), remove);
+    const entry = make("div", "", controls, make("p", "state-line"));
+    list.append(entry);
+    return box;
+  }
+
+  /** @param {string[]} origins */
+  function set(origins) {
+    // Reuse the rows: a save often completes while the user is already in the next one.
+    const filled = boxes().filter((box) => box.value.trim());
+    for (const origin of origins) {
+      const box = filled.shift() ?? boxes().find(({ value }) => !value) ?? addRow();
+      if (box.value !== origin) box.value = origin;
+    }
+    for (const box of filled) box.closest(".addresses>*")?.remove();
+    if (boxes().length === 0) addRow();
+  }
+
+  /**
+   * @param {string[]} origins the stored ones
+   * @param {Sighting[]} sightings
+   */
+  function showSightings(origins, sightings) {
+    const lines = list.querySelectorAll("p");
+    boxes().forEach(({ value }, index) => {
+      const sighting = sightings.find(({ origin }) => origin === value);
+      const unsaved = origins.length === 0 ? t("website.no_address") : "";
+      showSighting(lines[index], sighting, origins.includes(value) ? t("website.unseen") : unsaved);
+    });
+  }
+}

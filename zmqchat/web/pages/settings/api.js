@@ -1,0 +1,79 @@
+/** Requests of the settings pages. They go to the node that served the page, with its cookie. */
+
+import { signedInAgent, staySignedIn } from "../desk/agent.js";
+import { Credentials } from "../net/credentials.js";
+import { describeError } from "../net/failures.js";
+import { NO_AUTH, Refused, sendRequest, Unreachable } from "../net/rest.js";
+import { setText } from "../ui/dom.js";
+
+export const RETRY_MS = 3000;
+export const TEST_TIMEOUT_MS = 60_000; // tests wait for a third-party server
+const TIMEOUT_MS = 15_000;
+const POLL_MS = 5000;
+
+export const account = await signedInAgent();
+export const credentials = new Credentials(true);
+credentials.useCookie(account.xsrf);
+staySignedIn(account, credentials);
+
+/** @type {Promise<unknown>} */
+let lastWrite = Promise.resolve();
+
+/**
+ * @param {string} path
+ * @param {object} [body] makes it a POST
+ * @returns {Promise<any>} the response's data
+ */
+export async function request(path, body, deadlineMs = TIMEOUT_MS) {
+  const auth = credentials.for(location.origin) ?? NO_AUTH;
+  return (await sendRequest(location.origin, { path, body, deadlineMs }, auth)).data;
+}
+
+/**
+ * Run a write after all earlier ones, so that responses cannot overtake each other.
+ * @template T
+ * @param {() => Promise<T>} write
+ */
+export function enqueue(write) {
+  const result = lastWrite.then(write, write);
+  lastWrite = result;
+  return result;
+}
+
+/**
+ * Run an action and show its REST error, if any.
+ * @param {HTMLElement} problem
+ * @param {() => Promise<unknown>} action
+ * @returns {Promise<boolean>} whether it succeeded
+ */
+export async function attempt(problem, action) {
+  try {
+    await action();
+    setText(problem, "");
+    return true;
+  } catch (error) {
+    setText(problem, describeError(error));
+    return false;
+  }
+}
+
+/**
+ * Load a resource now, and periodically while the page is visible.
+ * @param {string} path
+ * @param {(data: any) => void} show
+ * @returns {() => Promise<void>} reloads it at once
+ */
+export function poll(path, show) {
+  const load = async () => {
+    try {
+      show(await request(path));
+    } catch (error) {
+      if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
+    }
+  };
+  const loadIfVisible = () => document.hidden || load();
+  setInterval(loadIfVisible, POLL_MS);
+  document.addEventListener("visibilitychange", loadIfVisible);
+  load();
+  return load;
+}

@@ -1,0 +1,106 @@
+/**
+ * The server's settings, in cards: a site, a webhook, or a section of nodes.yaml.
+ *
+ * @typedef {Record<string, any>} Values by dotted path
+ */
+
+import { setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { account, attempt, request, RETRY_MS } from "./api.js";
+
+/** @type {Card[]} */
+let cards = [];
+
+export class Card {
+  section = "";
+  item = "";
+  version = 0;
+  /** @type {Values} */
+  values = {};
+  /** @type {Values} unsaved input, for the preview */
+  typed = {};
+  /** @type {string[]} paths that are set in nodes.yaml */
+  locked = [];
+  inFile = false;
+  /** @type {"none" | "stored" | "file" | "unreadable"} */
+  secret = "none";
+  isDeleted = false;
+  /** @type {(() => void)[]} */
+  #watchers = [];
+
+  /** @param {Partial<Card>} data */
+  constructor(data) {
+    this.update(data);
+  }
+
+  get url() {
+    return `/api/settings/${this.section}/${encodeURIComponent(this.item)}`;
+  }
+
+  /** @param {() => void} show called now and after each change */
+  watch(show) {
+    this.#watchers.push(show);
+    show();
+  }
+
+  /** @param {Partial<Card>} [data] */
+  update(data) {
+    Object.assign(this, data);
+    for (const show of this.#watchers) show();
+  }
+
+  /**
+   * @param {Values} changes
+   * @param {Values} [expected] the save is rejected if the stored values differ from these
+   */
+  async save(changes, expected) {
+    this.update(await request(this.url, { changes, expected }));
+  }
+
+  /**
+   * @param {string} [value] without it, the server generates one
+   * @returns {Promise<string>} the generated secret
+   */
+  async setSecret(value) {
+    if (this.version === 0) await this.save({});
+    const { secret, card } = await request(`${this.url}/secret`, { value });
+    this.update(card);
+    return secret;
+  }
+
+  async delete() {
+    await request(`${this.url}/delete`, {});
+    this.update({ isDeleted: true });
+  }
+}
+
+/**
+ * Load all cards, retrying until the node answers.
+ * @param {HTMLElement} problem
+ * @returns {Promise<boolean>} false if the user is not an admin
+ */
+export async function loadCards(problem) {
+  if (account.role !== "admin") {
+    setText(problem, t("pages.admins_only"));
+    return false;
+  }
+  const load = async () => {
+    /** @type {{cards: Partial<Card>[]}} */
+    const data = await request("/api/settings");
+    cards = data.cards.map((card) => new Card(card));
+  };
+  while (!(await attempt(problem, load))) {
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+  }
+  return true;
+}
+
+/** @param {string} section */
+export function cardsOf(section) {
+  return cards.filter((card) => card.section === section);
+}
+
+/** @param {string} section one that always has exactly one card */
+export function cardOf(section) {
+  return cardsOf(section)[0];
+}

@@ -1,0 +1,42 @@
+/** Source code that site owners copy; see docs/embed.md. It is not translated. */
+
+export const IDENTIFY_CALL = `zmqchat("identify", { id: "42", name: "Zoé", token: "…" });`;
+
+/**
+ * @param {string} origin
+ * @param {string} site
+ */
+export function widgetTag(origin, site) {
+  return `<script async\n  src="${origin}/widget.js"\n  data-site="${site}"></script>`;
+}
+
+/**
+ * @param {string} site
+ * @returns {Record<string, string>} code that signs an identity token, by programming language
+ */
+export function tokenSamples(site) {
+  return {
+    PHP: `function chat_token(string $id, string $name): string
+{
+  $part = fn ($value) => rtrim(strtr(base64_encode($value), '+/', '-_'), '=');
+  $claims = ['iss' => '${site}', 'sub' => $id, 'name' => $name, 'exp' => time() + 120];
+  $text = $part('{"alg":"HS256","typ":"JWT"}') . '.' . $part(json_encode($claims));
+  return $text . '.' . $part(hash_hmac('sha256', $text, getenv('CHAT_KEY'), true));
+}`,
+    Python: `import os, time
+import jwt  # PyJWT
+
+def chat_token(user_id, name):
+    claims = {"iss": "${site}", "sub": str(user_id), "name": name, "exp": int(time.time()) + 120}
+    return jwt.encode(claims, os.environ["CHAT_KEY"], algorithm="HS256")`,
+    "Node.js": `const { createHmac } = require("node:crypto");
+const part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
+
+function chatToken(id, name) {
+  const exp = Math.floor(Date.now() / 1000) + 120;
+  const claims = { iss: "${site}", sub: String(id), name, exp };
+  const text = part({ alg: "HS256", typ: "JWT" }) + "." + part(claims);
+  return text + "." + createHmac("sha256", process.env.CHAT_KEY).update(text).digest("base64url");
+}`,
+  };
+}

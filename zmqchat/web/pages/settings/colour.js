@@ -1,0 +1,48 @@
+/** A colour control: swatches, the browser's picker, and a field for any colour code. */
+
+import { input, VERBATIM } from "../forms/controls.js";
+import { idOf, labelled } from "../forms/parts.js";
+import { make } from "../ui/dom.js";
+import { t } from "../i18n.js";
+
+const DEFAULT = "#5b3cc4";
+/** @type {Record<string, import("../i18n.js").Key>} */
+const SWATCHES = {
+  [DEFAULT]: "colour.violet",
+  "#1d5fd0": "colour.blue",
+  "#2f6b45": "colour.green",
+  "#f5c518": "colour.yellow",
+  "#b5472f": "colour.rust",
+  "#7a1f2b": "colour.wine",
+  "#1d1f27": "colour.black",
+};
+
+/** @returns {import("../forms/controls.js").Control} */
+export function colourControl() {
+  const element = make("div", "swatches");
+  const swatches = Object.entries(SWATCHES).map(([value, key]) => {
+    const swatch = input({ type: "radio", name: idOf(element), value, title: t(key) });
+    swatch.style.backgroundColor = value;
+    return labelled(swatch, t(key));
+  });
+  const picker = labelled(input({ type: "color", title: t("colour.other") }), t("colour.other"));
+  const code = labelled(input({ ...VERBATIM, placeholder: DEFAULT }), t("colour.code"));
+  element.append(...swatches, picker, code);
+  for (const source of [...swatches, picker, code]) {
+    source.addEventListener("input", () => set(source.value));
+  }
+  return {
+    element,
+    set,
+    get: () => code.value.trim() || null,
+    describe: (value) => (value in SWATCHES ? t(SWATCHES[value]) : value),
+  };
+
+  /** @param {string | null} value */
+  function set(value) {
+    const colour = value?.toLowerCase() || DEFAULT;
+    if (code.value !== value) code.value = value ?? "";
+    if (/^#[0-9a-f]{6}$/.test(colour)) picker.value = colour;
+    for (const swatch of swatches) swatch.checked = swatch.value === colour;
+  }
+}

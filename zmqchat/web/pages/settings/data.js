@@ -1,0 +1,58 @@
+/** The page "Data": retention periods, and the data that the chat accepts. */
+
+import { checklistControl, menuControl, switchControl } from "../forms/controls.js";
+import { formCard, hint } from "../forms/parts.js";
+import { confirmDialog } from "../ui/confirm.js";
+import { t } from "../i18n.js";
+import { request } from "./api.js";
+import { cardOf } from "./cards.js";
+import { FILE_TYPES } from "./file-types.js";
+import { duration } from "./formats.js";
+import { settingField } from "./setting.js";
+
+const YEAR = 365;
+const PERIODS = [null, ...[10, 6, 3, 2, 1].map((years) => years * YEAR), 180, 90, 30, 7];
+
+export function dataPage() {
+  const retention = formCard(
+    t("data.retention"),
+    hint(t("data.retention_hint")),
+    periodField("conversations", t("data.conversations")),
+    periodField("files", t("data.files")),
+    periodField("audit", t("data.audit")),
+  );
+  const types = checklistControl(Object.entries(FILE_TYPES));
+  types.element.classList.add("file-types");
+  const collection = formCard(
+    t("data.collection"),
+    settingField(cardOf("support"), "visits", t("data.visits"), switchControl(), {
+      help: t("data.visits_hint"),
+    }),
+    settingField(cardOf("files"), "types", t("data.types"), types, { help: t("data.types_hint") }),
+  );
+  return { cards: [retention, collection] };
+}
+
+/**
+ * @param {"conversations" | "files" | "audit"} kind
+ * @param {string} label
+ */
+function periodField(kind, label) {
+  const menu = menuControl(PERIODS, describePeriod);
+  return settingField(cardOf("retention"), `${kind}_days`, label, menu, { confirm });
+
+  /** @param {number | null} days */
+  async function confirm(days) {
+    if (days === null) return true;
+    const counts = await request("/api/retention/preview", { [`${kind}Days`]: days });
+    if (!Object.values(counts).some(Boolean)) return true;
+    const question = t("data.question", { ...counts, period: describePeriod(days) });
+    return confirmDialog(question, { yes: t("data.confirm"), no: t("form.cancel") });
+  }
+}
+
+/** @param {number | null} days */
+function describePeriod(days) {
+  if (days === null) return t("data.for_ever");
+  return days % YEAR ? duration(days, "day") : duration(days / YEAR, "year");
+}

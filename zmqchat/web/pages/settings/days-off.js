@@ -1,0 +1,85 @@
+/** A control for days off. Its value lists ISO dates; consecutive ones are shown as a range. */
+
+import { input, notifyChange } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { iconButton, row } from "../forms/parts.js";
+import { make } from "../ui/dom.js";
+import { currentLocale, t } from "../i18n.js";
+
+const DAY_MS = 86_400_000;
+const MAX_DAYS = 366;
+
+/** @returns {import("../forms/controls.js").Control} */
+export function daysOffControl() {
+  /** @type {string[]} */
+  let dates = [];
+  const list = make("ul", "entries");
+  const form = rangeForm((added) => change([...dates, ...added]));
+  const element = make("div", "", list, form);
+  return {
+    element,
+    set,
+    get: () => dates,
+    describe: (value) => toRanges(value).map(formatRange).join("\n"),
+  };
+
+  /** @param {string[]} value */
+  function set(value) {
+    dates = [...new Set(value)].sort();
+    list.replaceChildren(...toRanges(dates).map(makeEntry));
+  }
+
+  /** @param {string[]} value */
+  function change(value) {
+    form.querySelector("button")?.focus();
+    set(value);
+    notifyChange(element);
+  }
+
+  /** @param {string[]} range */
+  function makeEntry(range) {
+    const days = formatRange(range);
+    const remove = () => change(dates.filter((date) => !range.includes(date)));
+    return make("li", "", days, iconButton("remove", t("days_off.remove", { days }), remove));
+  }
+}
+
+/** @param {(dates: string[]) => void} add */
+function rangeForm(add) {
+  const first = input({ type: "date", required: true, max: "9999-12-31" });
+  const last = input({ type: "date", max: first.max });
+  const lastField = new Field(t("days_off.last"), last);
+  const fields = row(new Field(t("days_off.first"), first).element, lastField.element);
+  const form = make("form", "form-stack", fields, row(make("button", "light", t("days_off.add"))));
+  form.addEventListener("input", (event) => {
+    event.stopPropagation(); // the list has not changed yet
+    lastField.clear();
+  });
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    const start = Date.parse(first.value);
+    const length = (Date.parse(last.value || first.value) - start) / DAY_MS + 1;
+    if (length < 1 || length > MAX_DAYS) return lastField.showProblem(t("days_off.bad_range"));
+    const days = Array.from({ length }, (_, index) => new Date(start + index * DAY_MS));
+    add(days.map((day) => day.toISOString().split("T")[0]));
+    form.reset();
+  });
+  return form;
+}
+
+/** @param {string[]} dates sorted */
+function toRanges(dates) {
+  /** @type {string[][]} */
+  const ranges = [];
+  dates.forEach((date, index) => {
+    if (Date.parse(date) - Date.parse(dates[index - 1]) !== DAY_MS) ranges.push([]);
+    ranges[ranges.length - 1].push(date);
+  });
+  return ranges;
+}
+
+/** @param {string[]} range */
+function formatRange(range) {
+  const format = new Intl.DateTimeFormat(currentLocale(), { dateStyle: "long", timeZone: "UTC" });
+  return format.formatRange(new Date(range[0]), new Date(range[range.length - 1]));
+}

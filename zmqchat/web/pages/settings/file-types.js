@@ -1,0 +1,26 @@
+/** The file types of protocol/file_types.py, with their usual extensions. */
+
+export const FILE_TYPES = Object.freeze({
+  "image/png": "PNG",
+  "image/jpeg": "JPG",
+  "image/gif": "GIF",
+  "image/webp": "WEBP",
+  "image/avif": "AVIF",
+  "image/heic": "HEIC",
+  "application/pdf": "PDF",
+  "text/plain": "TXT",
+  "text/csv": "CSV",
+  "text/vcard": "VCF",
+  "text/calendar": "ICS",
+  "message/rfc822": "EML",
+  "application/zip": "ZIP",
+  "application/vnd.openxmlformats-officedocument.wordprocessingml.document": "DOCX",
+  "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": "XLSX",
+  "application/vnd.openxmlformats-officedocument.presentationml.presentation": "PPTX",
+  "application/vnd.oasis.opendocument.text": "ODT",
+  "application/vnd.oasis.opendocument.spreadsheet": "ODS",
+  "application/vnd.oasis.opendocument.presentation": "ODP",
+  "audio/ogg": "OGG",
+  "audio/mp4": "M4A",
+  "audio/mpeg": "MP3",
+});

@@ -1,0 +1,141 @@
+/**
+ * The page "Opening hours": the common hours, or those of one site.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ * @typedef {{openings: [number, number][], agentAvailable: boolean}} Status
+ */
+
+import { nextOpeningText } from "../customer/availability.js";
+import { menuControl } from "../forms/controls.js";
+import { button, formCard, hint, link, liveRegion, row } from "../forms/parts.js";
+import { make, setText } from "../ui/dom.js";
+import { dateFormatter, t } from "../i18n.js";
+import { attempt, enqueue, poll } from "./api.js";
+import { cardOf, cardsOf } from "./cards.js";
+import { daysOffControl } from "./days-off.js";
+import { dayName } from "./formats.js";
+import { Setting, settingField } from "./setting.js";
+import { requestedSite, siteMenu } from "./sites.js";
+import {
+  BROWSER_ZONE,
+  dayControl,
+  DAYS,
+  hasHours,
+  inheritedHours,
+  initialZone,
+  isDayLocked,
+  WEEKDAYS,
+  WORKDAYS,
+  ZONE,
+} from "./week.js";
+
+const FORECAST_LENGTH = 3;
+
+const dayAndTime = dateFormatter({ weekday: "long", hour: "numeric", minute: "2-digit" });
+
+export function hoursPage() {
+  const [common, sites] = [cardOf("support"), cardsOf("site")];
+  const choices = sites.length > 1 || sites.some(hasHours) ? [common, ...sites] : [common];
+  const inUse = (sites.every(hasHours) && sites[0]) || common;
+  const card = choices.find(({ item }) => item === requestedSite()) ?? inUse;
+  const { summary, forecast } = statusCards(card);
+  const daysOff = settingField(card, "hours.closed", t("days_off.label"), daysOffControl());
+  const cards = [summary, weekCard(card), formCard(t("days_off.title"), daysOff)];
+  return { cards: [...siteMenu(card, choices), ...cards], aside: forecast };
+}
+
+/** @param {Card} card */
+function statusCards(card) {
+  const line = liveRegion("state-line");
+  const list = make("ul", "entries");
+  const reload = poll(`/api/sites/${card.item}/status`, (/** @type {Status} */ status) => {
+    const { openings, agentAvailable } = status;
+    const isOpen = openings.some(([start, end]) => start <= Date.now() && Date.now() < end);
+    const text = agentAvailable ? t("here.now") : nextOpeningText(openings);
+    const isSet = hasHours(card) || hasHours(cardOf("support"));
+    line.dataset["tone"] = isOpen ? "good" : "";
+    setText(line, t(isSet ? summaryKey(isOpen, agentAvailable) : "hours.unset", { text }));
+    const later = openings.slice(0, FORECAST_LENGTH).map(([, end]) => {
+      const when = t("hours.starting", { time: dayAndTime(new Date(end)) });
+      return forecastEntry(when, nextOpeningText(openings, end));
+    });
+    list.replaceChildren(forecastEntry(t("hours.now"), text), ...later);
+  });
+  let { version } = card;
+  card.watch(() => {
+    if (version !== card.version) reload();
+    version = card.version;
+  });
+  const notes = hint(t("hours.rule"), " ", link(t("hours.wording"), "/settings/texts"));
+  return {
+    summary: make("div", "form-card", line),
+    forecast: formCard(t("hours.forecast"), list, notes),
+  };
+}
+
+/**
+ * @param {boolean} isOpen
+ * @param {boolean} isStaffed
+ */
+function summaryKey(isOpen, isStaffed) {
+  if (isOpen) return isStaffed ? "hours.is_open" : "hours.is_unstaffed";
+  return isStaffed ? "hours.is_overtime" : "hours.is_closed";
+}
+
+/**
+ * @param {string} when
+ * @param {string} text
+ */
+function forecastEntry(when, text) {
+  return make("li", "", make("div", "", hint(when), text));
+}
+
+/** @param {Card} card */
+function weekCard(card) {
+  const days = DAYS.map((day, index) => {
+    const control = dayControl(dayName(index), inheritedHours(card, day));
+    return new Setting(card, day, dayName(index), control, {
+      isLocked: isDayLocked(card, day),
+      implied: () => initialZone(card),
+    });
+  });
+  const [monday, ...others] = days.slice(0, WORKDAYS.length);
+  const editable = others.filter((day) => !day.isLocked);
+  const copyMonday = async () => {
+    if (await monday.save()) for (const day of editable) day.enter(card.values[DAYS[0]]);
+  };
+  const same = row(button(t("hours.same"), copyMonday, "quiet"));
+  same.hidden = true;
+  monday.element.append(same);
+  monday.element.addEventListener("input", () => (same.hidden = editable.length === 0));
+  const week = make("div", "week", ...days.map((day) => day.element));
+  const notes = card.section === "site" ? [commonHoursNote(card)] : [];
+  return formCard(t("hours.week"), ...notes, week, zoneField(card));
+}
+
+/** @param {Card} card */
+function zoneField(card) {
+  const known = /** @type {any} */ (Intl).supportedValuesOf?.("timeZone") ?? [];
+  const menu = menuControl([...new Set([BROWSER_ZONE, "UTC", ...known])], (name) => {
+    const zone = name.replaceAll("_", " ");
+    return name === BROWSER_ZONE ? t("hours.own_zone", { zone }) : zone;
+  });
+  const field = settingField(card, ZONE, t("hours.zone"), menu);
+  card.watch(() => (field.hidden = !hasHours(card))); // the first hours set the zone
+  return field;
+}
+
+/** @param {Card} site */
+function commonHoursNote(site) {
+  const problem = liveRegion("problem", "alert");
+  const changes = Object.fromEntries([WEEKDAYS, ...DAYS].map((path) => [path, null]));
+  const reset = button(t("hours.use_common"), async () => {
+    if (await attempt(problem, () => enqueue(() => site.save(changes)))) location.reload();
+  });
+  const note = hint(t("hours.uses_common"));
+  site.watch(() => {
+    note.hidden = hasHours(site);
+    reset.hidden = !hasHours(site) || DAYS.some((day) => isDayLocked(site, day));
+  });
+  return row(note, reset, problem);
+}

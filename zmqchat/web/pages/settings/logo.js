@@ -1,0 +1,55 @@
+/** A logo control: an uploaded picture, or the address of one. */
+
+import { input, notifyChange, VERBATIM } from "../forms/controls.js";
+import { button, labelled, liveRegion, row } from "../forms/parts.js";
+import { make, setText } from "../ui/dom.js";
+import { uploadPicture } from "../ui/picture-upload.js";
+import { t } from "../i18n.js";
+import { attempt } from "./api.js";
+
+const UPLOADED = "/api/pictures/";
+
+/** @returns {import("../forms/controls.js").Control} */
+export function logoControl() {
+  let uploaded = "";
+  const picture = Object.assign(make("img", "logo-sample"), { alt: "" });
+  const file = input({ type: "file", accept: "image/*" });
+  const address = input({ ...VERBATIM, inputMode: "url", placeholder: t("logo.address") });
+  const upload = button("", () => file.click());
+  const remove = button(t("logo.remove"), () => choose(null), "quiet");
+  const problem = liveRegion("problem", "alert");
+  const controls = row(picture, upload, remove, labelled(address, t("logo.address")));
+  const element = make("div", "", controls, problem);
+  picture.addEventListener("error", () => {
+    picture.hidden = true;
+    setText(problem, t("logo.broken"));
+  });
+  file.addEventListener("change", async () => {
+    const [chosen] = file.files ?? [];
+    if (chosen) await attempt(problem, async () => choose(await uploadPicture(chosen)));
+    file.value = "";
+  });
+  return {
+    element,
+    set,
+    get: () => address.value.trim() || uploaded || null,
+    describe: (value) => (value?.startsWith(UPLOADED) ? t("logo.uploaded") : value),
+  };
+
+  /** @param {string | null} value */
+  function set(value) {
+    uploaded = value?.startsWith(UPLOADED) ? value : "";
+    address.value = uploaded ? "" : (value ?? "");
+    picture.hidden = remove.hidden = !value;
+    if (value) picture.src = value;
+    setText(upload, t(value ? "logo.replace" : "logo.upload"));
+    setText(problem, "");
+  }
+
+  /** @param {string | null} value */
+  function choose(value) {
+    set(value);
+    upload.focus();
+    notifyChange(element);
+  }
+}

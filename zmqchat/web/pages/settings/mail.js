@@ -1,0 +1,136 @@
+/**
+ * The page "E-mail": the mail server, the sender and a test message.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ */
+
+import { guardUnload } from "../compose/unload-guard.js";
+import { input, menuControl, segmentedControl, textControl, VERBATIM } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { button, disclosure, formCard, hint, link, liveRegion, row } from "../forms/parts.js";
+import { Unreachable } from "../net/rest.js";
+import { make, setText } from "../ui/dom.js";
+import { currentLanguage, t } from "../i18n.js";
+import { enqueue, request, RETRY_MS, TEST_TIMEOUT_MS } from "./api.js";
+import { cardOf } from "./cards.js";
+import { colourControl } from "./colour.js";
+import { duration } from "./formats.js";
+import { deliveryResult, describeProblem } from "./problems.js";
+import { saveAll, settingField } from "./setting.js";
+
+const DELAYS_S = [60, 300, 600, 1800, 3600];
+/** @type {Record<string, string>} */
+const SECURITY_BY_PORT = { 465: "tls", 587: "starttls" };
+
+export function mailPage() {
+  const card = cardOf("mail");
+  return { cards: [statusCard(card), serverCard(card), senderCard(card)], aside: testCard() };
+}
+
+/** @param {Card} card */
+function statusCard(card) {
+  const line = liveRegion("state-line");
+  card.watch(() => {
+    const { server, sender, user } = card.values;
+    const lacksPassword = user && !["stored", "file"].includes(card.secret);
+    const state = lacksPassword ? "email.no_password" : "email.on";
+    line.dataset["tone"] = server && sender && !lacksPassword ? "good" : "";
+    setText(line, t(server && sender ? state : "email.off"));
+  });
+  return make("div", "form-card", line);
+}
+
+/** @param {Card} card */
+function serverCard(card) {
+  const server = textControl({ ...VERBATIM, placeholder: "smtp.shop.example:587" });
+  const security = segmentedControl([
+    ["starttls", "STARTTLS"],
+    ["tls", "SSL/TLS"],
+    ["none", t("email.unencrypted")],
+  ]);
+  /** @param {string | null} address */
+  const implied = (address) => {
+    const usual = SECURITY_BY_PORT[address?.split(":").pop() ?? ""];
+    return usual && !card.locked.includes("security") ? { security: usual } : {};
+  };
+  const help = t("email.server_hint");
+  return formCard(
+    t("email.server_title"),
+    settingField(card, "server", t("email.server"), server, { help, implied }),
+    settingField(card, "security", t("email.security"), security),
+    settingField(card, "user", t("email.user"), textControl(VERBATIM)),
+    passwordField(card),
+  );
+}
+
+/**
+ * Unlike other input, the password is never written to the browser's storage.
+ * @param {Card} card
+ */
+function passwordField(card) {
+  const box = input({ type: "password", autocomplete: "new-password" });
+  const field = new Field(t("email.password"), box, t("email.password_hint"));
+  if (card.secret === "file") field.lock(t("form.locked"));
+  card.watch(() => (box.placeholder = card.secret === "stored" ? t("email.password_stored") : ""));
+  guardUnload(() => box.value !== "");
+  box.addEventListener("change", () => save(box.value));
+  return field.element;
+
+  /** @param {string} password */
+  async function save(password) {
+    await enqueue(async () => {
+      if (!password || password !== box.value) return;
+      try {
+        await card.setSecret(password);
+        if (password === box.value) box.value = "";
+        field.showSaved();
+      } catch (error) {
+        if (!(error instanceof Unreachable)) return field.showProblem(describeProblem(error));
+        field.showPending(t("form.offline"));
+        // The server goes first: changing it deletes the password.
+        setTimeout(() => saveAll().then(() => save(password)), RETRY_MS);
+      }
+    });
+  }
+}
+
+/** @param {Card} card */
+function senderCard(card) {
+  const sender = textControl({ ...VERBATIM, inputMode: "email", placeholder: "chat@shop.example" });
+  const delay = menuControl(DELAYS_S, (seconds) =>
+    seconds % 60 ? duration(seconds, "second") : duration(seconds / 60, "minute"),
+  );
+  const url = textControl({ ...VERBATIM, inputMode: "url" });
+  const fallback = { help: t("email.fallback_hint") };
+  return formCard(
+    t("email.sender_title"),
+    settingField(card, "sender", t("email.sender"), sender, {
+      help: link(t("email.sender_hint"), "/settings/website"),
+    }),
+    settingField(card, "after_s", t("email.delay"), delay),
+    disclosure(
+      t("email.more"),
+      settingField(card, "name", t("email.name"), textControl(), fallback),
+      settingField(card, "colour", t("website.colour"), colourControl(), fallback),
+      settingField(card, "url", t("email.url"), url, { help: t("email.url_hint") }),
+    ),
+  );
+}
+
+function testCard() {
+  const to = input({ type: "email", autocomplete: "email", required: true });
+  const result = liveRegion();
+  const send = button(t("email.send_test"), async () => {
+    if (!to.reportValidity()) return;
+    if (!(await saveAll())) return setText(result, t("test.unsaved"));
+    result.replaceChildren(hint(t("test.sending")));
+    const body = { to: to.value, language: currentLanguage() };
+    try {
+      result.replaceChildren(deliveryResult(await request("/api/mail/test", body, TEST_TIMEOUT_MS)));
+    } catch (error) {
+      result.replaceChildren(make("p", "problem", describeProblem(error)));
+    }
+  });
+  to.addEventListener("keydown", ({ key }) => key === "Enter" && send.click());
+  return formCard(t("email.test"), new Field(t("email.to"), to).element, row(send), result);
+}

@@ -1,0 +1,50 @@
+/** Explains rejected values, conflicts and test results. */
+
+import { codeBlock, panel, row } from "../forms/parts.js";
+import { describeError } from "../net/failures.js";
+import { Refused } from "../net/rest.js";
+import { make } from "../ui/dom.js";
+import { t, translateIfKnown } from "../i18n.js";
+import { timeAgo } from "./formats.js";
+import { DAYS } from "./week.js";
+
+/** @param {unknown} error a REST error; anything else is rethrown */
+export function describeProblem(error) {
+  const problem = error instanceof Refused ? error.data?.problems?.[0] : undefined;
+  if (problem === undefined) return describeError(error);
+  const key = DAYS.includes(problem.path) ? "shifts" : problem.path;
+  return (
+    translateIfKnown(`invalid.${problem.reason}.${key}`) ??
+    translateIfKnown(`invalid.${problem.reason === "invalid" ? key : problem.reason}`) ??
+    String(problem.message)
+  );
+}
+
+/**
+ * @param {{changedBy: string | null, changedAt: number | null}} change
+ * @param {string} before
+ * @param {string} theirs
+ * @param {Node[]} choices
+ */
+export function conflictPanel({ changedBy, changedAt }, before, theirs, choices) {
+  const name = changedBy || t("conflict.another_admin");
+  const values = make("dl");
+  values.append(make("dt", "", t("conflict.before")), make("dd", "", before));
+  values.append(make("dt", "", t("conflict.theirs")), make("dd", "", theirs));
+  const title = t("conflict.title", { name, time: timeAgo(changedAt ?? Date.now()) });
+  return panel(title, values, row(...choices));
+}
+
+/**
+ * Show what a mail server or a webhook answered.
+ * @param {{ok: boolean, status?: number | null, response: string, reason?: string | null}} result
+ * @param {string} [title]
+ */
+export function deliveryResult({ ok, status, response, reason }, title) {
+  const explanation = translateIfKnown(`invalid.${reason}`);
+  const text = title ?? explanation ?? t(ok ? "test.accepted" : "test.failed");
+  const line = make("p", "state-line", text);
+  line.dataset["tone"] = ok ? "good" : "bad";
+  const answer = !status || response.startsWith(`${status}`) ? response : `${status} ${response}`;
+  return make("div", "delivery", line, answer && !explanation ? codeBlock(answer) : "");
+}

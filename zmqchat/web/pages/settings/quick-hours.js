@@ -1,0 +1,51 @@
+/** Opening hours for the first start: the same shift on each selected day. */
+
+import { checklistControl } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { make } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { dayName } from "./formats.js";
+import { describeProblem } from "./problems.js";
+import {
+  CLOSED,
+  DAYS,
+  hasHours,
+  inheritedHours,
+  initialZone,
+  isDayLocked,
+  shiftControl,
+  USUAL_SHIFT,
+  WORKDAYS,
+} from "./week.js";
+
+/** @param {import("./cards.js").Card} card */
+export function quickHours(card) {
+  const stored = (/** @type {string} */ day) => card.values[day] || inheritedHours(card, day);
+  const open = DAYS.filter((day) => stored(day) !== CLOSED);
+  const days = checklistControl(DAYS.map((day, index) => [day, dayName(index, "short")]));
+  const shift = shiftControl();
+  days.element.className = "form-segments";
+  days.set(open.length > 0 ? open : WORKDAYS);
+  shift.set(open.length > 0 ? stored(open[0]).split(",")[0] : USUAL_SHIFT);
+  const controls = make("div", "form-stack", days.element, shift.element);
+  const field = new Field(t("pages.hours"), controls, t("welcome.hours_hint"));
+  if (DAYS.some((day) => isDayLocked(card, day))) field.lock(t("form.locked"));
+  let isEdited = false;
+  controls.addEventListener("input", () => {
+    isEdited = true;
+    field.clear();
+  });
+  return { element: field.element, save };
+
+  async function save() {
+    if (hasHours(card) && !isEdited) return true;
+    const week = DAYS.map((day) => [day, days.get().includes(day) ? shift.get() : CLOSED]);
+    try {
+      await card.save({ ...initialZone(card), ...Object.fromEntries(week) });
+      return true;
+    } catch (error) {
+      field.showProblem(describeProblem(error));
+      return false;
+    }
+  }
+}

@@ -1,0 +1,39 @@
+/** Creates or replaces the secret of a site or webhook, and shows it once. */
+
+import { button, codeBlock, copyButton, hint, liveRegion, panel, row } from "../forms/parts.js";
+import { confirmDialog } from "../ui/confirm.js";
+import { make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { attempt, enqueue } from "./api.js";
+
+const STATES = /** @type {const} */ ({
+  none: "secret.none",
+  stored: "secret.stored",
+  file: "secret.file",
+  unreadable: "secret.unreadable",
+});
+
+/** @param {import("./cards.js").Card} card */
+export function secretSection(card) {
+  const state = hint();
+  const shown = make("div");
+  const problem = liveRegion("problem", "alert");
+  const action = button("", create);
+  card.watch(() => {
+    setText(state, t(STATES[card.secret]));
+    setText(action, t(card.secret === "none" ? "secret.create" : "secret.replace"));
+    action.hidden = card.secret === "file";
+  });
+  return { element: make("div", "form-stack", shown, row(action, state), problem), create };
+
+  async function create() {
+    const answers = { yes: t("secret.replace"), no: t("form.cancel") };
+    if (card.secret === "stored" && !(await confirmDialog(t("secret.question"), answers))) return;
+    await attempt(problem, async () => {
+      const code = codeBlock(await enqueue(() => card.setSecret()));
+      const copy = copyButton(t("secret.copy"), code);
+      shown.replaceChildren(panel(t("secret.once"), code, row(copy)));
+      copy.focus();
+    });
+  }
+}

@@ -1,0 +1,252 @@
+/**
+ * A field bound to one value of a card. It saves when the user leaves it, retries while offline,
+ * and stores unsaved input in the tab so that it survives a reload.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ * @typedef {import("./cards.js").Values} Values
+ * @typedef {import("../forms/controls.js").Control} Control
+ *
+ * @typedef {object} Options
+ * @property {string | Node} [help]
+ * @property {boolean} [isManual] save only when `save` is called
+ * @property {boolean} [isLocked] another key of nodes.yaml determines this value
+ * @property {(value: any) => Promise<boolean>} [confirm] false discards the change
+ * @property {(value: any) => Values} [implied] other changes to save with this one
+ * @property {(value: any) => any} [suggest] returns a correction of a rejected value
+ */
+
+import { guardUnload } from "../compose/unload-guard.js";
+import { Field } from "../forms/field.js";
+import { button } from "../forms/parts.js";
+import { Refused, Unreachable } from "../net/rest.js";
+import { tabStorage } from "../ui/storage.js";
+import { t } from "../i18n.js";
+import { account, enqueue, RETRY_MS } from "./api.js";
+import { conflictPanel, describeProblem } from "./problems.js";
+
+/** @type {Set<Setting>} */
+const unsaved = new Set();
+
+guardUnload(hasUnsaved);
+
+export function hasUnsaved() {
+  return unsaved.size > 0;
+}
+
+/** Save all fields and wait for pending writes. Returns whether everything is saved. */
+export function saveAll() {
+  for (const setting of unsaved) setting.save();
+  return enqueue(async () => !hasUnsaved());
+}
+
+/**
+ * Save all fields, then leave. If any stays unsaved, the browser asks for confirmation.
+ * @param {string} url
+ */
+export async function navigate(url) {
+  await saveAll();
+  location.assign(url);
+}
+
+/** @param {ConstructorParameters<typeof Setting>} parameters */
+export function settingField(...parameters) {
+  return new Setting(...parameters).element;
+}
+
+export class Setting {
+  #card;
+  #path;
+  #control;
+  #options;
+  #field;
+  #draftKey;
+  /** @type {unknown} the stored value that the user's edit is based on */
+  #base;
+  #isRejected = false; // sending the same input again would not help
+  /** @type {number | undefined} */
+  #retry;
+
+  /**
+   * @param {Card} card
+   * @param {string} path
+   * @param {string} label
+   * @param {Control} control
+   * @param {Options} [options]
+   */
+  constructor(card, path, label, control, options = {}) {
+    this.#card = card;
+    this.#path = path;
+    this.#control = control;
+    this.#options = options;
+    this.#draftKey = `zmqchat-setting:${account.user}:${card.section}:${card.item}:${path}`;
+    this.#field = new Field(label, control.element, options.help);
+    this.element = this.#field.element;
+    this.isLocked = options.isLocked || card.locked.includes(path);
+    this.#showStored();
+    if (this.isLocked) {
+      this.#field.lock(t("form.locked"));
+      return;
+    }
+    card.watch(() => this.#onCardChange());
+    this.#listen(control.element);
+    this.#restoreDraft();
+  }
+
+  /** @param {unknown} value treated as if the user had entered it */
+  enter(value) {
+    this.#control.set(value);
+    this.#onInput();
+    if (!this.#options.isManual) this.save();
+  }
+
+  /** @returns {Promise<boolean>} whether the field's value is now stored */
+  save() {
+    return enqueue(async () => {
+      clearTimeout(this.#retry);
+      try {
+        if (unsaved.has(this) && !this.#isRejected) await this.#send();
+      } catch (error) {
+        this.#showFailure(error);
+      }
+      return !unsaved.has(this);
+    });
+  }
+
+  /** Discard the input and show the stored value. */
+  revert() {
+    if (!unsaved.delete(this)) return;
+    tabStorage.set(this.#draftKey, "");
+    delete this.#card.typed[this.#path];
+    this.#showStored();
+    this.#field.clear();
+    this.#card.update();
+  }
+
+  /** @param {HTMLElement} element */
+  #listen(element) {
+    element.addEventListener("input", () => this.#onInput());
+    if (this.#options.isManual) return;
+    element.addEventListener("change", () => this.save());
+    element.addEventListener("focusout", ({ relatedTarget }) => {
+      if (!element.contains(/** @type {Node | null} */ (relatedTarget))) this.save();
+    });
+    element.addEventListener("keydown", ({ key, target, isComposing }) => {
+      if (key === "Enter" && !isComposing && target instanceof HTMLInputElement) this.save();
+    });
+  }
+
+  #restoreDraft() {
+    const draft = JSON.parse(tabStorage.get(this.#draftKey) || "null");
+    if (draft === null) return;
+    this.#base = draft.base;
+    this.enter(draft.value);
+  }
+
+  #showStored() {
+    this.#base = this.#card.values[this.#path];
+    this.#control.set(this.#base);
+  }
+
+  #onCardChange() {
+    if (this.#card.isDeleted) return this.revert();
+    if (unsaved.has(this) || isEqual(this.#base, this.#card.values[this.#path])) return;
+    this.#showStored();
+  }
+
+  #onInput() {
+    const value = this.#control.get();
+    clearTimeout(this.#retry); // do not publish half a sentence
+    unsaved.add(this);
+    this.#isRejected = false;
+    this.#field.clear();
+    tabStorage.set(this.#draftKey, JSON.stringify({ value, base: this.#base }));
+    this.#card.typed[this.#path] = value;
+    this.#card.update();
+  }
+
+  async #send() {
+    const { confirm, implied } = this.#options;
+    const [path, value] = [this.#path, this.#control.get()];
+    if (confirm && !(await confirm(value))) return this.revert();
+    const isOutdated = () => !isEqual(value, this.#control.get());
+    try {
+      await this.#card.save({ ...implied?.(value), [path]: value }, { [path]: this.#base });
+    } catch (error) {
+      if (error instanceof Refused && isOutdated()) return; // the newer input has its own save
+      throw error;
+    }
+    this.#base = this.#card.values[path];
+    if (unsaved.has(this) && isOutdated()) this.#onInput();
+    else this.#showSaved();
+  }
+
+  #showSaved() {
+    this.revert();
+    this.#field.showSaved();
+  }
+
+  /** @param {unknown} error */
+  #showFailure(error) {
+    if (error instanceof Unreachable) {
+      this.#field.showPending(t("form.offline"));
+      this.#retry = setTimeout(() => this.save(), RETRY_MS);
+    } else if (error instanceof Refused && error.code === "setting_conflict") {
+      this.#showConflict(error.data.card);
+    } else {
+      this.#field.showProblem(describeProblem(error), ...this.#remedies());
+    }
+  }
+
+  #remedies() {
+    const value = this.#control.get();
+    const better = this.#options.suggest?.(value) ?? value;
+    const undo = this.#action(t("form.undo"), () => this.revert(), "quiet");
+    if (isEqual(better, value)) return [undo];
+    const label = t("form.use", { value: this.#describe(better) });
+    return [this.#action(label, () => this.enter(better), "quiet"), undo];
+  }
+
+  /** @param {{values: Values, changedBy: string | null, changedAt: number | null}} card */
+  #showConflict(card) {
+    this.#card.update(card);
+    const theirs = card.values[this.#path];
+    if (isEqual(theirs, this.#control.get())) return this.#showSaved(); // as after a lost response
+    this.#isRejected = true;
+    const overwrite = () => {
+      this.#base = theirs;
+      this.#onInput();
+      this.save();
+    };
+    this.#field.showPending(
+      conflictPanel(card, this.#describe(this.#base), this.#describe(theirs), [
+        this.#action(t("conflict.use_theirs"), () => this.revert(), "light"),
+        this.#action(t("conflict.save_mine"), overwrite, "light"),
+      ]),
+    );
+  }
+
+  /**
+   * Create a button that returns the focus to the field, since it disappears when used.
+   * @param {string} label
+   * @param {() => void} action
+   * @param {"light" | "quiet"} style
+   */
+  #action(label, action, style) {
+    const element = button(label, action, style);
+    element.addEventListener("click", () => this.#field.focus());
+    return element;
+  }
+
+  /** @param {unknown} value */
+  #describe(value) {
+    return (this.#control.describe?.(value) ?? [value].flat().join(", ")) || t("form.empty");
+  }
+}
+
+/**
+ * @param {unknown} left
+ * @param {unknown} right
+ */
+function isEqual(left, right) {
+  return JSON.stringify(left) === JSON.stringify(right);
+}

@@ -1,0 +1,108 @@
+/** Selects, adds and deletes sites. The selection persists across the pages of a tab. */
+
+import { input, menuControl } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { button, formCard, hint, liveRegion, row } from "../forms/parts.js";
+import { confirmDialog } from "../ui/confirm.js";
+import { make } from "../ui/dom.js";
+import { tabStorage } from "../ui/storage.js";
+import { t } from "../i18n.js";
+import { attempt } from "./api.js";
+import { Card, cardsOf } from "./cards.js";
+import { describeProblem } from "./problems.js";
+import { navigate } from "./setting.js";
+
+const STORAGE_KEY = "zmqchat-settings-site";
+const FIRST_SITE = "shop";
+const MAX_ID_CHARS = 30;
+/** The values of the first site until its first change creates it. */
+const DEFAULTS = Object.freeze({
+  origins: [],
+  language: "en",
+  away_message: {},
+  "look.name": null,
+  "look.colour": null,
+  "look.logo": null,
+  "look.greeting": {},
+  "look.position": "right",
+  "look.theme": "system",
+  "contact.ask": "optional",
+  "contact.when": "after",
+  "contact.question": {},
+});
+
+export function requestedSite() {
+  return new URLSearchParams(location.search).get("site");
+}
+
+export function currentSite() {
+  const sites = cardsOf("site");
+  const name = requestedSite() ?? (tabStorage.get(STORAGE_KEY) || FIRST_SITE);
+  tabStorage.set(STORAGE_KEY, name);
+  const site = sites.find(({ item }) => item === name) ?? sites[0];
+  return site ?? new Card({ section: "site", item: FIRST_SITE, values: DEFAULTS });
+}
+
+/** @param {Card} card */
+export function siteName({ section, values, item }) {
+  return section === "site" ? (values["look.name"] ?? item) : t("sites.all");
+}
+
+/**
+ * @param {Card} current
+ * @param {Card[]} choices
+ * @returns {Node[]} a menu, if there is a choice
+ */
+export function siteMenu(current, choices = cardsOf("site")) {
+  if (choices.length < 2) return [];
+  const menu = menuControl(choices, siteName);
+  menu.set(current);
+  menu.element.addEventListener("change", async () => {
+    await navigate(`?site=${menu.get().item}`);
+    menu.set(current); // the user may choose to stay
+  });
+  return [new Field(t("sites.menu"), menu.element).element];
+}
+
+/** @param {Card} site */
+export function sitesCard(site) {
+  const name = input();
+  const field = new Field(t("sites.name"), name);
+  const problem = liveRegion("problem", "alert");
+  const remove = button(t("sites.delete"), () => attempt(problem, () => deleteSite(site)), "quiet");
+  remove.hidden = site.inFile;
+  const actions = row(make("button", "light", t("sites.add")), remove);
+  const form = make("form", "form-stack", field.element, actions, problem);
+  form.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (!name.value.trim()) return field.showProblem(t("sites.no_name"));
+    const added = new Card({ section: "site", item: unusedId(name.value) });
+    try {
+      await added.save({ "look.name": name.value }, { "look.name": null });
+      await navigate(`/settings/website?site=${added.item}`);
+    } catch (error) {
+      field.showProblem(describeProblem(error));
+    }
+  });
+  const card = formCard(t("sites.title"), hint(t("sites.hint")), form);
+  site.watch(() => (card.hidden = site.version === 0 && !site.inFile));
+  return card;
+}
+
+/** @param {Card} site */
+async function deleteSite(site) {
+  const question = t("sites.delete_question", { name: siteName(site) });
+  if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
+  await site.delete();
+  await navigate("/settings/website");
+}
+
+/** @param {string} name as the user typed it */
+function unusedId(name) {
+  const letters = name.normalize("NFKD").replace(/[\p{M}'’]/gu, "").toLowerCase();
+  const stem = letters.match(/[a-z0-9]+/g)?.join("-").slice(0, MAX_ID_CHARS) ?? FIRST_SITE;
+  const taken = [FIRST_SITE, ...cardsOf("site").map(({ item }) => item)];
+  let id = stem;
+  for (let number = 2; taken.includes(id); number++) id = `${stem}-${number}`;
+  return id;
+}

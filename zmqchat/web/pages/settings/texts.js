@@ -1,0 +1,146 @@
+/**
+ * The page "Texts": greeting, away message, contact question and saved replies, in any language.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ * @typedef {import("../net/protocol.js").Reply} Reply
+ */
+
+import { editReplies } from "../desk/reply-editor.js";
+import { menuControl, segmentedControl } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { button, formCard, hint, labelled, liveRegion, row } from "../forms/parts.js";
+import { make } from "../ui/dom.js";
+import { knownLanguages, languageName } from "../ui/languages.js";
+import { t } from "../i18n.js";
+import { attempt, request } from "./api.js";
+import { Preview } from "./preview.js";
+import { settingField } from "./setting.js";
+import { currentSite, siteMenu } from "./sites.js";
+import { translationsControl } from "./translations.js";
+
+const GREETING = "look.greeting";
+const AWAY = "away_message";
+const QUESTION = "contact.question";
+
+export function textsPage() {
+  const site = currentSite();
+  const preview = new Preview(site);
+  const { aside, toggle } = preview.asColumn();
+  /** @type {ReturnType<typeof translationsControl>[]} */
+  const editable = [];
+  const messages = formCard(
+    t("texts.messages"),
+    textField(GREETING, t("texts.greeting"), t("composer.greeting")),
+    textField(AWAY, t("texts.away"), "", t("texts.away_hint")),
+  );
+  const contact = contactCard(site, textField(QUESTION, t("texts.question"), t("reach.here")));
+  contact.addEventListener("focusin", () => preview.show({ contact: true }));
+  const languages = languagesCard(site, (tag) => {
+    addLanguage(tag);
+    /** @type {HTMLElement | null} */ (messages.querySelector(`[lang="${tag}"]`))?.focus();
+  });
+  site.watch(() => usedLanguages(site).forEach(addLanguage));
+  const cards = [...siteMenu(site), languages, messages, contact, repliesCard()];
+  return { cards, aside, actions: [toggle] };
+
+  /** @param {string} tag */
+  function addLanguage(tag) {
+    for (const control of editable) control.addLanguage(tag);
+  }
+
+  /**
+   * @param {string} path
+   * @param {string} label
+   * @param {string} builtIn
+   */
+  function textField(path, label, builtIn, help = "") {
+    const control = translationsControl(label, usedLanguages(site), builtIn);
+    if (!site.locked.includes(path)) editable.push(control);
+    control.element.addEventListener("focusin", ({ target }) => {
+      const language = /** @type {HTMLElement} */ (target).lang;
+      preview.show({ language, away: path === AWAY, contact: path === QUESTION });
+    });
+    return settingField(site, path, label, control, { help });
+  }
+}
+
+/**
+ * @param {Card} site
+ * @returns {string[]} the main language first; may contain duplicates
+ */
+function usedLanguages({ values, typed }) {
+  const texts = [GREETING, AWAY, QUESTION].map((path) => typed[path] ?? values[path]);
+  return [values["language"], ...texts.flatMap(Object.keys)];
+}
+
+/**
+ * @param {Card} site
+ * @param {(tag: string) => void} add
+ */
+function languagesCard(site, add) {
+  const tags = knownLanguages().map(({ tag }) => tag.toLowerCase());
+  const menu = menuControl(["", ...tags], (tag) => (tag ? languageName(tag) : t("texts.choose")));
+  const addChosen = () => {
+    if (!menu.get()) return menu.element.focus();
+    add(menu.get());
+    menu.set("");
+  };
+  const adder = row(labelled(menu.element, t("texts.another")), button(t("texts.add"), addChosen));
+  return formCard(
+    t("texts.languages"),
+    settingField(site, "language", t("texts.main"), menuControl(tags, languageName), {
+      help: t("texts.main_hint"),
+    }),
+    new Field(t("texts.another"), adder, t("texts.another_hint")).element,
+  );
+}
+
+/**
+ * @param {Card} site
+ * @param {HTMLElement} question
+ */
+function contactCard(site, question) {
+  const ask = segmentedControl([
+    ["off", t("form.off")],
+    ["optional", t("texts.optional")],
+    ["required", t("texts.required")],
+  ]);
+  const when = segmentedControl([
+    ["before", t("texts.before")],
+    ["after", t("texts.after")],
+  ]);
+  const askField = settingField(site, "contact.ask", t("texts.ask"), ask);
+  const whenField = settingField(site, "contact.when", t("texts.when"), when);
+  site.watch(() => (whenField.hidden = question.hidden = ask.get() === "off"));
+  return formCard(t("texts.contact"), askField, whenField, question);
+}
+
+function repliesCard() {
+  /** @type {import("../desk/reply-editor.js").Api} */
+  const api = {
+    replies: () => request("/api/replies"),
+    saveReply: (reply) => request("/api/replies", reply),
+  };
+  const list = make("ul", "entries");
+  const problem = liveRegion("problem", "alert");
+  const add = button(t("replies.new"), () => edit());
+  attempt(problem, load);
+  return formCard(t("replies.title"), hint(t("texts.replies_hint")), list, row(add), problem);
+
+  async function load() {
+    list.replaceChildren(...(await api.replies()).map(makeEntry));
+  }
+
+  /** @param {Reply} reply */
+  function makeEntry({ name, texts }) {
+    const languages = hint(Object.keys(texts).map(languageName).join(", "));
+    return make("li", "", button(name, () => edit(name), "quiet"), languages);
+  }
+
+  /** @param {string} [name] */
+  async function edit(name) {
+    await editReplies(api, name);
+    add.focus();
+    await attempt(problem, load);
+  }
+}

@@ -1,0 +1,45 @@
+/** A control for a text in several languages. Its value maps language tags to texts. */
+
+import { idOf, labelled } from "../forms/parts.js";
+import { make } from "../ui/dom.js";
+import { languageName } from "../ui/languages.js";
+
+/**
+ * @param {string} label
+ * @param {string[]} languages those to show; texts in others are preserved
+ * @param {string} placeholder the built-in text
+ */
+export function translationsControl(label, languages, placeholder) {
+  /** @type {Record<string, string>} */
+  let texts = {};
+  /** @type {Map<string, HTMLTextAreaElement>} */
+  const boxes = new Map();
+  const element = make("div", "translations");
+  languages.forEach(addLanguage);
+  const get = () => Object.fromEntries(Object.entries(texts).filter(([, text]) => text.trim()));
+  return { element, get, set, describe, addLanguage };
+
+  /** @param {string} tag */
+  function addLanguage(tag) {
+    if (boxes.has(tag)) return;
+    const box = Object.assign(make("textarea"), { lang: tag, dir: "auto", rows: 2 });
+    if (boxes.size === 0) box.placeholder = placeholder;
+    box.value = texts[tag] ?? "";
+    box.addEventListener("input", () => (texts[tag] = box.value));
+    boxes.set(tag, box);
+    const name = make("label", "form-hint", languageName(tag));
+    name.htmlFor = idOf(box);
+    element.append(make("div", "", name, labelled(box, `${label} (${languageName(tag)})`)));
+  }
+
+  /** @param {Record<string, string>} value */
+  function set(value) {
+    texts = { ...value };
+    for (const [tag, box] of boxes) box.value = texts[tag] ?? "";
+  }
+}
+
+/** @param {Record<string, string>} texts */
+function describe(texts) {
+  return Object.entries(texts).map(([tag, text]) => `${languageName(tag)}: ${text}`).join("\n");
+}

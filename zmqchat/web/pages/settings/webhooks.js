@@ -1,0 +1,118 @@
+/** The page "Webhooks": add, test, pause and delete them, and list their deliveries. */
+
+import { guardUnload } from "../compose/unload-guard.js";
+import { fullTime } from "../desk/relative-time.js";
+import { checklistControl, input, switchControl, textControl, VERBATIM } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { button, disclosure, formCard, hint, liveRegion, row } from "../forms/parts.js";
+import { confirmDialog } from "../ui/confirm.js";
+import { make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "./api.js";
+import { Card, cardsOf } from "./cards.js";
+import { deliveryResult, describeProblem } from "./problems.js";
+import { secretSection } from "./secret.js";
+import { saveAll, settingField } from "./setting.js";
+
+/** @type {Record<string, import("../i18n.js").Key>} */
+const EVENTS = {
+  message: "webhooks.message",
+  opened: "webhooks.opened",
+  waiting: "webhooks.waiting",
+  done: "webhooks.done",
+  rated: "webhooks.rated",
+};
+const URL_INPUT = { ...VERBATIM, inputMode: "url", placeholder: "https://shop.example/events" };
+
+export function webhooksPage() {
+  const url = input(URL_INPUT);
+  const field = new Field(t("webhooks.new_url"), url);
+  const add = button(t("webhooks.add"), create, "");
+  const intro = make("p", "", t("webhooks.hint"));
+  const form = formCard(t("webhooks.new"), intro, field.element, row(add));
+  url.addEventListener("keydown", ({ key }) => key === "Enter" && add.click());
+  url.addEventListener("input", () => field.clear());
+  guardUnload(() => url.value !== "");
+  return { cards: [...cardsOf("webhook").map((card) => webhookCard(card, url).element), form] };
+
+  async function create() {
+    if (!url.value.trim()) return field.showProblem(t("webhooks.no_url"));
+    const card = new Card({ section: "webhook", item: Date.now().toString(36) });
+    try {
+      await card.save({ url: url.value });
+    } catch (error) {
+      return field.showProblem(describeProblem(error));
+    }
+    url.value = "";
+    const { element, secret } = webhookCard(card, url);
+    form.before(element);
+    await secret.create();
+  }
+}
+
+/**
+ * @param {Card} card
+ * @param {HTMLElement} successor receives the focus when the webhook is deleted
+ */
+function webhookCard(card, successor) {
+  const events = checklistControl(Object.entries(EVENTS).map(([kind, key]) => [kind, t(key)]));
+  const secret = secretSection(card);
+  const deliveries = deliveryList(card);
+  const [title, result] = [make("h2"), liveRegion()];
+  const inactive = make("p", "problem", t("webhooks.inactive"));
+  const problem = liveRegion("problem", "alert");
+  const actions = row(button(t("webhooks.test"), () => attempt(problem, test)));
+  if (!card.inFile) actions.append(button(t("form.delete"), () => attempt(problem, remove), "quiet"));
+  const element = make("section", "form-card", title, inactive);
+  element.append(
+    settingField(card, "url", t("website.address"), textControl(URL_INPUT)),
+    settingField(card, "events", t("webhooks.events"), events),
+    settingField(card, "paused", t("webhooks.pause"), switchControl(), {
+      help: t("webhooks.pause_hint"),
+    }),
+  );
+  element.append(secret.element, actions, problem, result, deliveries.element);
+  card.watch(() => {
+    setText(title, card.values["url"].split("/")[2] ?? card.item);
+    inactive.hidden = ["stored", "file"].includes(card.secret);
+  });
+  return { element, secret };
+
+  async function test() {
+    if (!(await saveAll())) return setText(result, t("test.unsaved"));
+    const sending = hint(t("test.sending"));
+    result.replaceChildren(sending);
+    const answer = request(`/api/webhooks/${card.item}/test`, {}, TEST_TIMEOUT_MS);
+    result.append(deliveryResult(await answer.finally(() => sending.remove())));
+    await deliveries.reload();
+  }
+
+  async function remove() {
+    const question = t("webhooks.delete_question", { url: card.values["url"] });
+    if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
+    await enqueue(() => card.delete());
+    element.remove();
+    successor.focus();
+  }
+}
+
+/** @param {Card} card */
+function deliveryList(card) {
+  const list = make("div", "form-stack");
+  const problem = liveRegion("problem", "alert");
+  const element = disclosure(t("webhooks.deliveries"), list, problem);
+  const reload = async () => element.open && attempt(problem, load);
+  element.addEventListener("toggle", reload);
+  return { element, reload };
+
+  async function load() {
+    /** @type {{at: number, kind: string, ok: boolean, response: string}[]} */
+    const deliveries = await request(`/api/webhooks/${card.item}/deliveries`);
+    const entries = deliveries.map((delivery) => {
+      const outcome = t(delivery.ok ? "webhooks.delivered" : "webhooks.failed");
+      const kind = t(EVENTS[delivery.kind] ?? "webhooks.test_event");
+      return deliveryResult(delivery, [outcome, kind, fullTime(new Date(delivery.at))].join(" · "));
+    });
+    list.replaceChildren(...(entries.length > 0 ? entries : [hint(t("webhooks.no_deliveries"))]));
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * The page "Your website": addresses, appearance, embed code and signed-in customers.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ */
+
+import { menuControl, segmentedControl, textControl } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { codeBlock, copyButton, disclosure, formCard, hint, link, row } from "../forms/parts.js";
+import { make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { addressesControl, correctAddresses } from "./addresses.js";
+import { poll } from "./api.js";
+import { cardOf } from "./cards.js";
+import { IDENTIFY_CALL, tokenSamples } from "./code-samples.js";
+import { colourControl } from "./colour.js";
+import { developerLink, embedCode, localAddressWarning } from "./embed-code.js";
+import { logoControl } from "./logo.js";
+import { Preview } from "./preview.js";
+import { secretSection } from "./secret.js";
+import { settingField } from "./setting.js";
+import { currentSite, siteMenu, sitesCard } from "./sites.js";
+import { translationsControl } from "./translations.js";
+
+/** @type {Record<string, import("../i18n.js").Key>} */
+const IDENTITY_MODES = {
+  optional: "identity.optional",
+  required: "identity.required",
+  off: "identity.off",
+};
+
+export function websitePage() {
+  const site = currentSite();
+  const code = embedCode(site);
+  const { aside, toggle } = new Preview(site).asColumn();
+  const codeCard = formCard(
+    t("code.title"),
+    make("p", "", t("code.hint")),
+    code,
+    ...localAddressWarning(),
+    row(copyButton(t("form.copy"), code), developerLink(code)),
+  );
+  const cards = [addressCard(site), appearanceCard(site), codeCard, identityCard(site)];
+  return {
+    cards: [...siteMenu(site), ...cards, sitesCard(site)],
+    aside,
+    actions: [toggle, copyButton(t("code.copy"), code, "")],
+  };
+}
+
+/** @param {Card} site */
+function addressCard(site) {
+  const control = addressesControl();
+  const field = settingField(site, "origins", t("website.address"), control, {
+    suggest: correctAddresses,
+  });
+  /** @type {import("./addresses.js").Sighting[] | undefined} */
+  let sightings;
+  const show = () => sightings && control.showSightings(site.values["origins"], sightings);
+  site.watch(show);
+  poll(`/api/sites/${site.item}/status`, (status) => {
+    sightings = status.sightings;
+    show();
+  });
+  return formCard(t("website.title"), field);
+}
+
+/** @param {Card} site */
+function appearanceCard(site) {
+  const name = textControl({ placeholder: t("service.name") });
+  const languages = [site.values["language"]];
+  const greeting = translationsControl(t("texts.greeting"), languages, t("composer.greeting"));
+  const corner = segmentedControl([
+    ["left", t("website.left")],
+    ["right", t("website.right")],
+  ]);
+  const theme = segmentedControl([
+    ["system", t("website.automatic")],
+    ["light", t("settings.theme_light")],
+    ["dark", t("settings.theme_dark")],
+  ]);
+  return formCard(
+    t("website.appearance"),
+    settingField(site, "look.name", t("website.name"), name),
+    settingField(site, "look.colour", t("website.colour"), colourControl()),
+    settingField(site, "look.greeting", t("texts.greeting"), greeting, {
+      help: link(t("website.more_languages"), "/settings/texts"),
+    }),
+    settingField(site, "look.logo", t("logo.title"), logoControl()),
+    row(
+      settingField(site, "look.position", t("website.corner"), corner),
+      settingField(site, "look.theme", t("website.theme"), theme),
+    ),
+  );
+}
+
+/** @param {Card} site */
+function identityCard(site) {
+  const auth = cardOf("auth");
+  const mode = menuControl(Object.keys(IDENTITY_MODES), (value) => t(IDENTITY_MODES[value]));
+  const details = make(
+    "div",
+    "form-stack",
+    serverCode(site),
+    settingField(auth, "identity", t("identity.who"), mode, { help: t("identity.who_hint") }),
+  );
+  // Without a secret, requiring a sign-in would lock every customer out.
+  const isDefault = auth.values["identity"] === "optional";
+  site.watch(() => (details.hidden = site.secret === "none" && isDefault));
+  const intro = make("p", "", t("identity.hint"));
+  return formCard(t("identity.title"), intro, secretSection(site).element, details);
+}
+
+/** @param {Card} site */
+function serverCode(site) {
+  const samples = tokenSamples(site.item);
+  const language = segmentedControl(Object.keys(samples).map((name) => [name, name]));
+  const code = codeBlock(samples["PHP"]);
+  language.set("PHP");
+  language.element.addEventListener("change", () => setText(code, samples[language.get()]));
+  return disclosure(
+    t("identity.code"),
+    new Field(t("identity.language"), language.element, t("identity.sign")).element,
+    code,
+    row(copyButton(t("form.copy"), code)),
+    hint(t("identity.pass")),
+    codeBlock(IDENTIFY_CALL),
+  );
+}

@@ -1,0 +1,144 @@
+/**
+ * The weekly hours of a card. The server parses and normalises the times.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ */
+
+import { input, notifyChange, switchControl, VERBATIM } from "../forms/controls.js";
+import { hint, iconButton, labelled } from "../forms/parts.js";
+import { make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+
+export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day) => `hours.${day}`);
+export const WORKDAYS = DAYS.slice(0, 5);
+export const WEEKDAYS = "hours.weekdays";
+export const ZONE = "hours.time_zone";
+export const CLOSED = "closed";
+export const USUAL_SHIFT = "9:00-17:00";
+export const BROWSER_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+const RANGE = /\s*(?:[-–—]|to|until)\s*/;
+
+/** @param {Card} card */
+export function hasHours({ values }) {
+  return [WEEKDAYS, ...DAYS].some((path) => values[path]);
+}
+
+/**
+ * @param {Card} card
+ * @param {string} day
+ */
+export function isDayLocked({ locked }, day) {
+  return locked.includes(day) || (WORKDAYS.includes(day) && locked.includes(WEEKDAYS));
+}
+
+/**
+ * @param {Card} card
+ * @param {string} day
+ * @returns {string} the hours of a day that has none of its own
+ */
+export function inheritedHours({ values }, day) {
+  return (WORKDAYS.includes(day) && values[WEEKDAYS]) || CLOSED;
+}
+
+/**
+ * @param {Card} card
+ * @returns {Record<string, string>} the browser's time zone, to be saved with the first hours
+ */
+export function initialZone(card) {
+  return hasHours(card) || card.values[ZONE] !== "UTC" ? {} : { [ZONE]: BROWSER_ZONE };
+}
+
+/** Create the two fields of a shift. A whole range can also be typed into either. */
+export function shiftControl() {
+  const boxes = [t("hours.from"), t("hours.to")].map((label) => labelled(input(VERBATIM), label));
+  const element = make("div", "shift", boxes[0], "–", boxes[1]);
+  element.addEventListener("change", (event) => event.stopPropagation()); // wait for both times
+  return {
+    element,
+    get() {
+      const times = boxes.map((box) => box.value.trim());
+      return times.find((time) => RANGE.test(time)) ?? (times.some(Boolean) ? times.join("-") : "");
+    },
+    /** @param {string} shift */
+    set(shift) {
+      const times = shift.trim().split(RANGE);
+      boxes.forEach((box, index) => {
+        if (box.value !== times[index]) box.value = times[index] ?? "";
+      });
+    },
+  };
+}
+
+/**
+ * @param {string} name of the day
+ * @param {string} inherited its hours while it has none of its own
+ * @returns {import("../forms/controls.js").Control}
+ */
+export function dayControl(name, inherited) {
+  /** @type {ReturnType<typeof shiftControl>[]} */
+  const shifts = [];
+  const isOpen = switchControl();
+  const list = make("div", "shifts");
+  const note = hint();
+  const toggle = labelled(isOpen.element, t("hours.open_on", { day: name }));
+  const element = make("div", "day-hours", toggle, make("div", "", list, note));
+  addShift().set(USUAL_SHIFT);
+  toggle.addEventListener("input", showState);
+  return { element, get, set };
+
+  function get() {
+    const texts = shifts.map((shift) => shift.get()).filter(Boolean);
+    return (isOpen.get() && texts.join(", ")) || CLOSED;
+  }
+
+  /** @param {string} value */
+  function set(value) {
+    const hours = value || inherited;
+    isOpen.set(hours !== CLOSED);
+    if (isOpen.get()) {
+      const texts = hours.split(",");
+      for (const extra of shifts.slice(texts.length)) if (extra.get()) removeShift(extra);
+      texts.forEach((text, index) => (shifts[index] ?? addShift()).set(text));
+    } else if (!shifts[0].get()) {
+      shifts[0].set(USUAL_SHIFT);
+    }
+    showState();
+  }
+
+  function showState() {
+    list.hidden = !isOpen.get();
+    const overnight = get().split(",").some(endsNextDay) ? t("hours.overnight") : "";
+    setText(note, isOpen.get() ? overnight : t("hours.day_closed"));
+  }
+
+  /** @returns {ReturnType<typeof shiftControl>} */
+  function addShift() {
+    const shift = shiftControl();
+    const add = () => addShift().element.querySelector("input")?.focus();
+    const remove = () => {
+      toggle.focus();
+      removeShift(shift);
+      notifyChange(element);
+    };
+    shift.element.append(
+      shifts.length === 0
+        ? iconButton("add", t("hours.add_shift"), add)
+        : iconButton("remove", t("hours.remove_shift"), remove),
+    );
+    shifts.push(shift);
+    list.append(shift.element);
+    return shift;
+  }
+
+  /** @param {ReturnType<typeof shiftControl>} shift */
+  function removeShift(shift) {
+    shifts.splice(shifts.indexOf(shift), 1);
+    shift.element.remove();
+  }
+}
+
+/** @param {string} shift normalised, such as 22:00-6:00 */
+function endsNextDay(shift) {
+  const [from, to] = shift.split("-").map((time) => Number(time.replace(":", "")));
+  return to < from;
+}

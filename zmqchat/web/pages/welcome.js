@@ -1,0 +1,133 @@
+/**
+ * The first start: four optional questions, then the code for the website.
+ *
+ * @typedef {object} Answer
+ * @property {HTMLElement} element
+ * @property {() => Promise<boolean>} save
+ * @property {() => void} [revert]
+ *
+ * @typedef {[question: string, answer: Answer]} Step
+ * @typedef {import("./settings/cards.js").Card} Card
+ */
+
+import { allowUnload } from "./compose/unload-guard.js";
+import { textControl } from "./forms/controls.js";
+import { copyButton, link, liveRegion, row } from "./forms/parts.js";
+import { addressesControl, showSighting } from "./settings/addresses.js";
+import { attempt, poll, request } from "./settings/api.js";
+import { cardOf, loadCards } from "./settings/cards.js";
+import { colourControl } from "./settings/colour.js";
+import { developerLink, embedCode, localAddressWarning } from "./settings/embed-code.js";
+import { Preview } from "./settings/preview.js";
+import { quickHours } from "./settings/quick-hours.js";
+import { Setting } from "./settings/setting.js";
+import { currentSite } from "./settings/sites.js";
+import { byId, make, setText } from "./ui/dom.js";
+import "./ui/theme.js";
+import { t } from "./i18n.js";
+
+const form = byId("step", HTMLFormElement);
+const problem = byId("problem", HTMLElement);
+const skip = byId("skip", HTMLElement);
+const back = byId("back", HTMLElement);
+
+if (await loadCards(problem)) start(currentSite());
+
+/** @param {Card} site */
+function start(site) {
+  const steps = makeSteps(site);
+  const current = () => history.state?.step ?? 0;
+  const advance = () => {
+    history.pushState({ step: current() + 1 }, "");
+    show(steps, current());
+  };
+  form.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    const index = current();
+    if (!(await steps[index][1].save()) || index !== current()) return;
+    if (index < steps.length - 1) return advance();
+    allowUnload();
+    location.assign("/desk");
+  });
+  skip.addEventListener("click", () => {
+    steps[current()][1].revert?.();
+    advance();
+  });
+  back.addEventListener("click", () => history.back());
+  addEventListener("popstate", () => show(steps, current()));
+  byId("welcome", HTMLElement).append(new Preview(site).frame);
+  show(steps, current());
+}
+
+/**
+ * @param {Card} site
+ * @returns {Step[]}
+ */
+function makeSteps(site) {
+  const name = new Setting(site, "look.name", t("website.name"), textControl(), {
+    help: t("welcome.name_hint"),
+    isManual: true,
+  });
+  const address = new Setting(site, "origins", t("website.address"), addressesControl(), {
+    help: t("welcome.address_hint"),
+    isManual: true,
+  });
+  const colour = new Setting(site, "look.colour", t("website.colour"), colourControl(), {
+    help: t("welcome.colour_hint"),
+    isManual: true,
+  });
+  return [
+    [t("welcome.name"), name],
+    [t("welcome.address"), address],
+    [t("welcome.hours"), quickHours(cardOf("support"))],
+    [t("welcome.colour"), colour],
+    [t("welcome.ready"), lastStep(site)],
+  ];
+}
+
+/**
+ * @param {Step[]} steps
+ * @param {number} index
+ */
+function show(steps, index) {
+  const [question, { element }] = steps[index];
+  const count = steps.length - 1;
+  const isLast = index === count;
+  const heading = byId("question", HTMLElement);
+  const position = isLast ? t("welcome.done") : t("welcome.position", { step: index + 1, count });
+  setText(heading, question);
+  setText(byId("position", HTMLElement), position);
+  byId("progress", HTMLProgressElement).value = (index + 1) / count;
+  byId("answer", HTMLElement).replaceChildren(element);
+  Object.assign(byId("next", HTMLElement), {
+    textContent: t(isLast ? "welcome.inbox" : "welcome.next"),
+    className: isLast ? "light" : "",
+  });
+  skip.hidden = isLast;
+  back.hidden = index === 0;
+  form.hidden = false;
+  (element.querySelector("input") ?? heading).focus();
+}
+
+/**
+ * @param {Card} site
+ * @returns {Answer}
+ */
+function lastStep(site) {
+  const code = embedCode(site);
+  const status = liveRegion("state-line");
+  const missing = link(t("welcome.no_address"), "/settings/website");
+  site.watch(() => {
+    missing.hidden = site.values["origins"].length > 0;
+    status.hidden = !missing.hidden;
+  });
+  poll(`/api/sites/${site.item}/status`, ({ sightings }) => {
+    showSighting(status, sightings[0], t("welcome.waiting"));
+  });
+  const actions = row(copyButton(t("code.copy"), code, ""), developerLink(code));
+  const parts = [make("p", "", t("code.hint")), code, actions, ...localAddressWarning()];
+  return {
+    element: make("div", "form-stack", ...parts, missing, status),
+    save: () => attempt(problem, () => request("/api/setup/finish", {})),
+  };
+}
