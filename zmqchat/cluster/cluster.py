@@ -1,7 +1,7 @@
 """This node's view of the cluster: which nodes are alive, and which users are online.
 
-`engine`, `joining` and `peers` implement the rules; `Cluster` runs them with a clock, the bus and
-the nodes table of the database.
+`engine`, `joining` and `peers` implement the rules; `Cluster` connects them to a clock, the bus and
+the ``node`` table.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ _LOG_LINES: dict[Transition, tuple[int, str]] = {
 class Cluster:
     """Publishes this node's sessions and state, and tracks those of its peers.
 
-    ``own`` is this node's record, with the same number and incarnation as the codec of the bus;
-    ``listed`` are the names of the nodes in the configuration.
+    ``own`` is this node's record, whose number and incarnation must match the bus's codec.
+    ``listed`` contains the node names from the configuration.
     """
 
     def __init__(
@@ -83,7 +83,7 @@ class Cluster:
         on_agents: Callable[[Sequence[str]], None],
         on_member_event: Callable[[Transition, int], None],
     ) -> None:
-        """Set the callbacks for changes of online customers, connected agents, and nodes."""
+        """Set the callbacks for changes in online customers, connected agents and node health."""
         self._on_change, self._on_agents = on_change, on_agents
         self._on_member_event = on_member_event
 
@@ -105,7 +105,7 @@ class Cluster:
         return self._engine.members.partitioned
 
     def may_be_elsewhere(self, conversation: str, audience: Audience) -> bool:
-        """Whether other nodes may have sessions of an audience.
+        """Whether any recipient in ``audience`` may be connected to another node.
 
         May be true for a customer who is online on this node only.
         """
@@ -120,7 +120,7 @@ class Cluster:
         return self.peers.less_loaded(len(self._engine.own_log))
 
     def problem(self) -> str | None:
-        """Why this node does not accept sessions, or None if it does."""
+        """Return why this node is not accepting sessions, or None if it is ready."""
         if self.state is State.UP:
             return None
         if self.state is State.JOINING:
@@ -166,11 +166,12 @@ class Cluster:
         """Send pending changes to agents now, so that the list matches its version."""
         self._apply(self._engine.flush_online(self._loop.time()))
 
-    # From the bus.
+    # Bus callbacks.
 
     def on_control(self, header: Header, control: Control) -> None:
         if isinstance(control, Probe) and not self.peers.knows(header):
-            self.peers.refreshing.soon()  # it probes again, and gets an answer once its row is read
+            # The sender retries, and gets a reply once its row has been read.
+            self.peers.refreshing.soon()
             return
         self._joining.on_control(header, control)
         self._apply(self._engine.on_frame(header, control, self._loop.time()))

@@ -1,7 +1,7 @@
-"""A queue of keys by deadline.
+"""A priority queue of keys, ordered by deadline.
 
-A deadline that moves later is not updated here: the caller checks each key that is due, and adds it
-again if it was too early.
+Deadlines cannot be postponed. Instead, the caller checks each key when it is due, and adds it again
+if its deadline has moved.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ K = TypeVar("K", bound=Hashable)
 
 
 class Deadlines(Generic[K]):
-    """Returns each key once, at the earliest deadline it was added with since the last time."""
+    """Yields each key once; if a key is added repeatedly, its earliest deadline applies."""
 
     def __init__(self) -> None:
         self._heap: list[tuple[float, K]] = []
@@ -35,7 +35,7 @@ class Deadlines(Generic[K]):
         self._at.pop(key, None)
 
     def due(self, now: float) -> Iterator[K]:
-        """Yield the keys that are due, the earliest first; they may be added again during that."""
+        """Remove and yield the due keys, earliest first. Keys may be re-added while iterating."""
         heap = self._heap
         while heap and heap[0][0] <= now:
             at, key = heapq.heappop(heap)

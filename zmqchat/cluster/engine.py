@@ -1,17 +1,17 @@
 """The cluster state machine: which nodes are alive, and which users are online.
 
-Frames, link changes and the time (monotonic, seconds) are inputs, effects are outputs. `on_tick`
-must be called at `next_wakeup` at the latest. The rules:
+The inputs are frames, link changes and the monotonic time in seconds; the outputs are effects.
+`on_tick` must be called no later than `next_wakeup`. The rules are:
 
 1. Each node logs its local sessions. It publishes changes as deltas, and the version and the
    hash of the log in every heartbeat (beat).
-2. A node that misses a part of another node's log requests it from its owner. Only the owner
-   changes a log.
+2. A node that is missing part of another node's log requests it from the owner. Only the owner can
+   change a log.
 3. Beats, links and the suspicions of other nodes decide whether a node is alive, suspect or down.
-4. Users with sessions on a suspect node are unknown. Sessions of a node that is down do not count,
-   but its log is kept until the node is forgotten: if it recovers, a beat is enough.
-5. A user whose last session has closed lingers before being offline, longer if the node failed with
-   many other sessions, which all reconnect at the same time.
+4. Users connected to a suspect node have the status "unknown". Sessions on a node that is down are
+   ignored, but its log is kept until the node is forgotten, so a single beat restores them.
+5. A user stays online for a grace period (linger) after their last session closes. The period is
+   longer if a node with many sessions failed, because all its clients reconnect at once.
 6. After a pause of this process, and while no link is up, no node is marked as down and no user
    goes offline until the frames that arrived during the pause are processed.
 """
@@ -49,15 +49,15 @@ from zmqchat.protocol.mesh_frames import (
     SyncRequest,
 )
 
-STARTUP_S = 3.0  # during this time the fast first beats announce a node
-LEAVING_BEATS = 3  # since one may be lost
-PUBLISH_AFTER_S = 0.1  # changes are collected this long before they are sent to peers
-NOTIFY_AFTER_S = 0.2  # and this long before they are sent to agents
-TICKS_PER_INTERVAL = 5  # maximum number of checks for silent nodes
+STARTUP_S = 3.0  # during startup, the rapid initial beats are enough to announce this node
+LEAVING_BEATS = 3  # the final beat is repeated in case one is lost
+PUBLISH_AFTER_S = 0.1  # how long changes are batched before they are sent to peers
+NOTIFY_AFTER_S = 0.2  # how long changes are batched before they are sent to agents
+TICKS_PER_INTERVAL = 5  # maximum number of health checks per beat interval
 MIN_PAUSE_S = 0.5  # a shorter delay does not count as a pause of this process
 MIN_QUIET_S = 1.0  # after a pause, no node is marked as down for this long
-RECONNECTS_PER_S = 100  # expected reconnects of the customers of a failed node
-SUSPICIONS = 16  # average number sent about one node: in a large cluster all notice simultaneously
+RECONNECTS_PER_S = 100  # expected rate at which a failed node's customers reconnect
+SUSPICIONS = 16  # average number of nodes that report a suspect, to avoid a flood in large clusters
 
 _CERTAINTY = {
     Health.ALIVE: Certainty.SURE,
@@ -91,8 +91,8 @@ Effect = Publish | OnlineChange | AgentsChange | MemberEvent
 class Engine:
     """Applies the rules above for one node.
 
-    Only simulations set ``settled``, the size of a cluster that is already running, and turn off
-    ``relays`` and ``guards_pauses`` to show their effect.
+    ``settled``, ``relays`` and ``guards_pauses`` exist for simulations. ``settled`` is the size of
+    an already running cluster; the other two can be turned off to measure their effect.
     """
 
     def __init__(
@@ -154,7 +154,7 @@ class Engine:
         self._publish_at = min(self._publish_at, now + PUBLISH_AFTER_S)
         return self._finish(now)
 
-    # Frames of peers.
+    # Frames from peers.
 
     def on_frame(self, header: Header, control: Control, now: float) -> Sequence[Effect]:
         node, incarnation = header.node, header.incarnation
@@ -188,7 +188,7 @@ class Engine:
 
     def _on_probe(self, header: Header, probe: Probe, now: float) -> None:
         self._effects.append(Publish(ProbeAck(probe.number, probe.with_chat), header.node))
-        if probe.with_chat:  # from a new node, which must not wait for our next beat
+        if probe.with_chat:  # sent by a new node, which should not have to wait for our next beat
             self._beat_to(header.node, now)
 
     def _on_suspicion(self, header: Header, suspicion: Suspicion, now: float) -> None:
@@ -202,7 +202,7 @@ class Engine:
     def on_link(
         self, node: int, now: float, *, up: bool, refused: bool = False
     ) -> Sequence[Effect]:
-        """Handle a link from a node that is up or lost; ``refused``: its port is closed."""
+        """Handle a peer's link going up or down. ``refused`` means that its port is closed."""
         self.members.on_link(node, now, up=up, refused=refused)
         return self._finish(now)
 
@@ -225,14 +225,14 @@ class Engine:
         return self.on_tick(now)
 
     def leave(self, now: float) -> Sequence[Effect]:
-        """Notify other nodes that this one is stopping; call nothing after this."""
+        """Notify other nodes that this one is stopping. This must be the last call."""
         self.state = State.LEAVING
         self._publish()
         for _ in range(LEAVING_BEATS):
             self._beat(now)
         return self._finish(now)
 
-    # Time.
+    # Timers.
 
     def on_tick(self, now: float) -> Sequence[Effect]:
         self._guard_against_pause(now)
@@ -347,9 +347,9 @@ class Engine:
             self._presence.move(self.peer_logs.drop(node), now, was, None, linger_s)
         if transition in (Transition.DOWN, Transition.LEFT, Transition.APPEARED):
             self.sync.requester.close(node, now)
-        is_known = now > self._started_at + STARTUP_S and self.state not in _LEAVING
-        if transition is Transition.APPEARED and is_known:
-            self._beat_to(node, now)  # a new node must not wait for the next beat
+        is_established = now > self._started_at + STARTUP_S and self.state not in _LEAVING
+        if transition is Transition.APPEARED and is_established:
+            self._beat_to(node, now)  # so that the new node does not have to wait for the next beat
         self._effects.append(event)
 
 

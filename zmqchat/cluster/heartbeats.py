@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 import random
 
-JITTER = 0.1  # of the interval, so that nodes do not beat in step
-FIRST_BEATS_S = 0.1  # between the first two
-FIRST_BEATS_FACTOR = 4  # growth of their interval, up to the regular one
-EXTRA_BEATS = 2  # after a change of state, since one may be lost
+JITTER = 0.1  # random fraction of the interval, so that nodes do not beat in lockstep
+FIRST_BEATS_S = 0.1  # interval between the first two beats
+FIRST_BEATS_FACTOR = 4  # the interval grows by this factor until it reaches its regular value
+EXTRA_BEATS = 2  # additional beats after a state change, in case one is lost
 EXTRA_BEAT_S = 0.1
 
 
@@ -27,7 +27,7 @@ class BeatSchedule:
     """
 
     def __init__(self, rng: random.Random, now: float, settled: int) -> None:
-        self.number = 0  # of the last beat
+        self.number = 0  # sequence number of the last beat
         self.interval_s = beat_interval_s(1)
         self.next = now + (rng.uniform(0, beat_interval_s(settled)) if settled else 0)
         self._rng = rng

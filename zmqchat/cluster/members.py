@@ -1,12 +1,12 @@
-"""Failure detection: which other nodes are alive, by beats, links and suspicions of other nodes.
+"""Failure detection based on heartbeats (beats), link state and other nodes' suspicions.
 
-- Only the newest incarnation of a node counts. It becomes known by frames that it sends itself; a
-  beat relayed by other nodes keeps it alive.
-- D is the larger of 5 s and 3.5 of the node's own beat intervals. A node is suspect after 0.6 D
-  without a newer beat, or when its link is lost; down after D, or earlier if enough other nodes
-  lost their links, too; forgotten after 10 minutes. A newer beat makes it alive again at any time.
-- A node that was paused, has no link at all, or suspects nearly all others, marks none as down: the
-  fault is probably its own.
+- Only a node's newest incarnation counts. It is discovered only through its own frames, but beats
+  relayed by other nodes are enough to keep it alive.
+- The timeout D is 3.5 beat intervals, and at least 5 s. A node becomes suspect after 0.6 D without
+  a new beat, or when its link is lost. It is down after D (sooner if enough other nodes have lost
+  their links too), and is forgotten after 10 minutes. A new beat revives it at any time.
+- A node that was paused, has no links, or suspects nearly all its peers does not mark any of them
+  as down, because the fault is probably its own.
 """
 
 from __future__ import annotations
@@ -20,22 +20,22 @@ from typing import NamedTuple
 from zmqchat.cluster.deadlines import Deadlines
 from zmqchat.protocol.mesh_frames import MAX_NODE, Beat, Relay, State, Suspicion
 
-MIN_DOWN_S = 5.0  # D, whatever the interval
+MIN_DOWN_S = 5.0  # lower bound for the timeout D
 DOWN_INTERVALS = 3.5
-SUSPECT_SHARE = 0.6  # of D
+SUSPECT_SHARE = 0.6  # fraction of D after which a silent node becomes suspect
 FORGET_AFTER_S = 600.0
-PROBES = 3  # of a suspect
+PROBES = 3  # number of probes sent to a suspect
 PROBE_EVERY_S = 0.5
-REPORTERS = 3  # other nodes that also suspect it
-CONFIRM_AFTER_S = 1.0  # until a suspect with a broken link and enough reporters is down
-REFUSED_FOR_S = 2.0  # the same for the only other node, if its port is closed
-ISOLATION_MIN_NODES = 8  # in a cluster this large a node assumes that it is cut off ...
-ISOLATION_SHARE = 0.3  # ... when it alone suspects this share of the others ...
-ISOLATION_GRACE_S = 10.0  # ... for this long
+REPORTERS = 3  # number of other nodes needed to confirm a suspicion
+CONFIRM_AFTER_S = 1.0  # timeout for a confirmed suspect whose link is broken
+REFUSED_FOR_S = 2.0  # timeout for the last remaining peer if its port is closed
+ISOLATION_MIN_NODES = 8  # minimum cluster size for detecting that this node is isolated
+ISOLATION_SHARE = 0.3  # fraction of peers under unconfirmed suspicion that indicates isolation
+ISOLATION_GRACE_S = 10.0  # how long an isolated node waits before marking peers as down
 RELAYS = 8
 URGENT_RELAYS = 8  # additional relays, for nodes that others suspect
 FIRST_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # placeholder until a node's first beat
-MAX_NUMBER = 2**64 - 1  # as large as any beat's number
+MAX_NUMBER = 2**64 - 1  # upper bound for beat numbers
 
 
 class Health(enum.Enum):
@@ -50,7 +50,7 @@ class Transition(enum.Enum):
     """A change of a node's state."""
 
     APPEARED = "appeared"  # a node, or a new incarnation of one
-    RECOVERED = "recovered"  # it was suspect or down, and beats again
+    RECOVERED = "recovered"  # a suspect or down node is sending beats again
     SUSPECT = "suspect"
     DOWN = "down"
     LEFT = "left"  # a clean shutdown
@@ -58,7 +58,7 @@ class Transition(enum.Enum):
 
 
 class MemberEvent(NamedTuple):
-    """A transition of a node, and its health before; None if it was unknown."""
+    """A node's transition and its previous health (None for a new node)."""
 
     transition: Transition
     node: int
@@ -78,9 +78,9 @@ class _SuspectState:
     __slots__ = ("probes", "reporters", "since")
 
     def __init__(self) -> None:
-        self.since = math.inf  # since when it is suspect
-        self.probes = 0  # sent so far
-        self.reporters: dict[int, float] = {}  # other nodes that suspect it, and since when
+        self.since = math.inf  # when the node became suspect
+        self.probes = 0  # number of probes sent so far
+        self.reporters: dict[int, float] = {}  # reporting node -> time of its report
 
 
 class Member:
@@ -91,18 +91,18 @@ class Member:
     def __init__(self, incarnation: int, heard_at: float) -> None:
         self.incarnation = incarnation
         self.heard_at = heard_at
-        self.beat = FIRST_BEAT  # the newest it sent itself
+        self.beat = FIRST_BEAT  # the newest beat received directly, not relayed
         self.down_after_s = MIN_DOWN_S
         self.health = Health.ALIVE
         self.suspicion: _SuspectState | None = None
 
 
 class Members:
-    """The other nodes. ``events``, ``suspicions`` and ``probes`` are taken by the caller."""
+    """Tracks peer health. The caller consumes ``events``, ``suspicions`` and ``probes``."""
 
     def __init__(self, *, relays: int = RELAYS) -> None:
         self.events: list[MemberEvent] = []
-        self.suspicions: list[Suspicion] = []  # to send to all nodes
+        self.suspicions: list[Suspicion] = []  # suspicions to broadcast
         self.probes: list[int] = []  # nodes to probe
         self._relays = relays
         # The number of each node's newest beat; MAX_NUMBER for unknown nodes, so that one lookup in
@@ -110,8 +110,8 @@ class Members:
         self._newest = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
         self._members: dict[int, Member] = {}
         self._ended: dict[int, _Ended] = {}
-        self._broken_links: dict[int, bool] = {}  # -> whether refused
-        self._urgent: dict[int, None] = {}  # suspected by others, but alive for this node
+        self._broken_links: dict[int, bool] = {}  # node -> whether the connection was refused
+        self._urgent: dict[int, None] = {}  # nodes that others suspect but we know are alive
         self._deadlines: Deadlines[int] = Deadlines()
         self._frozen = False
         self._quiet_until = -math.inf  # no node is marked as down before this
@@ -204,7 +204,7 @@ class Members:
         return self._members[node]
 
     def _mark_seen(self, node: int, member: Member, at: float, now: float) -> None:
-        """Record that a node was alive at a time; it may have been suspect or down."""
+        """Record that a node was alive at time ``at``, reviving it if it was suspect or down."""
         member.heard_at = max(member.heard_at, at)
         if member.health is Health.ALIVE:
             if member.suspicion is not None and at >= max(
@@ -213,7 +213,7 @@ class Members:
                 member.suspicion = None
             return
         suspicion = member.suspicion
-        # A lost link outweighs a beat that was sent before.
+        # Ignore a beat that was sent before the link was lost.
         if node in self._broken_links and suspicion is not None and at < suspicion.since:
             return
         if now - member.heard_at >= SUSPECT_SHARE * member.down_after_s:
@@ -243,7 +243,7 @@ class Members:
             return []
         others, urgent = list(members), list(self._urgent)
         self._urgent.clear()
-        # At random, so that different nodes answer different suspicions.
+        # Sample randomly, so that different nodes refute different suspicions.
         chosen = sample(urgent, min(URGENT_RELAYS, len(urgent)))
         chosen += sample(others, min(self._relays, len(others)))
         return [
@@ -310,7 +310,7 @@ class Members:
 
     def _check_suspect(self, node: int, member: Member, now: float) -> None:
         suspicion = member.suspicion
-        assert suspicion is not None  # nosec B101 # noqa: S101 - a suspect has one
+        assert suspicion is not None  # nosec B101 # noqa: S101 - always set for a suspect
         at = self._down_at(node, member, suspicion)
         if now >= at:
             if self._deferred_until is None:
@@ -358,10 +358,10 @@ class Members:
             self._isolation_ends = now + ISOLATION_GRACE_S
         return max(now, self._isolation_ends)
 
-    # Pauses and lost links of this node.
+    # Handling this node's own pauses and outages.
 
     def pause(self, paused_s: float, quiet_until: float, now: float) -> None:
-        """Shift all deadlines by a pause of this process; mark no node as down until a time."""
+        """Postpone deadlines after a process pause; mark no node down before ``quiet_until``."""
         for member in self._members.values():
             member.heard_at = min(now, member.heard_at + paused_s)
             if member.health is Health.SUSPECT and member.suspicion is not None:
@@ -369,7 +369,7 @@ class Members:
         self._quiet_until = max(self._quiet_until, quiet_until)
 
     def freeze(self, now: float) -> None:
-        """Suspect all nodes, and mark none as down until `thaw`, since no link is up."""
+        """Handle losing all links: suspect every node, but mark none as down until `thaw`."""
         self._frozen = True
         for node, member in self._members.items():
             if member.health is Health.ALIVE:

@@ -1,11 +1,12 @@
 """The online status of customers or agents, and its changes since the last notification.
 
-- A user with a sure session is online; with only unsure ones, unknown; without any, offline after a
-  grace period (linger), so that reloading a page causes no change.
-- While lingers are held no user goes offline: when a linger ends, the status is unknown until
-  `release`.
-- Each change, applied to the previous list, gives the current list. Users who came and left in
-  between are not in it.
+- A user with a session on a healthy node is online. If all their sessions are on suspect nodes,
+  their status is unknown. A user without sessions goes offline after a grace period (linger), so
+  that reloading a page causes no change.
+- While presence is on hold, no user goes offline. If their grace period ends, their status is
+  unknown until `release` is called.
+- Applying a change to the previous list gives the current list. A change omits users who both
+  connected and left since the previous one.
 """
 
 from __future__ import annotations
@@ -18,8 +19,8 @@ from typing import NamedTuple
 from zmqchat.cluster.deadlines import Deadlines
 
 LINGER_S = 5.0  # how long a user stays online after closing the last page
-RETURN_LINGER_S = 0.5  # after a disconnect longer than a linger, once all logs are in sync
-LONG_LINGER_S = 30.0  # on a draining node, whose clients are reconnecting to other nodes
+RETURN_LINGER_S = 0.5  # grace period after a long mesh outage, once all logs are in sync
+LONG_LINGER_S = 30.0  # grace period while a draining node's clients reconnect to other nodes
 
 
 class OnlineStatus(enum.Enum):
@@ -31,7 +32,7 @@ class OnlineStatus(enum.Enum):
 
 
 class Certainty(enum.IntEnum):
-    """How certain it is that a session is open: an index of a user's counts."""
+    """How certain it is that a session is open. Also an index into a user's session counts."""
 
     SURE = 0
     UNSURE = 1  # its node is suspect
@@ -53,15 +54,15 @@ class Online:
     def __init__(self) -> None:
         self.version = 0
         self._status: dict[str, OnlineStatus] = {}
-        self._counts: dict[str, list[int]] = {}  # sessions, by `Certainty`
+        self._counts: dict[str, list[int]] = {}  # user -> session counts, indexed by `Certainty`
         self._lingers: dict[str, float] = {}  # user without a session -> end of the linger
         self._deadlines: Deadlines[str] = Deadlines()
-        self._held: dict[str, None] = {}  # users whose linger ended while lingers are held
+        self._held: dict[str, None] = {}  # users whose grace period ended during a hold
         self._before: dict[str, OnlineStatus] = {}  # statuses at the last `take`, if changed
 
     @property
     def users(self) -> Mapping[str, OnlineStatus]:
-        """All users who are not offline, in the order of their arrival."""
+        """All users who are not offline, in order of arrival."""
         return self._status
 
     @property
@@ -81,7 +82,7 @@ class Online:
         becomes: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty of one session of each user; None: the session is not open."""
+        """Change the certainty of one session per user. None stands for a closed session."""
         for user in users:
             counts = self._counts.setdefault(user, [0, 0])
             if was is not None:
@@ -117,7 +118,7 @@ class Online:
             self._status[user] = status
 
     def expire(self, now: float, *, hold: bool) -> None:
-        """End lingers that are due: their users are offline, or with ``hold`` unknown."""
+        """Mark users whose grace period has ended as offline, or as unknown if ``hold`` is set."""
         for user in self._deadlines.due(now):
             until = self._lingers.get(user, math.inf)
             if until > now:
@@ -131,7 +132,7 @@ class Online:
                 self._set(user, OnlineStatus.OFFLINE)
 
     def release(self, now: float, linger_s: float = LINGER_S) -> None:
-        """Stop holding, and restart all lingers."""
+        """End the hold and restart all grace periods."""
         self._held.clear()
         for user, until in self._lingers.items():
             self._lingers[user] = max(until, now + linger_s)

@@ -1,8 +1,8 @@
-"""Peer discovery: reads the addresses of other nodes regularly from the ``node`` table.
+"""Peer discovery: periodically reads the other nodes' addresses from the ``node`` table.
 
-Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to them. A node that
-stops marks itself as gone; one that was silent for `FORGET_AFTER_S` is marked by the others, and
-removes the mark if it is still alive.
+Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to them. A node
+unregisters itself when it stops. A node that has been silent for `FORGET_AFTER_S` is unregistered
+by its peers, and registers again if it is in fact still alive.
 
 A node's row also shows whether two instances of it are running: the one that finds a newer
 incarnation there was replaced, and must stop. That happens when two machines run the same node, or
@@ -29,14 +29,14 @@ from zmqchat.tasks import Repeating
 log = logging.getLogger(__name__)
 
 REFRESH_S = 1.0
-MIN_REFRESH_S = 0.05  # even if many nodes join
-LEAVE_TIMEOUT_S = 2.0  # without the database, other nodes detect that this one is gone
+MIN_REFRESH_S = 0.05  # minimum interval between refreshes, even if many nodes are joining
+LEAVE_TIMEOUT_S = 2.0  # if unregistering times out, peers still detect that this node is gone
 
 
 class Peers:
     """The other nodes' records.
 
-    ``own`` is this node's record; ``listed`` are the names of the nodes in the configuration.
+    ``own`` is this node's record; ``listed`` contains the node names from the configuration.
     """
 
     def __init__(
@@ -63,9 +63,8 @@ class Peers:
         self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `with_name`
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
-        self._silent_since: dict[
-            tuple[int, int], float
-        ] = {}  # number and incarnation -> since when
+        # (node number, incarnation) -> when the node was first found to be silent
+        self._silent_since: dict[tuple[int, int], float] = {}
         self.refreshing = Repeating(
             "read the list of nodes", self.refresh, lambda: REFRESH_S, min_s=MIN_REFRESH_S
         )
@@ -89,7 +88,7 @@ class Peers:
         await self._expire_silent(self._now())
 
     async def _check_own(self, found: NodeRecord) -> None:
-        """Compare this node's row with this incarnation of it."""
+        """Check whether this node has been replaced, or unregistered by its peers."""
         if found.incarnation > self.own.incarnation:
             if self.replaced_by is None:
                 self.replaced_by = found
@@ -140,7 +139,7 @@ class Peers:
         return record is not None and record.incarnation >= header.incarnation
 
     def with_name(self, number: int, callback: Callable[[str], None]) -> None:
-        """Call ``callback`` with the name of a node: now, or once its row is read if it is new."""
+        """Call ``callback`` with a node's name as soon as its row has been read."""
         if number in self._records:
             callback(self.name_of(number))
         else:
@@ -175,7 +174,7 @@ class Peers:
     def live_urls(self) -> list[str]:
         """URLs of the nodes that accept sessions, this one first.
 
-        The others are in random order: pages that lose this node all ask the next one first.
+        The others are shuffled, because every client that loses this node tries the next URL first.
         """
         others = [record.url for record, _ in self._live()]
         return [self.own.url, *self._rng.sample(others, len(others))]
@@ -183,7 +182,8 @@ class Peers:
     def less_loaded(self, own_sessions: int) -> NodeRecord:
         """Pick two live nodes at random and return the one with fewer sessions.
 
-        This balances nearly as well as the least loaded node, without sending it a whole burst.
+        This balances almost as well as always picking the least loaded node, but avoids sending an
+        entire burst of clients to one node.
         """
         loads = self._live()
         if self._state() is State.UP or not loads:
@@ -192,7 +192,7 @@ class Peers:
         return record
 
     def random_peer(self) -> NodeRecord | None:
-        """Pick another live node for a session of this one; None if there is none."""
+        """Pick a live peer to hand a session over to, or return None if there is none."""
         live = [record for record, _ in self._live()]
         return self._rng.choice(live) if live else None
 

@@ -1,7 +1,7 @@
 """The online customers and agents of the whole cluster.
 
-While this node's view may be outdated, after a pause of the process or without any link, presence
-is on hold: no user goes offline.
+This node's view may be outdated after a process pause or while it has no links. Presence is then
+put on hold, which means that no user goes offline.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ class ClusterPresence:
     def __init__(self, members: Members, sync: LogSync) -> None:
         self.customers = Online()
         self.agents = Online()
-        self.after_outage = False  # reconnected after so long that users may have left long ago
+        self.after_outage = False  # the last mesh outage was longer than the grace period
         self._members = members
         self._sync = sync
         self._held = False
@@ -45,7 +45,7 @@ class ClusterPresence:
         becomes: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
-        """Change the certainty of sessions; None: they are not open."""
+        """Change the certainty of sessions. None stands for a closed session."""
         customers: list[str] = []
         agents: list[str] = []
         for session in sessions:
@@ -54,12 +54,12 @@ class ClusterPresence:
         self.agents.move(agents, now, was, becomes, linger_s)
 
     def hold_until(self, until: float) -> None:
-        """Let no user go offline before this time."""
+        """Prevent users from going offline before this time."""
         self._quiet_until = max(self._quiet_until, until)
         self._held = True
 
     def expire(self, now: float) -> None:
-        """End the hold and the lingers that are due."""
+        """End the hold if it has expired, and process expired grace periods."""
         if self._members.frozen:
             self._held = True
         elif self._held and now >= self._hold_ends():
@@ -71,9 +71,9 @@ class ClusterPresence:
         self.agents.expire(now, hold=self._held)
 
     def _hold_ends(self) -> float:
-        """When users may go offline again; after a long disconnect, once all logs are in sync.
+        """Return when the hold ends. After a long outage, allow time for the logs to sync.
 
-        A user in none of the logs is then offline, and needs no long linger.
+        Once they are in sync, a user who appears in none of them is known to be offline.
         """
         if not self.after_outage or self._sync.knows_all():
             return self._quiet_until

@@ -3,9 +3,9 @@
 - Each opened or closed session is a new version. Deltas, beats and snapshots contain the log as of
   the last `take_deltas`.
 - The hash of a log is the XOR of its sessions' hashes, so logs of the same version can be compared.
-- A node that misses up to `RING_OPS` changes gets a delta, otherwise a snapshot.
-- Only frames of the owner change a copy: a delta that starts at the copy's version, or a snapshot
-  once all its chunks have arrived.
+- A node that is at most `RING_OPS` changes behind gets a delta; otherwise it gets a snapshot.
+- A copy is changed only by frames from its owner: a delta that starts at the copy's version, or a
+  snapshot whose chunks have all arrived.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from typing import NamedTuple
 from zmqchat.protocol.mesh_frames import Delta, SessionEntry, Snapshot, SyncRequest
 
 RING_OPS = 4096
-ENTRIES_PER_FRAME = 1000  # about 32 KiB with usual names; far below a frame's limit with any
+ENTRIES_PER_FRAME = 1000  # typically 32 KiB, and well below the frame limit even with long names
 
 
 class _Op(NamedTuple):
     session: int
-    opened: SessionEntry | None  # None if it closed
-    hash: int  # of the log after it
+    opened: SessionEntry | None  # None if the session was closed
+    hash: int  # log hash after this change
 
 
 def session_hash(entry: SessionEntry) -> int:
@@ -37,15 +37,15 @@ class SessionLog:
     """The session log of this node."""
 
     def __init__(self) -> None:
-        self.version = 0  # as published to peers
-        self.hash = 0  # at that version
+        self.version = 0  # the last version published to peers
+        self.hash = 0  # log hash at `version`
         self._open: dict[int, SessionEntry] = {}
-        self._published: dict[int, SessionEntry] = {}  # as of `version`
-        self._pending: list[_Op] = []  # later than `version`
+        self._published: dict[int, SessionEntry] = {}  # sessions open at `version`
+        self._pending: list[_Op] = []  # changes not yet published
         self._newest_hash = 0
-        self._ring: deque[_Op] = deque()  # up to `version`
+        self._ring: deque[_Op] = deque()  # the most recent published changes
         self._ring_start = 0, 0  # version and hash before the ring's first change
-        self._chunks: list[Snapshot] = []  # of `version`, created at the first request
+        self._chunks: list[Snapshot] = []  # cached snapshot of `version`, built on demand
 
     def __len__(self) -> int:
         return len(self._open)
@@ -142,7 +142,7 @@ def _make_deltas(version: int, ops: Sequence[_Op]) -> list[Delta]:
 
 
 class SessionChanges(NamedTuple):
-    """Sessions that opened and closed on one node, net."""
+    """The net change in one node's open sessions."""
 
     opened: list[SessionEntry]
     closed: list[SessionEntry]
@@ -161,7 +161,7 @@ class _Log:
         self.version = 0
         self.hash = 0
         self.sessions: dict[int, SessionEntry] = {}
-        self.agents = 0  # of these
+        self.agents = 0  # number of agent sessions
         self.incoming = 0, 0  # version and hash of the incoming snapshot
         self.chunks: dict[int, Snapshot] = {}
 
@@ -188,7 +188,7 @@ class PeerLogs:
         log = self._logs.get(node)
         if log is None or log.incarnation != incarnation:
             return version == 0
-        # A frame that was overtaken contains an older version.
+        # A frame that arrives out of order carries an older version.
         return version < log.version or (version == log.version and version_hash == log.hash)
 
     def on_delta(self, node: int, incarnation: int, delta: Delta) -> SessionChanges:
@@ -205,7 +205,7 @@ class PeerLogs:
         return SessionChanges(opened, closed)
 
     def on_snapshot(self, node: int, incarnation: int, snapshot: Snapshot) -> SessionChanges:
-        """Store a chunk; replace the log once all have arrived."""
+        """Store a snapshot chunk, and replace the log once all chunks have arrived."""
         log = self._log(node, incarnation)
         published = snapshot.version, snapshot.hash
         if snapshot.version < log.incoming[0] or snapshot.chunk >= snapshot.chunks:
@@ -221,7 +221,7 @@ class PeerLogs:
         after = {entry.session: entry for chunk in log.chunks.values() for entry in chunk.sessions}
         log.sessions, log.version, log.chunks = after, snapshot.version, {}
         log.agents = _count_agents(after.values())
-        # Computed, not copied: if it differs from the owner's, the next beat shows it.
+        # Recompute the hash, so that the next beat reveals any difference from the owner's log.
         log.hash = 0
         for entry in after.values():
             log.hash ^= session_hash(entry)
@@ -235,7 +235,7 @@ class PeerLogs:
         return list(log.sessions.values()) if log is not None else []
 
     def _log(self, node: int, incarnation: int) -> _Log:
-        """Find or create the log of an incarnation; the caller has dropped that of an older one."""
+        """Find or create an incarnation's log. The caller must have dropped any older one."""
         log = self._logs.get(node)
         if log is None or log.incarnation != incarnation:
             log = self._logs[node] = _Log(incarnation)

@@ -1,9 +1,10 @@
 """Synchronizes session logs: requests missing parts from other nodes, and answers their requests.
 
-- A request is delayed briefly, since the missing frames may still arrive. Few requests are open at
-  a time. One without an answer is repeated after 1, 2, 4 … 8 s, but at least every two beats of the
-  owner.
-- Answers are rate-limited, and created only when they are sent. Each peer has one open request.
+- Requests are delayed briefly, since the missing frames may still arrive, and only a few are in
+  flight at a time. An unanswered request is retried after 1, 2, 4 and 8 s; the backoff is also
+  capped at two of the owner's beat intervals.
+- Responses are rate-limited and built just before they are sent. At most one request is queued per
+  peer.
 """
 
 from __future__ import annotations
@@ -17,15 +18,15 @@ from zmqchat.cluster.members import Health, Members
 from zmqchat.cluster.session_log import NO_CHANGES, PeerLogs, SessionChanges, SessionLog
 from zmqchat.protocol.mesh_frames import Delta, Header, Snapshot, SyncRequest
 
-WAIT_S = (0.05, 0.25)  # before the first request, at random
+WAIT_S = (0.05, 0.25)  # range of the random delay before the first request
 MAX_IN_FLIGHT = 8
 REQUEST_TIMEOUT_S = 1.0
 MAX_RETRY_S = 8.0
 
 RATE_BYTES_S = 1024 * 1024
 BURST_BYTES = 256 * 1024
-FRAME_BYTES = 64  # of a frame without sessions, about
-ENTRY_BYTES = 12  # of a session without its user's name, about
+FRAME_BYTES = 64  # approximate size of a frame without sessions
+ENTRY_BYTES = 12  # approximate size of a session entry, excluding the user name
 
 Answer = Delta | Snapshot
 
@@ -48,7 +49,7 @@ class SyncRequester:
         self._uniform = uniform
         self._gaps: dict[int, _Gap] = {}
         self._deadlines: Deadlines[int] = Deadlines()
-        self._waiting: deque[int] = deque()  # for a free request slot
+        self._waiting: deque[int] = deque()  # nodes waiting for a free request slot
         self._in_flight = 0
 
     @property
@@ -65,7 +66,7 @@ class SyncRequester:
         return gap.target if gap is not None else None
 
     def open(self, node: int, target: tuple[int, int], now: float) -> None:
-        """Request the missing entries up to a version; a later one replaces an earlier one."""
+        """Request the missing entries up to ``target``, replacing any older target."""
         gap = self._gaps.get(node)
         if gap is None:
             ask_at = now + self._uniform(*WAIT_S)
@@ -81,14 +82,14 @@ class SyncRequester:
             self._free_slot(now)
 
     def extend_timeout(self, node: int, now: float) -> None:
-        """Extend the timeout, since a part of the answer has arrived."""
+        """Extend the timeout after part of the response has arrived."""
         gap = self._gaps.get(node)
         if gap is not None and gap.in_flight:
             gap.timeout_at = now + REQUEST_TIMEOUT_S
             gap.ask_at = max(gap.ask_at, gap.timeout_at)
 
     def on_progress(self, node: int, now: float) -> None:
-        """Request the rest soon, since an answer was applied but was incomplete."""
+        """Schedule a follow-up request after an incomplete response."""
         gap = self._gaps.get(node)
         if gap is not None:
             gap.backoff_s = REQUEST_TIMEOUT_S
@@ -105,7 +106,7 @@ class SyncRequester:
                 continue
             if gap.in_flight:
                 gap.in_flight = False
-                if self._free_slot(now):  # for a node that has waited longer
+                if self._free_slot(now):  # the slot went to a node that has waited longer
                     gap.ask_at = max(gap.ask_at, now + WAIT_S[0])
             if now < gap.ask_at:
                 self._deadlines.add(node, gap.ask_at)
@@ -125,7 +126,7 @@ class SyncRequester:
         self._deadlines.add(node, gap.timeout_at)
 
     def _free_slot(self, now: float) -> bool:
-        """Free a slot for the node that has waited longest; return False if none waits."""
+        """Pass a slot to the node that has waited longest; return False if none is waiting."""
         self._in_flight -= 1
         while self._waiting:
             node = self._waiting.popleft()
@@ -136,13 +137,13 @@ class SyncRequester:
 
 
 class SyncResponder:
-    """Answers requests in order of arrival; ``answer`` creates the frames for one."""
+    """Serves requests in order of arrival; ``answer`` builds the response frames."""
 
     def __init__(self, answer: Callable[[SyncRequest], Sequence[Answer]]) -> None:
         self._answer = answer
         self._requests: dict[int, SyncRequest] = {}
-        self._frames: deque[tuple[int, Answer]] = deque()  # of the request being answered
-        self._bytes = float(BURST_BYTES)  # that may be sent now
+        self._frames: deque[tuple[int, Answer]] = deque()  # unsent frames of the current response
+        self._bytes = float(BURST_BYTES)  # token bucket: bytes that may be sent now
         self._filled_at = -math.inf
         self.next = math.inf  # when to call `due`
 
@@ -177,7 +178,7 @@ class SyncResponder:
 
 def _size(frame: Answer) -> int:
     entries = frame.opened if isinstance(frame, Delta) else frame.sessions
-    # A character may have four bytes; most have one.
+    # This estimate assumes one byte per character.
     return FRAME_BYTES + sum(ENTRY_BYTES + len(entry.user) for entry in entries)
 
 
