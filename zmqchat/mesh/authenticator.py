@@ -1,17 +1,17 @@
 """The ZAP authenticator: accepts only peers that have a mesh key.
 
-After a CURVE handshake libzmq sends a ZAP request (ZeroMQ RFC 27) with the client's public key to
-``inproc://zeromq.zap.01``. The answer is 200 for a mesh key and 300 for any other. Never 400: that
-would close the link of an honest peer permanently, while after 300 it retries, and is accepted
-once both have the same key. Invalid requests are not answered; the handshake then times out, with
-the same effect as 300.
+After a CURVE handshake, libzmq sends a ZAP request (ZeroMQ RFC 27) with the client's public key to
+``inproc://zeromq.zap.01``. The reply is 200 for a mesh key and 300 for any other key. Status 400 is
+avoided because it would close a legitimate peer's link permanently; after a 300 the peer retries,
+and is accepted once both sides have the same key. Invalid requests get no reply, so the handshake
+times out, which has the same effect as a 300.
 
-Clients that use another server key, or no CURVE, fail before that, and only the socket monitor
-reports them. It identifies a connection by its descriptor, so the peer's address is read at once;
-if the connection is closed before that, the address is unknown.
+Clients that use the wrong server key or do not use CURVE fail earlier, and only the socket monitor
+reports them. The monitor identifies connections by file descriptor, so the peer's address is looked
+up as soon as it connects. If the connection has already closed, the address is unknown.
 
-A separate thread does this, so that a busy event loop cannot delay connections. Rejected
-connections are counted and logged.
+The authenticator runs in its own thread, so that a busy event loop cannot delay connections.
+Rejected connections are counted and logged.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _REASONS = {
 }
 
 _ZAP_VERSION = b"1.0"
-_ZAP_FIELDS = 8  # of a request, as a ROUTER gets it, before the credentials
+_ZAP_FIELDS = 8  # message parts that precede the credentials, including the ROUTER envelope
 _WATCHED = (
     zmq.Event.ACCEPTED
     | zmq.Event.DISCONNECTED
@@ -50,7 +50,7 @@ _WATCHED = (
 
 
 class Authenticator:
-    """Authenticates the peers of sockets that are about to bind, until `close`.
+    """Authenticates peers of the ``guarded`` sockets. Create it before binding them.
 
     ``connected`` is called in the authenticator's thread for every accepted peer.
     """
@@ -82,7 +82,7 @@ class Authenticator:
         self._thread.start()
 
     def close(self) -> None:
-        """Stop accepting peers; open connections stay. Call this before closing the sockets."""
+        """Stop accepting new peers. Call this before closing the sockets."""
         self._stop.send(b"")
         self._thread.join()
         for monitor, watch in self._watches.items():
@@ -93,7 +93,7 @@ class Authenticator:
             socket.close(linger=0)
 
     def _run(self) -> None:
-        # Signals are for the main thread; see the forwarder's other thread.
+        # Leave signal handling to the main thread; see `ForwarderProxy._run_proxy`.
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         poller = zmq.Poller()
         for socket in (self._zap, self._stopped, *self._watches):
@@ -138,7 +138,7 @@ class Authenticator:
                     NO_KEY if value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH else WRONG_KEY
                 )
             case zmq.Event.DISCONNECTED:
-                # It follows the failure at once: libzmq has one thread that serves connections.
+                # This event directly follows the failure, as libzmq has a single I/O thread.
                 address = (
                     watch.addresses.pop(value, None) or f"unknown address on {parts[1].decode()}"
                 )
@@ -156,14 +156,14 @@ class _Watch:
 
     def __init__(self, socket: zmq.SyncSocket) -> None:
         self.socket = socket
-        self.addresses: dict[int, str | None] = {}  # of open connections, by their descriptors
-        self.failed: str | None = None  # why the handshake failed; its DISCONNECTED follows
+        self.addresses: dict[int, str | None] = {}  # file descriptor -> peer address
+        self.failed: str | None = None  # handshake failure to report at the next DISCONNECTED
 
 
 def _peer_address(descriptor: int, endpoint: str) -> str | None:
     """Return the peer's address, or None if the connection is already closed.
 
-    The descriptor may have been reused, so the local port must be that of the endpoint.
+    The descriptor may have been reused, so the local port is checked against the endpoint.
     """
     try:
         connection = sockets.socket(fileno=descriptor)

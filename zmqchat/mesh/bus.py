@@ -2,17 +2,17 @@
 
 Guarantees, which the contract tests check for every implementation:
 
-- **Order.** Frames of one origin and class (chat, control) arrive over one link in the order in
-  which they were published. With two forwarders a frame arrives twice, and the copies of
+- **Order.** On any one link, frames with the same origin and class (chat or control) arrive in the
+  order they were published. With two forwarders each frame arrives twice, and the copies of
   different frames may interleave.
-- **Loss.** A frame may be lost without notice: while a link is down or has just connected, or past
-  a high-water mark. A frame never arrives in part.
+- **Loss.** A frame may be lost silently while a link is down or has just connected, or when a queue
+  reaches its high-water mark. Partial frames are never delivered.
 - **Duplicates** are not removed. Every frame is idempotent: it carries a number (seq, presence
   version, beat number, login epoch, watermark, typing counter).
 - **Own frames** never reach the node's own sink.
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a beat.
-- **Hostile frames** are counted by reason and dropped; they never raise into the sink.
+- **Invalid frames** are dropped and counted by reason; they never reach the sink.
 - Nothing here blocks. The sink is called only from the event loop's thread, for at most
   `DRAIN_LIMIT` frames before the loop continues with other work.
 """
@@ -25,12 +25,12 @@ from typing import NamedTuple, Protocol
 
 from zmqchat.protocol.mesh_frames import ChatFrame, Control, Header
 
-DRAIN_LIMIT = 256  # frames taken from one socket in a wake-up
+DRAIN_LIMIT = 256  # maximum number of frames read from a socket per wake-up
 
-# Why connections to this node were rejected, as labels of a metric.
+# Metric labels for the reasons why an incoming connection was rejected.
 NO_KEY = "no_key"
 WRONG_KEY = "wrong_key"
-UNFINISHED = "unfinished"  # half open, or closed by the other end
+UNFINISHED = "unfinished"  # the handshake timed out or was aborted by the peer
 REFUSALS = (NO_KEY, WRONG_KEY, UNFINISHED)
 
 
@@ -39,7 +39,7 @@ class Peer(NamedTuple):
 
     node: int  # row number in the database, 1 to 1,023
     name: str
-    mesh: str  # endpoint of its PUB socket, as tcp://host:port; unused through forwarders
+    mesh: str  # its PUB endpoint (tcp://host:port); not used with forwarders
 
 
 class Sink(Protocol):
@@ -52,12 +52,12 @@ class Sink(Protocol):
         """Handle a heartbeat, or a frame about presence or logins; must not raise."""
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
-        """Handle a link from a peer that is up, or was lost; must not raise.
+        """Handle a peer's link going up or down; must not raise.
 
-        All frames that arrived over the link were delivered before. ``refused``: the peer's
-        machine answers, but its port is closed; this may follow a plain loss. With forwarders, the
-        link is up while any forwarder has one; links lost because a forwarder stopped are not
-        reported.
+        All frames received over the link are delivered first. ``refused`` means that the peer's
+        host is reachable but its port is closed; this may be reported after an ordinary loss. With
+        forwarders, a peer is up while it is connected to any of them, and links lost because a
+        forwarder stopped are not reported.
         """
 
     def on_connected(self) -> None:
@@ -69,30 +69,32 @@ class Sink(Protocol):
     def on_forwarders(self, *, up: bool) -> None:
         """Handle the first complete link to a forwarder, or the loss of the last one.
 
-        Complete: control frames can be sent and received. Not called without forwarders.
+        A link is complete when control frames can be both sent and received. This method is only
+        called when forwarders are in use.
         """
 
 
 class BusCounts:
-    """Counters of a bus since it was created, exported by `web.metrics`."""
+    """Cumulative bus counters, exported by `web.metrics`."""
 
     def __init__(self) -> None:
         self.sent = 0
         self.received = 0
-        self.dropped: collections.Counter[str] = collections.Counter()  # by reason
-        self.broken_links = 0  # links that libzmq gave up, for example after a frame too large
-        self.repaired_links = 0  # of those, connected again
-        self.refused: collections.Counter[str] = collections.Counter()  # connections, by reason
+        self.dropped: collections.Counter[str] = collections.Counter()  # dropped frames per reason
+        self.broken_links = 0  # links that libzmq abandoned, e.g. after an oversized frame
+        self.repaired_links = 0  # broken links that were reconnected
+        # Rejected connections per reason.
+        self.refused: collections.Counter[str] = collections.Counter()
 
 
 class Bus(Protocol):
-    """Carries frames; see the guarantees of this module."""
+    """Carries frames between nodes; see the module docstring for its guarantees."""
 
     counts: BusCounts
 
     @property
     def endpoint(self) -> str:
-        """The address for peers, with the bound port; "" if peers do not connect to this node."""
+        """The bound address that peers connect to, or "" if they use forwarders."""
 
     @property
     def chat_oseq(self) -> int:
@@ -100,7 +102,7 @@ class Bus(Protocol):
 
     @property
     def forwarders_up(self) -> Sequence[bool]:
-        """Whether the link to each forwarder is complete, in their order; empty without any."""
+        """For each configured forwarder, whether the link to it is complete."""
 
     def start(self, sink: Sink) -> None:
         """Start receiving, beginning with frames that have already arrived."""
@@ -114,7 +116,7 @@ class Bus(Protocol):
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
         """Send a control frame to all nodes, or to one.
 
-        Frames for which `mesh_frames.uses_chat_sockets` is true use the sockets of chat frames.
+        Frames for which `mesh_frames.uses_chat_sockets` is true are sent on the chat sockets.
         """
 
     def close(self) -> None:

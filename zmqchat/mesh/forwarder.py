@@ -2,10 +2,10 @@
 
 Nodes publish to its XSUB and subscribe to its XPUB. Subscriptions are forwarded to the publishers,
 so that they send only frames that have a subscriber. Frames are not decoded: nodes count and drop
-invalid ones. A frame over MAXMSGSIZE closes the connection of its sender.
+invalid ones. A frame over MAXMSGSIZE closes the sender's connection.
 
-libzmq's proxy copies the frames, in a separate thread: it stops only when its context is
-terminated, which waits until both sockets are closed.
+libzmq's proxy copies the frames. It runs in a separate thread because it can only be stopped by
+terminating its context, which blocks until both sockets are closed.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ WAKE_S = 1.0  # maximum delay before a signal is noticed
 
 
 class ForwarderProxy:
-    """One XSUB and one XPUB: `bind`, `run` until `stop`. A forwarder runs once.
+    """An XSUB/XPUB proxy. Call `bind`, then `run`; it cannot be restarted after `stop`.
 
     ``xsub`` and ``xpub`` are ``tcp://host:port``. Port 0 chooses a free port; after `bind` the
-    attributes contain the real endpoints. With keys, only nodes that have one can connect.
+    attributes contain the actual endpoints. If ``keys`` is set, nodes need a mesh key to connect.
     """
 
     def __init__(self, xsub: str, xpub: str, keys: Keys = NO_KEYS) -> None:
@@ -40,7 +40,7 @@ class ForwarderProxy:
         self.counts = BusCounts()
         self._keys = keys
         self._authenticator: Authenticator | None = None
-        # Unlike an Event, this may be filled by a signal handler while its thread waits here.
+        # Unlike an Event, a SimpleQueue is reentrant and safe to use from a signal handler.
         self._stops: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
 
     def bind(self) -> None:
@@ -71,11 +71,11 @@ class ForwarderProxy:
             raise failure
 
     def stop(self) -> None:
-        """End `run`, now or as soon as it begins; for signal handlers and other threads."""
+        """Make `run` return, even if it starts later. Thread-safe and signal-safe."""
         self._stops.put(None)
 
     def _wait_for_stop(self) -> Exception | None:
-        """Wait for `stop`, or for an error of the proxy.
+        """Wait until `stop` is called or the proxy fails.
 
         A signal that arrives just before this thread sleeps does not wake it, and its handler
         would never run, so the wait is interrupted regularly.

@@ -1,4 +1,4 @@
-"""Resolves the host names of mesh endpoints, so that libzmq connects to addresses only.
+"""Resolves host names in mesh endpoints, so that libzmq only sees IP addresses.
 
 libzmq would resolve a name with a blocking call at every connection attempt, in its only I/O
 thread: one slow name would block all links. Here each lookup has its own thread, and passes the
@@ -35,16 +35,16 @@ def look_up(host: str) -> list[str]:
 
 
 def is_ipv6(endpoint: str) -> bool:
-    """Whether libzmq needs IPv6 for an endpoint with an address; ``*`` is IPv4, too."""
+    """Whether a resolved endpoint needs libzmq's IPv6 option. ``*`` covers IPv4 and IPv6."""
     return "[" in endpoint or "*" in endpoint
 
 
 class _Host:
-    """A host that was given by name."""
+    """The resolution state of a host name."""
 
     def __init__(self, now: float) -> None:
-        self.address: str | None = None  # in use
-        self.connected: dict[str, bool] = {}  # by endpoint
+        self.address: str | None = None  # the IP address currently in use
+        self.connected: dict[str, bool] = {}  # endpoint -> whether its link is up
         self.down_since = now
         self.resolving = False
         self.problem = ""  # why the last lookup failed
@@ -52,7 +52,7 @@ class _Host:
 
 
 class HostNames:
-    """The addresses of endpoints of the form ``tcp://host:port``.
+    """Resolves and caches ``tcp://host:port`` endpoints.
 
     ``look_up`` may block. Callbacks added with `on_change` are called in the event loop when the
     address of a host has changed.
@@ -68,7 +68,7 @@ class HostNames:
         self._callbacks.append(callback)
 
     def start(self) -> None:
-        """Begin to resolve, in the running event loop."""
+        """Start resolving names. Requires a running event loop."""
         self._loop = asyncio.get_running_loop()
         for name in self._hosts:
             self._resolve(name)
@@ -81,7 +81,7 @@ class HostNames:
         self._hosts.clear()
 
     def resolved(self, endpoint: str) -> str | None:
-        """Return the endpoint with an address for its host, None while that is unknown."""
+        """Return the endpoint with its host replaced by an IP address, or None if unresolved."""
         name, port = _split(endpoint)
         if name is None:
             return endpoint
@@ -128,7 +128,7 @@ class HostNames:
         host.resolving = True
         if host.timer is not None:
             host.timer.cancel()
-        # A daemon thread, so that a lookup that hangs does not block the exit of the process.
+        # Use a daemon thread, so that a hanging lookup does not prevent the process from exiting.
         args = (self._loop, name, host)
         thread = threading.Thread(
             target=self._run_lookup, args=args, name=f"resolve {name}", daemon=True
@@ -143,7 +143,7 @@ class HostNames:
         problem = "no address found"
         try:
             addresses = self._look_up(name)
-        except (OSError, UnicodeError) as error:  # UnicodeError: of a label that is too long
+        except (OSError, UnicodeError) as error:  # an overlong DNS label raises UnicodeError
             problem = getattr(error, "strerror", None) or str(error)
         with contextlib.suppress(RuntimeError):  # the loop is closed
             loop.call_soon_threadsafe(self._on_result, name, host, addresses, problem)
@@ -168,7 +168,8 @@ class HostNames:
         delay_s = REFRESH_S if up and addresses else RETRY_S
         host.timer = self._loop.call_later(delay_s, self._resolve, name)
         if host.address != before:
-            if before is not None and before not in addresses:  # else it has several, tried in turn
+            # Do not log ordinary address rotation.
+            if before is not None and before not in addresses:
                 log.info("%s: connecting to %s instead of %s", name, host.address, before)
             host.down_since = self._now()
             for callback in self._callbacks:
@@ -180,19 +181,19 @@ class HostNames:
             return addresses[0]
         if up or self._now() < host.down_since + RETRY_S:
             return current
-        ordered = sorted(addresses)  # a name server may return them in another order each time
+        ordered = sorted(addresses)  # DNS may return them in a different order each time
         return ordered[(ordered.index(current) + 1) % len(ordered)]
 
 
 def _split(endpoint: str) -> tuple[str | None, str]:
-    """Return host and port; no host for an invalid endpoint, which libzmq will report."""
+    """Return (host, port). The host is None if the endpoint is invalid; libzmq reports that."""
     scheme, _, address = endpoint.partition("://")
     host, _, port = address.rpartition(":")
     return (host.strip("[]") if scheme == "tcp" and host else None), port
 
 
 def _canonical(host: str) -> str | None:
-    """Return an IP address as libzmq reports it, None for a name."""
+    """Return an IP address in libzmq's notation, or None if ``host`` is a name."""
     try:
         return str(ipaddress.ip_address(host))
     except ValueError:

@@ -15,7 +15,7 @@ from typing import NamedTuple, Self
 import zmq
 import zmq.utils.z85
 
-MAX_FAILURES = 2  # failed handshakes; a single one may be a peer that stopped during it
+MAX_FAILURES = 2  # failed handshakes before switching keys; one may just mean that the peer stopped
 ZAP_DOMAIN = b"zmqchat"
 
 
@@ -32,7 +32,7 @@ class KeyPair(NamedTuple):
 
 
 class Keys:
-    """The cluster's key pairs, the current one first; without any, frames are not encrypted."""
+    """The cluster's key pairs, current one first. If there are none, frames are not encrypted."""
 
     def __init__(self, secrets: Iterable[str] = ()) -> None:
         self._pairs = tuple(map(KeyPair.from_secret, secrets))
@@ -54,7 +54,7 @@ class Keys:
         socket.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 1)
 
     def configure_client(self, socket: zmq.SyncSocket, expected: int) -> None:
-        """Make the next connect() of a socket present the first pair and expect the given one."""
+        """Configure the next connect() to present the current key and expect key ``expected``."""
         socket.setsockopt(zmq.CURVE_PUBLICKEY, self._pairs[0].public)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._pairs[0].secret)
         socket.setsockopt(zmq.CURVE_SERVERKEY, self._pairs[expected].public)
@@ -64,12 +64,12 @@ NO_KEYS = Keys()
 
 
 class ServerKeys:
-    """The key that each link of a socket expects at the other end."""
+    """Tracks which server key to expect at each endpoint."""
 
     def __init__(self, keys: Keys) -> None:
         self._keys = keys
-        self._expected: dict[str, int] = {}  # index of the key pair, if not the first
-        self._failures: dict[str, int] = {}  # since the last success or change of keys
+        self._expected: dict[str, int] = {}  # endpoint -> key pair index (default 0)
+        self._failures: dict[str, int] = {}  # endpoint -> consecutive failures with that key
 
     def prepare(self, socket: zmq.SyncSocket, endpoint: str) -> None:
         """Set the keys for the next connect() of a socket to this endpoint."""

@@ -1,8 +1,8 @@
-"""Connects a socket to its peers, and reconnects links that libzmq gave up.
+"""Connects a socket to its peers, and reconnects links that libzmq has abandoned.
 
-libzmq reconnects after a loss, but not after a protocol error: then the connection is closed
-permanently, without an event, and another connect() to the same endpoint does nothing. Events of
-its monitor (observed with 4.3.5):
+libzmq reconnects after a lost connection, but not after a protocol error. In that case it silently
+closes the connection for good, and ignores further connect() calls for the same endpoint. Its
+monitor emits these events (observed with 4.3.5):
 
 ====================================  ==========================================================
 port closed                           CONNECT_DELAYED, CLOSED, CONNECT_RETRIED, and again
@@ -17,20 +17,20 @@ a frame exceeds MAXMSGSIZE            DISCONNECTED, **silence**
 we disconnected                       nothing
 ====================================  ==========================================================
 
-CONNECT_RETRIED follows the loss immediately. So a DISCONNECTED that is followed by neither
-CONNECT_RETRIED nor HANDSHAKE_SUCCEEDED for `GIVEN_UP_AFTER_S` is a link that libzmq gave up: it is
-counted as broken, disconnected and connected again, and counted as repaired once a handshake
-succeeds. A connected but silent link is left alone: libzmq's heartbeats detect dead connections,
-and `cluster.members` decides whether the node is alive.
+CONNECT_RETRIED normally follows a loss immediately. If neither it nor HANDSHAKE_SUCCEEDED follows a
+DISCONNECTED within `GIVEN_UP_AFTER_S`, libzmq has abandoned the link. The link is then counted as
+broken, reconnected, and counted as repaired once a handshake succeeds. A connected but silent link
+is left alone: libzmq's heartbeats detect dead connections, and `cluster.members` decides whether
+the node is alive.
 
 A CONNECT_RETRIED without a DISCONNECTED before it is a failed connect(). On a link that was up
 before, this means that the connection was refused: for a frozen process the kernel still accepts,
 and an unreachable host fails only after a long timeout.
 
-A DISCONNECTED of a link that is not up is a failed handshake. During a key rotation the other end
+A DISCONNECTED on a link that is not up is a failed handshake. During a key rotation the other end
 may use the other mesh key: `ServerKeys` decides when to try it.
 
-libzmq gets endpoints with addresses only; `HostNames` resolves host names.
+libzmq is only given IP addresses; `HostNames` resolves host names.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ class Link(enum.Enum):
     REFUSED = "refused"  # lost, and the port is closed now
 
 
-# Possible next states of a connection; None: it was never up.
+# Valid state transitions. None stands for a link that has never been up.
 _TRANSITIONS: dict[Link | None, frozenset[Link]] = {
     None: frozenset({Link.UP}),
     Link.UP: frozenset({Link.LOST}),
@@ -82,7 +82,8 @@ class Links:
     """Connects one socket to endpoints and keeps it connected.
 
     ``on_socket_call`` is called after every call on the socket, so that it is read again.
-    ``on_change`` gets the requested endpoint when its link is first up, and at every later change.
+    ``on_change`` is called with the unresolved endpoint when its link first comes up, and on every
+    later state change.
     """
 
     def __init__(
@@ -103,11 +104,11 @@ class Links:
         self._events = Monitor(socket, _WATCHED, self._on_event)
         self._names = names
         names.on_change(self._connect_resolved)
-        self._wanted: frozenset[str] = frozenset()  # endpoints as requested
-        self._followed: dict[str, str] = {}  # endpoint with an address -> as requested
-        self._states: dict[str, Link] = {}  # only links that were up before
+        self._wanted: frozenset[str] = frozenset()  # unresolved endpoints passed to `follow`
+        self._followed: dict[str, str] = {}  # resolved endpoint -> unresolved endpoint
+        self._states: dict[str, Link] = {}  # omits links that have never been up
         self._watchdogs: dict[str, asyncio.TimerHandle] = {}
-        self._broken: set[str] = set()  # given up by libzmq, and not connected again yet
+        self._broken: set[str] = set()  # links abandoned by libzmq and not yet reconnected
         self._last_lost: str | None = None
 
     def start(self) -> None:
@@ -130,7 +131,7 @@ class Links:
                 followed.setdefault(endpoint, requested)
         before, self._followed = self._followed, followed
         for endpoint, requested in before.items() - followed.items():
-            if requested in self._wanted:  # its host has another address now
+            if requested in self._wanted:  # its host's address has changed
                 self._set_state(endpoint, Link.LOST, requested)
             self._forget(endpoint)
             self._disconnect(endpoint)
@@ -230,7 +231,7 @@ class Links:
 
 
 class Monitor(SocketReader[list[bytes]]):
-    """Passes on the connection events of a socket."""
+    """Passes a socket's connection events to ``handle``."""
 
     def __init__(
         self, socket: zmq.SyncSocket, watched: int, handle: Callable[[list[bytes]], None]
@@ -243,7 +244,7 @@ class Monitor(SocketReader[list[bytes]]):
     def close(self) -> None:
         """Call this before the socket is closed."""
         self.stop()
-        # In this order: a monitor without a reader blocks libzmq's I/O thread.
+        # Disable monitoring first: a monitor without a reader blocks libzmq's I/O thread.
         self._socket.monitor(None, 0)
         self._monitor.close()
 
@@ -252,7 +253,7 @@ def open_monitor(socket: zmq.SyncSocket, watched: int) -> zmq.SyncSocket:
     address = f"inproc://monitor-{next(_monitor_numbers)}"
     socket.monitor(address, watched)
     monitor: zmq.SyncSocket = socket.context.socket(zmq.PAIR)
-    # No limit: events past one are not dropped but block libzmq's I/O thread.
+    # Use an unbounded queue: a full one would block libzmq's I/O thread instead of dropping events.
     monitor.setsockopt(zmq.RCVHWM, 0)
     monitor.setsockopt(zmq.LINGER, 0)
     monitor.connect(address)

@@ -1,7 +1,7 @@
 """Parcels: batches of chat frames in one ZeroMQ message.
 
-Chat frames published in one event-loop iteration, such as those of one commit, are sent as one
-parcel: each send wakes a ZeroMQ thread, which costs more than encoding the frame.
+Chat frames published in the same event-loop iteration, for example after a commit, are sent as one
+parcel. Each send wakes a ZeroMQ thread, which costs more than encoding the frame.
 """
 
 from __future__ import annotations
@@ -14,9 +14,10 @@ import zmq
 
 from zmqchat.protocol.mesh_codec import TOPIC_CHAT
 
-PARCEL_BYTES = 4096  # queues count parcels: larger ones would use too much memory for a frozen peer
-_PARCEL = TOPIC_CHAT + b"\0"  # prefix of a parcel; a frame has its version in place of the 0
-_LENGTH = 4  # bytes
+# Queue limits count messages, not bytes, so this bounds the memory used for a frozen peer.
+PARCEL_BYTES = 4096
+_PARCEL = TOPIC_CHAT + b"\0"  # parcel prefix; a plain frame has a non-zero version byte instead
+_LENGTH = 4  # size of the length prefix in bytes
 
 
 def pack(frames: Sequence[bytes]) -> bytes:

@@ -1,15 +1,14 @@
-"""Reads ZeroMQ sockets from the event loop, and passes on the frames of other nodes.
+"""Reads ZeroMQ sockets from the event loop and dispatches frames from other nodes.
 
-The descriptor of a ZeroMQ socket is edge-triggered: it becomes readable when something happened,
-and any call on the socket (connect, reading or setting an option) clears that, whether or not
-frames are waiting. So:
+A ZeroMQ socket's file descriptor is edge-triggered. It becomes readable when the socket's state
+changes, and any call on the socket (connecting, getting or setting an option) resets it, even if
+frames are waiting. Therefore:
 
 - a socket is always read until it is empty;
 - after any other call on it, `SocketReader.schedule` must be called to read it again.
 
-After `DRAIN_LIMIT` items the rest is read in the next event-loop iteration, so that other work can
-run. Every subscriber must be read: an unread one does not even repeat its subscriptions to a
-publisher that restarted.
+After `DRAIN_LIMIT` items, reading continues in the next event-loop iteration so that other work can
+run. Every SUB socket must be read, or it will not resubscribe when a publisher restarts.
 """
 
 from __future__ import annotations
@@ -62,13 +61,13 @@ class SocketReader(Generic[T]):
             self._loop.call_soon(self.run)
 
     def run(self) -> None:
-        """Read now, at most `DRAIN_LIMIT` items; the rest is scheduled."""
+        """Read up to `DRAIN_LIMIT` items now, and schedule another read if any remain."""
         if self._loop is None:
             return
         empty = False
         try:
             empty = self._read_batch()
-        finally:  # also after an error of `handle`, the other items must be read
+        finally:  # the remaining items must be read even if `handle` raises
             self._scheduled = False
             if not empty:
                 self.schedule()
@@ -94,17 +93,17 @@ class SocketReader(Generic[T]):
 
 
 def chat_topics(node: int) -> tuple[bytes, ...]:
-    """Topics of chat frames, and of probes that test the chat link to this node."""
+    """Return the topics for chat frames and for probes that test this node's chat link."""
     return (TOPIC_CHAT, node_topic(node, with_chat=True))
 
 
 def control_topics(node: int) -> tuple[bytes, ...]:
-    """Topics of control frames, including those for this node only."""
+    """Return the topics for control frames, including frames addressed to this node."""
     return (TOPIC_BEAT, TOPIC_PRESENCE, TOPIC_TAKEOVER, node_topic(node))
 
 
 class FrameDispatcher:
-    """Decodes frames for a sink; drops this node's own, and drops and counts invalid ones."""
+    """Decodes frames for a sink, skipping this node's own frames and counting invalid ones."""
 
     def __init__(self, codec: Codec, counts: BusCounts) -> None:
         self._decode = codec.decode

@@ -1,9 +1,9 @@
-"""Options of the ZeroMQ sockets of the mesh, and binding to an endpoint.
+"""Creates, configures and binds the mesh's ZeroMQ sockets.
 
 Reasons for the options:
 
-- SUB and XSUB send subscriptions through the same queue as frames and drop them past SNDHWM, so
-  theirs is unlimited; each node has four subscriptions.
+- SNDHWM is unlimited for SUB and XSUB, which would otherwise drop subscriptions when their send
+  queue is full. Each node has only four subscriptions.
 - MAXMSGSIZE: a larger frame closes the connection before it is read.
 - Heartbeats detect a dead peer (a frozen machine, a pulled cable) within 1.5 s; without them it is
   never detected.
@@ -27,14 +27,14 @@ from zmqchat.errors import StartError
 from zmqchat.mesh.host_names import is_ipv6
 from zmqchat.protocol.mesh_codec import MAX_FRAME_BYTES
 
-# Queue length at each end of a connection. 10,000 chat frames of 400 bytes are half a second of a
-# node at its maximum rate, about 5 MB; peers read frames dropped beyond that from the database.
+# Queue length at each end of a connection. 10,000 chat frames of 400 bytes take about 5 MB and
+# cover half a second at a node's peak rate. Peers recover dropped messages from the database.
 HIGH_WATER_FRAMES = 10_000
 LINGER_MS = 1000  # maximum time to send queued frames after close()
 _NO_LIMIT = 0
 
-# Linux assigns local ports of connections from 32768 upwards. In that range, a SUB that retries a
-# closed port on its own machine would eventually get this port itself, connect to itself, and
+# Stay below Linux's ephemeral port range, which starts at 32768. A SUB that keeps retrying a closed
+# local port in that range would eventually be assigned the same port, connect to itself, and
 # prevent the publisher from binding.
 _FREE_PORTS = range(20_000, 32_768)
 _BIND_ATTEMPTS = 100
@@ -67,7 +67,7 @@ _ERROR_TEXTS = {
 
 
 def open_socket(context: zmq.SyncContext, kind: zmq.SocketType) -> zmq.SyncSocket:
-    """Create a PUB, SUB, XPUB or XSUB socket with the options of this module."""
+    """Create a PUB, SUB, XPUB or XSUB socket with the options described above."""
     socket = context.socket(kind)
     for option, value in (_COMMON_OPTIONS | _OPTIONS[kind]).items():
         socket.setsockopt(option, value)
@@ -78,10 +78,10 @@ def open_socket(context: zmq.SyncContext, kind: zmq.SocketType) -> zmq.SyncSocke
 def bind(socket: zmq.SyncSocket, endpoint: str) -> str:
     """Bind to ``tcp://host:port`` and return the real endpoint; port 0 chooses a free port.
 
-    Raises `StartError`, with the endpoint in its text, if that fails.
+    Raise `StartError` if the endpoint cannot be bound.
     """
     code = _bind(socket, endpoint, ipv6=is_ipv6(endpoint))
-    if code == errno.ENODEV:  # a name may have an IPv6 address only
+    if code == errno.ENODEV:  # the host name may resolve only to an IPv6 address
         code = _bind(socket, endpoint, ipv6=True)
     if code is None:
         return socket.getsockopt_string(zmq.LAST_ENDPOINT)
@@ -90,7 +90,7 @@ def bind(socket: zmq.SyncSocket, endpoint: str) -> str:
 
 
 def _bind(socket: zmq.SyncSocket, endpoint: str, *, ipv6: bool) -> int | None:
-    """Return None, or the error number of the last attempt. An IPv6 wildcard takes IPv4, too."""
+    """Return None on success, or the last errno. An IPv6 wildcard also accepts IPv4."""
     host, _, port = endpoint.rpartition(":")
     socket.setsockopt(zmq.IPV6, ipv6)
     code = None

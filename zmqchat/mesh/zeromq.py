@@ -1,9 +1,9 @@
-"""The bus over ZeroMQ: every node connected to every other, or all through forwarders.
+"""ZeroMQ implementations of the bus: a full mesh, or a star through forwarders.
 
-The event loop reads non-blocking sockets. Control frames and chat frames each have their own SUB,
-and so their own connection and queues: a burst of chat neither drops nor delays a heartbeat. For
-sending, one socket is enough where peers connect to this node, since it has a queue for each
-connection. To a forwarder the node connects itself, so it needs two.
+The event loop reads non-blocking sockets. Control frames and chat frames use separate SUB sockets,
+and thus separate connections and queues, so a burst of chat cannot drop or delay a heartbeat. In a
+full mesh one sending socket is enough, because it has a queue for each incoming connection. With
+forwarders the node opens the connections itself, so it needs two sending sockets.
 
 A PUB is never read. It processes new subscriptions at its next send, before the frame is sent.
 """
@@ -51,7 +51,7 @@ class _Subscriber(NamedTuple):
 
 
 class _ZeroMqBus:
-    """The common part of both topologies: reads two SUBs, and publishes through given PUBs."""
+    """Base class for both topologies. Subclasses provide the sockets for publishing."""
 
     def __init__(self, codec: Codec, keys: Keys, look_up: LookUp) -> None:
         self.counts = BusCounts()
@@ -101,7 +101,7 @@ class _ZeroMqBus:
             self._loop.call_soon(self._send_parcel)
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
-        self._send_parcel()  # first, since a heartbeat contains the number of sent chat frames
+        self._send_parcel()  # flush first, since a heartbeat reports how many chat frames were sent
         send = self._send_chat if uses_chat_sockets(control) else self._send_control
         send(self._codec.encode_control(control, to_node), zmq.DONTWAIT)
         self.counts.sent += 1
@@ -156,8 +156,8 @@ class _ZeroMqBus:
 class DirectBus(_ZeroMqBus):
     """Every node connects to every other; peers reach this one at ``endpoint``.
 
-    Raises `StartError` if ``mesh``, as ``tcp://host:port``, cannot be bound; port 0 chooses a free
-    port. With keys, only peers that have one can connect.
+    ``mesh`` is the ``tcp://host:port`` to bind; port 0 chooses a free port. Raises `StartError` if
+    binding fails. If ``keys`` is set, peers need a mesh key to connect.
     """
 
     def __init__(
@@ -169,7 +169,7 @@ class DirectBus(_ZeroMqBus):
         self._publish_through(control=publisher, chat=publisher)
         self._authenticator: Authenticator | None = None
         self._peer_monitor: Monitor | None = None
-        # A socket has one monitor: with keys the authenticator reads it.
+        # A socket can have only one monitor, so the authenticator owns it when keys are in use.
         if keys:
             self._authenticator = Authenticator(
                 self._context, keys, self.counts, publisher, connected=self._on_authenticated
@@ -213,7 +213,7 @@ class DirectBus(_ZeroMqBus):
             self._sink.on_connected()
 
     def _on_control_link(self, endpoint: str, link: Link) -> None:
-        self._control.reader.run()  # frames that arrived before the link was lost come first
+        self._control.reader.run()  # first deliver frames that arrived before the link was lost
         for peer in self._peers:
             if peer.mesh == endpoint and self._sink is not None:
                 self._sink.on_link(peer.node, up=link is Link.UP, refused=link is Link.REFUSED)
@@ -227,7 +227,7 @@ class ForwardedBus(_ZeroMqBus):
     last forwarder reports that a node's topic has no subscriber, the node's link is lost.
     """
 
-    endpoint = ""  # peers need not reach this node
+    endpoint = ""  # peers do not connect to this node
 
     def __init__(
         self,
@@ -238,7 +238,7 @@ class ForwardedBus(_ZeroMqBus):
     ) -> None:
         super().__init__(codec, keys, look_up)
         self._forwarders = tuple(forwarders)
-        self._up: set[str] = set()  # ends of forwarders to which a control socket is connected
+        self._up: set[str] = set()  # forwarder endpoints with a working control link
         self._any_complete = False
         for subscriber in self._subscribers:
             subscriber.links.follow(xpub for _, xpub in forwarders)
@@ -260,11 +260,11 @@ class ForwardedBus(_ZeroMqBus):
         return [self._up.issuperset(ends) for ends in self._forwarders]
 
     def follow(self, peers: Iterable[Peer]) -> None:
-        """Do nothing: forwarders send the frames of all nodes."""
+        """Do nothing: forwarders already relay frames from every node."""
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
         super().publish_control(control, to_node)
-        self._subscriptions.schedule()  # as after any call on a socket that is read
+        self._subscriptions.schedule()  # required after any call on the socket; see `receiving`
 
     def close(self) -> None:
         """Wait up to a second until every forwarder has read all frames, then close the sockets.
@@ -295,11 +295,11 @@ class ForwardedBus(_ZeroMqBus):
             return
         up = message.bytes[:1] == b"\x01"
         if up or _is_from_forwarder(message):
-            self._control.reader.run()  # as in a direct mesh
+            self._control.reader.run()  # first deliver frames that have already arrived
             self._sink.on_link(node, up=up)
 
     def _await_echoes(self) -> None:
-        """Send a last frame to this node itself on each socket, and wait until they return."""
+        """Send this node a final frame on each socket, and wait for the frames to come back."""
         echo = self._codec.encode_control(SyncRequest(self._codec.incarnation, 0), self._codec.node)
         for send in (self._send_control, self._send_chat):
             send(echo, zmq.DONTWAIT)
@@ -317,7 +317,7 @@ def _never_read() -> None:
 
 
 def _is_from_forwarder(message: zmq.Frame) -> bool:
-    """Whether a forwarder sent this; an XPUB also creates such messages when it loses one."""
+    """Whether a forwarder sent this message, as opposed to our XPUB after a disconnect."""
     try:
         message.get("Peer-Address")
     except zmq.ZMQError:
