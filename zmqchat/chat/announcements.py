@@ -1,7 +1,8 @@
-"""Sends announcements of admins and operators to all connected users.
+"""Sends announcements from admins and operators to all connected users.
 
-Announcements are stored in the database. Each node checks for new ones every few seconds, and at
-once after an ``Announced`` frame. So a lost frame causes only a delay, and commands need no mesh.
+Announcements are stored in the database. Each node checks for new ones every few seconds, and
+immediately after an ``Announced`` frame. A lost frame therefore only causes a delay, and CLI
+commands do not need to join the mesh.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ CHECK_S = 5.0
 
 
 class Announcements:
-    """Sends announcements to this node's sessions, as messages from ``desk`` to old clients."""
+    """Sends announcements to local sessions. Legacy clients get them as messages from ``desk``."""
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, desk: str, rng: random.Random) -> None:
         self.recheck = Repeating(
@@ -32,7 +33,7 @@ class Announcements:
         self._hub = hub
         self._bus = bus
         self._desk = desk
-        self._known: list[int] = []  # the newest ones, already sent or older than this process
+        self._known: list[int] = []  # recent ids that were already sent or predate this process
 
     async def start(self) -> None:
         """Skip existing announcements."""
@@ -63,12 +64,12 @@ class Announcements:
         await in_batches(self._hub.users, push)
 
     def _as_message(self, announcement: Announcement, session: Session) -> bytes:
-        """Encode an announcement as a message of the desk, for clients without ``zmqchat.v1``."""
+        """Encode an announcement as a desk message, for clients without ``zmqchat.v1``."""
         user = session.user
         return message_frame(
             Message(
                 id=f"{announcement.id:016x}",
-                seq=0,  # it is in no conversation
+                seq=0,  # not part of any conversation
                 conversation=user,
                 sender=self._desk,
                 receiver=user,

@@ -1,11 +1,11 @@
 """Agent availability: which agents keep their cases, and whether the desk is staffed.
 
-- An agent with an open session is **here**, unless away: set by the agent, or by a page without
-  activity for a while. Accounts store that, and nodes read it regularly.
+- An agent with an open session is **here** unless marked as away, either manually or after a period
+  of inactivity. The away flag is stored in the account, and nodes poll it.
 - Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
 - Connected bots also keep their cases, but the desk is not staffed by bots alone.
-- Customers are notified when the first agent arrives and when the last one leaves. Thousands are
-  notified in batches, so that messages are not delayed.
+- Customers are notified when the first agent arrives and when the last one leaves. Notifications
+  are sent in batches, so that they do not delay messages.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ AWAY_RECHECK_S = 3.0
 
 
 class AgentAvailability:
-    """Sends agents the presence of their colleagues, and customers whether the desk is staffed."""
+    """Reports team presence to agents and desk availability to customers."""
 
     def __init__(self, store: Store, hub: Hub, rng: random.Random) -> None:
         self.recheck = Repeating(
@@ -38,14 +38,12 @@ class AgentAvailability:
         self._hub = hub
         self._loop = asyncio.get_running_loop()
         self._online: frozenset[str] = frozenset()
-        self._connected: frozenset[str] = frozenset()  # of these, the accounts whose state was read
+        self._connected: frozenset[str] = frozenset()  # online accounts whose state has been read
         self._away: Set[str] = frozenset()
         self._bots: frozenset[str] = frozenset()
         self._working: frozenset[str] = frozenset()  # agents who are here, and bots
-        self.here: frozenset[str] = frozenset()  # of these, only the agents
-        self._grace_ends: dict[
-            str, float
-        ] = {}  # agent who left -> until when they keep their cases
+        self.here: frozenset[str] = frozenset()  # `_working` without the bots
+        self._grace_ends: dict[str, float] = {}  # agent who left -> end of their grace period
         self._last_event = b""
         self._tasks = Tasks()
         self._notifying: asyncio.Task[None] | None = None
@@ -53,7 +51,7 @@ class AgentAvailability:
         self.recheck.soon()
 
     def presence_of(self, user: str) -> str:
-        """Return whether an agent is ``here``, ``away`` with an open page, or ``gone``."""
+        """Return an agent's presence: ``here``, ``away`` (but connected) or ``gone``."""
         if user in self._connected:
             return "away" if user in self._away else "here"
         return "gone"

@@ -1,8 +1,8 @@
-"""Case updates: stores changes of cases, then sends them to all agents in the cluster.
+"""Stores case changes and sends them to all agents in the cluster.
 
-If a frame is lost, the rechecks of `recovery` find that the database has a newer version, and send
-the case again. Customers are notified only of whether they may rate their conversation, which is
-possible while it is done.
+If a frame is lost, `recovery` finds the newer version in the database and sends the case again.
+Customers are only told whether they can rate their conversation, which requires the case to be
+marked as done.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.records import ConversationState
 from zmqchat.tasks import Tasks
 
-MAX_SENT_VERSIONS = 10_000  # remembered versions; without one, agents may get the same case again
+MAX_SENT_VERSIONS = 10_000  # cache size; after an eviction, agents may receive a case twice
 
 
 class _CaseData(msgspec.Struct):
@@ -52,9 +52,9 @@ class Cases:
         self._hub = hub
         self._heads = heads
         self._tasks = Tasks()
-        # By customer, while a rating is being stored: the next one, and its session.
+        # Customers with a rating write in progress -> their next (session, rating), if any.
         self._ratings: dict[str, tuple[Session, Rate] | None] = {}
-        self._sent_versions: dict[str, int] = {}  # conversation -> version that agents have
+        self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
 
     async def act(
         self,
@@ -65,7 +65,7 @@ class Cases:
         seen: str | None,
         seq: int | None = None,
     ) -> tuple[Case, Entry]:
-        """Change a case; raise `Refused` if a colleague or the customer was faster."""
+        """Apply an action to a case; raise `Refused` if someone else changed it first."""
         author = (agent.user, agent.display_name)
         changed = await self._store.write(
             cases.act, conversation, act, author, to=to, seen=seen, seq=seq
@@ -108,14 +108,15 @@ class Cases:
             self._sent_versions.clear()
         self._sent_versions[conversation] = version
         event = text_frame(body)
-        for agent in list(self._hub.agents):  # one that reads too slowly is removed
+        # Iterate over a copy: `push` may remove a slow session.
+        for agent in list(self._hub.agents):
             if agent.v1:
                 agent.push(event)
 
     # Ratings.
 
     def offer_rating(self, session: Session) -> None:
-        """Let a returning customer rate a conversation that is done, or see the rating."""
+        """Send a returning customer the rating prompt, or their rating, if the case is done."""
         self._tasks.spawn(self._offer_rating(session))
 
     async def _offer_rating(self, session: Session) -> None:
@@ -162,7 +163,7 @@ class Cases:
     def _notify_customer(self, chat: ChatFrame) -> None:
         try:
             data = _decode(chat.body).data
-        except msgspec.DecodeError:  # from a node with a newer version
+        except msgspec.DecodeError:  # sent by a node running a newer release
             return
         entry = data.entry
         if entry is None or entry.kind == NOTE:

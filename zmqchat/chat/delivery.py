@@ -28,15 +28,15 @@ from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 
-OBSERVE_EVERY = 16  # an observation costs a tenth of delivering a message ...
-OBSERVE_AFTER_S = 0.1  # ... so each message is observed only while there are few
+OBSERVE_EVERY = 16  # sample latency under load: measuring adds 10% to the cost of a delivery
+OBSERVE_AFTER_S = 0.1  # always take a sample if the previous one is older than this
 LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 
 
 class Delivery:
-    """Stores messages and read marks, and delivers those of all nodes to local sessions.
+    """Stores messages and read marks, and delivers them to local sessions from any node.
 
-    ``on_refusal`` has callbacks for store errors which show that this node's state is outdated.
+    ``on_refusal`` maps error codes to callbacks that refresh this node's outdated state.
     """
 
     def __init__(
@@ -84,7 +84,7 @@ class Delivery:
     async def store(self, draft: Draft) -> Stored:
         """Store and deliver a message that was not sent by a session; raise `Refused`.
 
-        After `StoreUnavailable` it may still be stored; retries do not store it twice.
+        The message may be stored even if `StoreUnavailable` is raised. Retrying is safe.
         """
         result: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
 

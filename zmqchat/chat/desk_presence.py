@@ -22,8 +22,8 @@ from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
 
-LIST_LIMIT = 1000  # names in the lists for clients without zmqchat.v1
-NAMES_TIMEOUT_S = 0.5  # then changes are sent without display names; the lists include them
+LIST_LIMIT = 1000  # maximum number of names per list for clients without zmqchat.v1
+NAMES_TIMEOUT_S = 0.5  # on timeout, changes are sent without display names
 
 
 class DeskPresence:
@@ -61,7 +61,7 @@ class DeskPresence:
             await self._send_lists(others, key)
 
     async def send_current(self, session: Session) -> None:
-        """Send a new session the list; v1 clients load it over REST and get only its version."""
+        """Send the online list to a new session. V1 clients get only its version, and use REST."""
         online = self._cluster.online
         if session.v1:
             no_change = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)

@@ -1,9 +1,9 @@
 """Message feeds of the conversations that this node follows, in order and without duplicates.
 
 - A conversation is followed while its customer, or any agent, has a session here.
-- A customer's feed starts after the last message (head) when the session opens, so that no message
-  is missing between history and live messages. For agents it starts after the messages that were
-  stored before the first agent connected.
+- A customer's feed starts after the newest message (the head) at the time the session opens, so
+  that there is no gap between history and live messages. For agents, it starts with the first
+  message stored after the first agent connected.
 - `reorder` decides which message is next. Messages that do not arrive within its window are read
   from the store by `gaps`.
 """
@@ -38,13 +38,13 @@ class Feeds:
     def __init__(
         self, store: Store, hub: Hub, cluster: Cluster, trace: Trace, rng: random.Random
     ) -> None:
-        self.recovered = 0  # missed messages that were read from the store
+        self.recovered = 0  # number of missed messages recovered from the store
         self.on_recovered: Callable[[], None] = lambda: None
         self._store = store
         self._hub = hub
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
-        self._erased: set[str] = set()  # hashes of names
+        self._erased: set[str] = set()  # name hashes of erased users
         self._buffers: ReorderBuffers[bytes] = ReorderBuffers()
         self._agents_since_ms = 0  # when the first agent connected, by the store's clock
         self._reads = asyncio.Semaphore(MAX_CONCURRENT_READS)
@@ -53,7 +53,7 @@ class Feeds:
         self._timer_due = 0.0
         self._tasks = Tasks()
         self.heads = HeadReader(store)
-        self._starts: dict[str, asyncio.Task[None]] = {}  # lookups of where a feed starts
+        self._starts: dict[str, asyncio.Task[None]] = {}  # pending lookups of feed start positions
         self._lowest_received: dict[str, int] = {}  # the lowest new seq received during the lookup
 
     @property
@@ -65,23 +65,23 @@ class Feeds:
         return not len(self._hub)
 
     def wanted_since_ms(self, now_ms: int) -> int:
-        """The time from which messages of conversations not followed yet are delivered here.
+        """Return the earliest message time to deliver for a conversation without a feed yet.
 
-        Only agents get messages older than now: those written since they connected.
+        This is when the first agent connected, or the current time if no agent is connected.
         """
         return self._agents_since_ms if self._hub.agents else now_ms
 
     # Sessions.
 
     async def open(self, session: Session, check: Callable[[Session, Access], None]) -> None:
-        """Start delivering to a session: its conversation, or all; raise `StoreUnavailable`.
+        """Subscribe a customer to their own conversation, or an agent to all conversations.
 
-        ``check`` raises `Refused` for a customer who may not connect; it is called with the access
-        that is read together with the head.
+        ``check`` is called with the customer's access status, and raises `Refused` if they are not
+        allowed to connect. Raise `StoreUnavailable` if the database cannot be read.
         """
         if session.agent and not self._hub.agents:
             now_ms = await with_open_timeout(self._store.time_ms())
-            if not self._hub.agents:  # still none
+            if not self._hub.agents:  # another agent may have connected during the await
                 self._agents_since_ms = now_ms
         self._hub.add(session)
         if session.agent:
@@ -125,7 +125,7 @@ class Feeds:
         self._buffers.forget(conversation)
 
     def erase(self, name_hashes: set[str]) -> None:
-        """Ignore frames about erased users from now on; one may still be in transit."""
+        """Ignore any frames about these erased users that are still in transit."""
         self._erased |= name_hashes
 
     def _is_erased(self, name: str) -> bool:
@@ -154,14 +154,14 @@ class Feeds:
             self._arm_timer()
 
     def compare(self, states: Iterable[ConversationState]) -> None:
-        """Compare feeds with the heads in the store, and read messages that do not arrive."""
+        """Compare feeds with the stored heads, and schedule reads for missing messages."""
         for state in states:
             conversation = state.conversation
             if not self._hub.follows(conversation):
                 continue
             if conversation not in self._buffers:
                 if state.updated_at_ms < self._agents_since_ms:
-                    continue  # for agents it begins with its next message
+                    continue  # the agents' feed will start with the next message
                 self._follow(conversation)
             self._buffers.on_head(conversation, state.last_seq, self._now())
         self._arm_timer()
@@ -174,7 +174,7 @@ class Feeds:
         for event in events:
             self._hub.deliver(conversation, event)
 
-    # Start of a feed.
+    # Starting a feed.
 
     def _start_at(self, chat: ChatFrame) -> bool:
         """Start a feed with a message; return False if the message must be ignored.
@@ -203,7 +203,7 @@ class Feeds:
         return task
 
     async def _find_start(self, conversation: str) -> None:
-        # Decided before the read: an agent who connects during it loads the history later.
+        # Decide this before the read: an agent who connects meanwhile will load the history later.
         before_ms = self._agents_since_ms if self._hub.agents else None
         try:
             head = await read_with_retry(lambda: self._head(conversation, before_ms))
@@ -213,7 +213,8 @@ class Feeds:
         if conversation not in self._buffers:
             return
         if before_ms is not None and lowest is not None:
-            # Its timestamp is before the first agent connected, but it was committed after that.
+            # A message may be timestamped before the first agent connected but committed
+            # afterwards.
             head = min(head, lowest - 1)
         ready = self._buffers.start(conversation, head, self._now())
         self._deliver(conversation, head + 1, head + len(ready), ready)

@@ -1,4 +1,4 @@
-"""Reads the messages that are missing in a feed from the store, without overloading it."""
+"""Reads a feed's missing messages from the store, with throttling."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from zmqchat.cluster.cluster import Cluster
 from zmqchat.store import conversations
 from zmqchat.store.database import Store
 
-MAX_CONCURRENT_READS = 8  # a lost link leaves gaps in every conversation ...
-READ_JITTER_PER_NODE_S = 0.002  # ... and on many nodes at once
+MAX_CONCURRENT_READS = 8  # a lost link can leave gaps in every conversation at once
+READ_JITTER_PER_NODE_S = 0.002  # spreads out the reads when many nodes are affected
 MAX_READ_JITTER_S = 0.5
 
 
 class GapPage(NamedTuple):
-    """The messages of a gap, as many as fit in one page of an outbox."""
+    """As many of a gap's messages as fit in one outbox page."""
 
     events: dict[int, bytes]  # encoded messages by seq
-    head: int | None  # the conversation's head, if the store has less than was reported
+    head: int | None  # the stored head, if it is below the end of the gap
     last: int | None  # the last seq of the page, if more messages remain
 
 
@@ -31,7 +31,7 @@ class GapReader:
     def __init__(
         self, store: Store, reads: asyncio.Semaphore, cluster: Cluster, rng: random.Random
     ) -> None:
-        self.count = 0  # reads started
+        self.count = 0  # number of reads started
         self._store = store
         self._reads = reads
         self._cluster = cluster

@@ -21,7 +21,7 @@ from zmqchat.tasks import is_cancelled, retrieve_exception
 _reports = RateLimitedLog(logging.getLogger(__name__))
 
 RETRY_READ_S = 1.0
-OPEN_TIMEOUT_S = 5.0  # then the client is rejected, and tries another node
+OPEN_TIMEOUT_S = 5.0  # on timeout, the client is rejected and tries another node
 
 _Result = TypeVar("_Result")
 _Batch = tuple[dict[str, ConversationState], dict[str, Access]]
@@ -30,18 +30,21 @@ _Batch = tuple[dict[str, ConversationState], dict[str, Access]]
 class HeadReader:
     """Reads the heads of conversations, and whether their customers may connect, in batches.
 
-    Each connecting customer needs both. The first request is read at once; requests during a read
-    share the next one. So many simultaneous connections need only a few queries.
+    Both are needed whenever a customer connects. The first request runs immediately, and requests
+    that arrive meanwhile are combined, so a burst of connections needs only a few queries.
     """
 
     def __init__(self, store: Store) -> None:
         self._store = store
-        self._requested: set[str] = set()  # by the next read
+        self._requested: set[str] = set()  # conversations to include in the next read
         self._next: asyncio.Task[_Batch] | None = None
         self._reading: asyncio.Task[_Batch] | None = None
 
     async def read(self, conversation: str) -> tuple[ConversationState | None, Access]:
-        """Return a conversation's state, None without one; raise `StoreUnavailable`."""
+        """Return a conversation's state (None if it does not exist) and its customer's access.
+
+        Raise `StoreUnavailable` if the database cannot be read.
+        """
         self._requested.add(conversation)
         if self._next is None:
             self._next = asyncio.create_task(self._read_after(self._reading))

@@ -1,8 +1,8 @@
 """The open sessions of this node, each with an outbox of events to be written.
 
 An outbox is bounded: a client that reads too slowly is disconnected. Missed messages are sent in
-pages of at most a quarter of the limits, each when the outbox is less than a quarter full; so half
-is left for live events.
+pages of at most a quarter of its capacity, and only when it is less than a quarter full. This
+leaves half of it for live events.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ PAGE_EVENTS = MAX_OUTBOX_EVENTS // 4
 
 
 def encode_page(messages: Sequence[Message]) -> list[bytes]:
-    """Encode the first messages, as many as fit in a page but at least one."""
+    """Encode as many leading messages as fit in a page, and always at least one."""
     page: list[bytes] = []
     size = 0
     for message in messages[:PAGE_EVENTS]:
@@ -74,7 +74,7 @@ class Outbox:
         return True
 
     def take(self) -> bytes:
-        """Empty the outbox, and return its events joined."""
+        """Empty the outbox and return its events as a single byte string."""
         events = self._events
         if not events:
             return b""
@@ -88,26 +88,26 @@ class Outbox:
 
 @dataclasses.dataclass(slots=True, eq=False)
 class Session:
-    """One WebSocket of one user on this node.
+    """A user's WebSocket connection to this node.
 
-    ``wake`` is called when the outbox gets its first event; ``drain`` when an event does not fit,
-    to write as much as the client accepts. If the event still does not fit, ``end`` closes the
-    connection with ``TOO_SLOW``, and the outbox is discarded.
+    ``wake`` is called when an event is added to an empty outbox. ``drain`` is called when the
+    outbox is full, and writes as much as the client accepts. If the event still does not fit,
+    ``end`` closes the connection with ``TOO_SLOW`` and the outbox is discarded.
     """
 
-    number: int  # increases on this node
+    number: int  # per-node sequence number
     identity: Identity
-    v1: bool  # asked for zmqchat.v1
+    v1: bool  # whether the client requested the zmqchat.v1 subprotocol
     wake: Callable[[], None]
     drain: Callable[[], None]
     end: Callable[[CloseCode], None]
     user: str = dataclasses.field(init=False)
     agent: bool = dataclasses.field(init=False)
     outbox: Outbox = dataclasses.field(default_factory=Outbox)
-    login_epoch: int | None = None  # only if the user may have just one session
-    since_ms: int = 0  # Unix time
-    writing: int = 0  # bytes being written, besides the outbox
-    # Conversations whose missed messages are being sent -> whether a live one arrived since.
+    login_epoch: int | None = None  # set only for users limited to a single session
+    since_ms: int = 0  # when the session opened (Unix time)
+    writing: int = 0  # bytes taken from the outbox but not yet written
+    # Conversation being resumed -> whether a live message has arrived in the meantime.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -130,12 +130,12 @@ class Session:
 
 
 class Hub:
-    """The open sessions of agents, who follow every conversation, and of customers."""
+    """The registry of this node's open sessions. Agents follow every conversation."""
 
     def __init__(self) -> None:
         self._customers: dict[str, list[Session]] = {}
         self._agents: list[Session] = []
-        self._numbers: dict[str, tuple[int, ...]] = {}  # see `numbers`; "" are the agents
+        self._numbers: dict[str, tuple[int, ...]] = {}  # cache for `numbers`; agents use the key ""
         self._count = 0
         self.delivered = 0  # events handed to sessions
 
@@ -182,7 +182,7 @@ class Hub:
 
     def numbers(self, conversation: str) -> tuple[tuple[int, ...], tuple[int, ...]]:
         """Return the session numbers of the agents, and of the customer."""
-        cache = self._numbers  # a cache, cleared when sessions change
+        cache = self._numbers  # entries are invalidated when sessions change
         agents = cache.get("")
         if agents is None:
             agents = cache[""] = tuple(session.number for session in self._agents)
@@ -197,13 +197,13 @@ class Hub:
         receivers = self.receivers(conversation)
         for session in receivers:
             if session.resuming and conversation in session.resuming:
-                session.resuming[conversation] = True  # read from the store, in order
+                session.resuming[conversation] = True  # the resume will read it from the store
             else:
                 session.push(event)
         self.delivered += len(receivers)
 
     def broadcast(self, conversation: str, event: bytes, audience: Audience = Audience.ALL) -> None:
-        """Push an event that is not a message, and so has no order."""
+        """Push a non-message event, which needs no ordering."""
         receivers = self.receivers(conversation, audience)
         for session in receivers:
             session.push(event)
@@ -226,7 +226,7 @@ class Hub:
                 session.push(event)
 
     def receivers(self, conversation: str, audience: Audience = Audience.ALL) -> list[Session]:
-        # A copy, since a session whose outbox overflows is removed during the loop.
+        # Return a copy: a session whose outbox overflows is removed while the caller iterates.
         agents = () if audience is Audience.CUSTOMER else self._agents
         customers = () if audience is Audience.DESK else self._customers.get(conversation, ())
         return [*agents, *customers]

@@ -1,7 +1,8 @@
 """Recovers messages whose mesh frames were lost, by checking the database for changes.
 
-`feeds` notices a frame lost in the middle of a conversation at the next message; this module finds
-lost last messages. A recheck reads the conversations changed since the previous one. It runs
+`feeds` detects a lost frame when the conversation's next message arrives. This module covers the
+case where no message follows. A recheck reads the conversations that have changed since the
+previous recheck. It runs:
 
 - every `RECHECK_S`;
 - soon after a chat frame was missed. Each node numbers its frames 1, 2, 3 … (oseq), and sends the
@@ -32,19 +33,19 @@ from zmqchat.tasks import Repeating
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
 BATCH_ROWS = 1000
-STATES_PER_RECHECK = 500  # followed conversations checked in rotation, whatever their timestamps
+STATES_PER_RECHECK = 500  # followed conversations to check in rotation, regardless of timestamps
 
-# Frames may arrive out of order, with two forwarders or relative to beats: one counts as missed
-# only if it does not arrive within this time.
+# Frames may be overtaken by beats, or by each other when there are two forwarders. A frame counts
+# as missed only if it does not arrive within this time.
 WINDOW_S = 0.1
 
 
 @dataclasses.dataclass(slots=True)
 class _Origin:
     incarnation: int
-    highest: int  # the highest number known
-    next: int  # all lower ones have arrived, or are given up
-    above: set[int] = dataclasses.field(default_factory=set)  # arrived, higher than `next`
+    highest: int  # the highest known frame number
+    next: int  # the next expected number; all lower ones have arrived or were reported as missed
+    above: set[int] = dataclasses.field(default_factory=set)  # received numbers above `next`
     due: float = math.inf  # when the gap below `highest` counts as missed
 
 
@@ -80,7 +81,7 @@ class FrameTracker:
         self._origins.pop(node, None)
 
     def missed(self, now: float) -> bool:
-        """Whether frames were, or may have been, missed; True once for each gap."""
+        """Return whether any frames may have been missed. Each gap is reported once."""
         if now < self.next_due:
             return False
         found = now >= self._newcomers_due
@@ -134,7 +135,7 @@ class Recovery:
         self._cluster = cluster
         self._rng = rng
         self._now = asyncio.get_running_loop().time
-        self._checked_ms: int | None = None  # by the store's clock: all earlier changes are known
+        self._checked_ms: int | None = None  # database time up to which changes have been checked
         self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
         self._follow_up: asyncio.TimerHandle | None = None
@@ -169,7 +170,7 @@ class Recovery:
         return RECHECK_S * self._rng.uniform(0.8, 1.2)
 
     def _on_recovered(self) -> None:
-        """Recheck again soon, since more frames may be lost."""
+        """Recheck again soon, since more frames may have been lost."""
         if self._follow_up is None or self._follow_up.when() <= self._now():
             loop = asyncio.get_running_loop()
             self._follow_up = loop.call_later(QUICK_RECHECK_S, self.recheck.soon)

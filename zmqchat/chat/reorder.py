@@ -1,8 +1,8 @@
 """Reorder buffers: put messages in order, and find missing ones.
 
-- A conversation is tracked from `expect` (its start is being looked up, items are held) or `start`
-  until `forget`. Every seq above the start is returned in order and at most once, and skipped only
-  if it is not in the store.
+- A conversation is tracked from `expect` or `start` until `forget`. Between `expect` and `start`,
+  its items are held back. Every seq after the start is returned in order and at most once, and is
+  skipped only if it is not in the store.
 - Nodes publish to one conversation over different links, so frames may arrive out of order: a gap
   is read from the store only when it is older than the reorder window.
 """
@@ -17,8 +17,8 @@ from typing import Generic, NamedTuple, TypeVar
 T = TypeVar("T")
 
 REORDER_WINDOW_S = 0.030
-HOLD_LIMIT = 256  # items per conversation; more are read from the store
-READ_LIMIT = 100  # seqs in one gap
+HOLD_LIMIT = 256  # maximum buffered items per conversation; the rest are read from the store
+READ_LIMIT = 100  # maximum number of messages per gap read
 
 
 class Gap(NamedTuple):
@@ -31,7 +31,7 @@ class Gap(NamedTuple):
 
 @dataclasses.dataclass(slots=True)
 class _Track(Generic[T]):
-    next: int = 0  # the seq to be delivered next; 0: the start is not known yet
+    next: int = 0  # the next seq to deliver, or 0 if the start is not known yet
     held: dict[int, T] = dataclasses.field(default_factory=dict)
     highest: int = 0  # the highest known seq, held or not
     reading: Gap | None = None
@@ -68,7 +68,7 @@ class ReorderBuffers(Generic[T]):
         self._tracks.setdefault(conversation, _Track())
 
     def start(self, conversation: str, after: int, now: float) -> Sequence[T]:
-        """Start above ``after``; return the held items that can be delivered.
+        """Start delivery after seq ``after``; return the held items that are now ready.
 
         Has no effect on a conversation that has already started.
         """
@@ -117,7 +117,7 @@ class ReorderBuffers(Generic[T]):
         )
 
     def gaps(self, now: float) -> list[Gap]:
-        """Return the gaps whose reorder window is over; each once until `fill` or `retry`."""
+        """Return gaps older than the reorder window, except those awaiting `fill` or `retry`."""
         found = []
         for conversation, due in self._due.items():
             track = self._tracks[conversation]
@@ -139,9 +139,9 @@ class ReorderBuffers(Generic[T]):
     ) -> Sequence[T]:
         """Fill a gap with items from the store; return the items that can be delivered.
 
-        ``head`` is the conversation's head in the store, if it was read: above it nothing is
-        missing, even if a higher seq was known before the read. With ``last`` only the part up to
-        there is filled, and the rest will be due again.
+        ``head`` is the conversation's stored head, if it was read. It overrides any higher seq that
+        was reported before the read. If ``last`` is set, the gap is filled only up to that seq, and
+        the remainder is scheduled again.
         """
         track = self._tracks.get(gap.conversation)
         if track is None or track.reading != gap:

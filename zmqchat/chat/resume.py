@@ -1,7 +1,7 @@
-"""RESUME: sends clients missed messages from the store, as fast as they read.
+"""Handles RESUME: sends missed messages from the store, at the pace the client reads them.
 
-Each session has one resume at a time, and all sessions share a few reads, so that many clients
-reconnecting at once do not block other reads.
+Each session runs one resume at a time, and concurrent reads are limited, so that a burst of
+reconnecting clients does not block other queries.
 """
 
 from __future__ import annotations
@@ -24,31 +24,33 @@ from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
 
-MAX_MISSED = 500  # messages; a client that missed more loads the history instead
+MAX_MISSED = 500  # a client that missed more messages than this reloads the history instead
 MAX_HEADS = 1000
-MAX_QUEUED = 100  # resumes of one session
-MAX_CONCURRENT_READS = 2  # of the database threads that all requests share
-BYTES_PER_S = 32 * 1024 * 1024  # per read: encoding more would block the event loop
-FIRST_READ = 16  # messages; later as many as fit in a page
+MAX_QUEUED = 100  # maximum pending resume requests per session
+MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
+# Rate limit per reader, so that encoding does not starve the event loop.
+BYTES_PER_S = 32 * 1024 * 1024
+FIRST_READ = 16  # messages in the first read; later reads grow until they fill a page
 
-_HEADS = ""  # in a queue: the heads of all conversations; none has this name
+_HEADS = ""  # queue key for a `ResumeHeads` request; never a valid conversation name
 
 
 class Resumes:
     """Answers RESUME events of this node's sessions."""
 
     def __init__(self, store: Store, trace: Trace) -> None:
-        self.answers: collections.Counter[str] = collections.Counter()  # complete and incomplete
+        self.answers: collections.Counter[str] = collections.Counter()  # responses by outcome
         self._store = store
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
-        self._queues: dict[Session, dict[str, int]] = {}  # conversation -> seq, or time for heads
+        # Per session: conversation -> seq, or `_HEADS` -> timestamp.
+        self._queues: dict[Session, dict[str, int]] = {}
         self._workers: dict[Session, asyncio.Task[None]] = {}
         self._reads = asyncio.Semaphore(MAX_CONCURRENT_READS)
         self._tasks = Tasks()
 
     def request(self, session: Session, event: Resume | ResumeHeads) -> None:
-        """Queue a resume, or raise `Refused`; a queued one for the same conversation is merged."""
+        """Queue a resume, merging requests for the same conversation, or raise `Refused`."""
         name, since = self._authorize(session, event)
         queue = self._queues.setdefault(session, {})
         if name not in queue and len(queue) >= MAX_QUEUED:
@@ -63,7 +65,7 @@ class Resumes:
             worker.cancel()
 
     async def stop(self) -> None:
-        """Cancel all resumes; the clients ask the next node."""
+        """Cancel all resumes; clients repeat them after reconnecting to another node."""
         await self._tasks.cancel()
 
     def _authorize(self, session: Session, event: Resume | ResumeHeads) -> tuple[str, int]:
@@ -96,7 +98,7 @@ class Resumes:
             log.warning("cannot resume %r for %s: %s", conversation, session.user, error)
             complete = False
         finally:
-            del session.resuming[conversation]  # the next live message is pushed again
+            del session.resuming[conversation]  # re-enable live delivery
             if (up_to := catch_up.up_to) > after:
                 sessions = ((session.number,),)
                 self._trace((self._now(), Step.RESUMED, conversation, after + 1, up_to, sessions))
@@ -110,7 +112,8 @@ class Resumes:
         time_ms, complete = since_ms, False
         try:
             async with self._reads:
-                now_ms = await self._store.time_ms()  # first, so that nothing is left out next time
+                # Read the time first, so that the next request misses nothing.
+                now_ms = await self._store.time_ms()
                 earliest_ms = max(0, since_ms - LOOK_BACK_MS)
                 states = await self._store.read(conversations.changed, earliest_ms, MAX_HEADS + 1)
                 erased = await self._store.read(erased_names.erased_since, earliest_ms)
@@ -148,10 +151,10 @@ class CatchUp:
         self._next_read = FIRST_READ
 
     async def run(self) -> bool:
-        """Send pages until no message is missing; return False if too many are.
+        """Send all missed messages in pages; return False if there are too many.
 
-        Live messages are held back from the start. The caller must end that without an `await` in
-        between. Raise `StoreUnavailable`.
+        This suspends live delivery. Afterwards the caller must remove the conversation from
+        ``session.resuming`` before its next ``await``. May raise `StoreUnavailable`.
         """
         resuming = self._session.resuming
         resuming[self._conversation] = True

@@ -30,11 +30,11 @@ from zmqchat.tasks import Repeating
 _reports = RateLimitedLog(logging.getLogger(__name__))
 
 CHECK_S = 0.5
-MIN_CHECK_S = 0.02  # between two checks
+MIN_CHECK_S = 0.02  # minimum interval between checks
 
 
 class Scheduled:
-    """Accepts messages over REST, and delivers those due; ``node`` is this node's number."""
+    """Accepts REST messages and delivers them when due; ``node`` is this node's number."""
 
     def __init__(
         self, store: Store, delivery: Delivery, limits: Limits, node: int, rng: random.Random
@@ -50,23 +50,24 @@ class Scheduled:
         self._limits = limits
         self._node = node
         self._next_s = math.inf  # time until the next message is due, as of the last check
-        self._delivered: list[Due] = []  # their rows must be deleted
+        self._delivered: list[Due] = []  # processed messages whose rows are yet to be deleted
 
     async def send(
         self, send: Send, identity: Identity, due_at: int | None = None, *, is_held: bool = False
     ) -> Receipt:
-        """Deliver a message now, or store it until it is due or, if it ``is_held``, expires.
+        """Deliver a message now, or schedule it for ``due_at``.
 
-        For a known client id, return the current state of its message. Raise `Refused`.
+        If ``is_held`` is set, the message waits to be released and expires at ``due_at``. If the
+        client id was used before, return that message's current state. May raise `Refused`.
         """
         client_id = send.client_id or _new_client_id()
         draft = make_draft(msgspec.structs.replace(send, client_id=client_id), identity)
         pending = None
         if due_at is not None:
             limits = self._limits.agent if identity.agent else self._limits.customer
-            most = limits.scheduled_messages
+            limit = limits.scheduled_messages
             pending = await self._store.write(
-                scheduled.add, draft, due_at, is_held=is_held, node=self._node, max_scheduled=most
+                scheduled.add, draft, due_at, is_held=is_held, node=self._node, max_scheduled=limit
             )
             self.recheck.soon()
         elif send.client_id is not None:
@@ -74,7 +75,7 @@ class Scheduled:
         return pending or _receipt(await self._delivery.store(draft))
 
     async def release(self, identity: Identity, client_id: str) -> Receipt:
-        """Deliver a scheduled message now; one already delivered is returned as a duplicate."""
+        """Deliver a scheduled message now. If it was already delivered, report a duplicate."""
         found = await self._store.write(scheduled.release, identity.user, client_id)
         if isinstance(found, Message):
             return Receipt(client_id, found, duplicate=True)
@@ -86,7 +87,7 @@ class Scheduled:
         return Receipt(client_id)
 
     async def _poll(self) -> None:
-        self._next_s = math.inf  # if the database does not answer
+        self._next_s = math.inf  # fall back to the regular interval if the query fails
         next_s = await self._store.scheduled_in_s(self._node)
         if next_s <= 0 or self._delivered:
             delivered, self._delivered = self._delivered, []

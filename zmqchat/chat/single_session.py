@@ -29,7 +29,7 @@ LOGIN_RECHECK_S = 30.0  # maximum time that an old session stays open if all thr
 
 
 class ExclusiveSessions:
-    """The sessions of this node whose users may have only one."""
+    """The local sessions of users who are limited to a single session."""
 
     def __init__(self) -> None:
         self._sessions: dict[str, dict[Session, Login]] = {}
@@ -39,7 +39,7 @@ class ExclusiveSessions:
         return list(self._sessions)
 
     def add(self, session: Session, login: Login) -> list[tuple[Session, CloseCode]]:
-        """Add a session that has logged in; return the sessions to close, which may include it."""
+        """Add a logged-in session; return the sessions to close, possibly including this one."""
         sessions = self._sessions.setdefault(login.user, {})
         sessions[session] = login
         return self.on_login(max(sessions.values(), key=lambda entry: entry.epoch))
@@ -51,7 +51,7 @@ class ExclusiveSessions:
             self._sessions.pop(session.user, None)
 
     def on_login(self, newest: Login) -> list[tuple[Session, CloseCode]]:
-        """Remove and return the sessions that a login on any node ends, with their close codes."""
+        """Remove and return the sessions superseded by a login, with their close codes."""
         sessions = self._sessions.get(newest.user, {})
         ended = [
             (session, _close_code(own, newest))
@@ -69,9 +69,9 @@ def _close_code(own: Login, newest: Login) -> CloseCode:
 
 
 class SingleSession:
-    """Logs sessions in, and closes those of this node that a newer login has replaced.
+    """Logs sessions in, and closes local sessions that a newer login has replaced.
 
-    ``secret`` signs the proofs with which reconnecting pages continue their logins.
+    ``secret`` signs the proofs that reconnecting pages use to continue their logins.
     """
 
     def __init__(
@@ -81,7 +81,8 @@ class SingleSession:
         self._store = store
         self._bus = bus
         self._peers = cluster.peers
-        self._single = {True: rules.agent == "one", False: rules.customer == "one"}  # by agent
+        # Keyed by `Session.agent`.
+        self._single = {True: rules.agent == "one", False: rules.customer == "one"}
         self._proofs = Proofs(secret)
         self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
@@ -92,9 +93,9 @@ class SingleSession:
     async def log_in(self, session: Session, proof: str | None) -> str | None:
         """Log a session in; return the proof with which its page can continue the login.
 
-        Return None without a login if the user may have many sessions, or if the login to continue
-        was replaced by another one: then the session is closed. Raise `StoreUnavailable`, or
-        `Refused` if the account is disabled or erased.
+        Return None if the user is allowed multiple sessions. If the login being continued has been
+        superseded, close the session and return None. Raise `Refused` if the account is disabled or
+        erased, and `StoreUnavailable` on a database error.
         """
         if not self.applies_to(session):
             return None

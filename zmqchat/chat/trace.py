@@ -1,7 +1,7 @@
-"""A trace of the last messages on this node, to find out why one was late or lost.
+"""Traces recent messages on this node, to help diagnose late or lost deliveries.
 
-Each step of a message is one plain tuple in a ring buffer, whatever the number of sessions. The
-caller creates the tuple, since another function call would double the cost.
+Each delivery step is stored as one plain tuple in a ring buffer, regardless of the number of
+sessions. The caller builds the tuple, since an extra function call would double the cost.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Step(enum.StrEnum):
 # Looking these up in the enum for each message would double the cost of a trace entry.
 STORED, REPEATED, HEARD, DELIVERED = Step.STORED, Step.REPEATED, Step.HEARD, Step.DELIVERED
 
-Groups = tuple[Sequence[int], ...]  # session numbers, as the hub has them
+Groups = tuple[Sequence[int], ...]  # groups of session numbers, as returned by `Hub.numbers`
 
 # The time by the event loop's clock, the step, the conversation, the first and last message, and a
 # detail: when the message was received (STORED, REPEATED), the number of the node that sent the
@@ -38,7 +38,7 @@ TraceEntry = tuple[float, Step, str, int, int, float | int | Groups]
 
 
 class StepRecord(NamedTuple):
-    """A step of one message."""
+    """One recorded step in a message's delivery."""
 
     at_s: float
     step: Step
@@ -54,7 +54,7 @@ class Trace:
         self.record: Callable[[TraceEntry], None] = self._ring.append
 
     def steps_of(self, conversation: str, seq: int) -> list[StepRecord]:
-        """Return the remembered steps of a message."""
+        """Return the recorded delivery steps for a message."""
         steps = []
         for at_s, step, name, first, last, detail in self._ring:
             if name != conversation or not first <= seq <= last:
@@ -73,5 +73,5 @@ class Trace:
 
     @property
     def since(self) -> float | None:
-        """The time of the oldest remembered step, None if the buffer is not full yet."""
+        """The time of the oldest recorded step, or None if the buffer is not full yet."""
         return self._ring[0][0] if len(self._ring) == MAX_STEPS else None

@@ -1,14 +1,13 @@
-"""Typing indicators, and which agent views which conversation: forwarded at once, never stored.
+"""Typing and viewing indicators, which are forwarded immediately and never stored.
 
-Notifications of changed customer details work the same way: a client that misses one reads the
-details with the conversation.
+Changes to customer details are announced the same way. A client that misses such a notification
+gets the new details when it next loads the conversation.
 
-- Customers see that the desk is typing, but neither which agent it is nor who only views the
-  conversation. Agents see the agent's account.
+- Customers see only that the desk is typing, not which agent is typing or viewing. Agents see their
+  colleague's account name.
 - Clients repeat a status while it lasts, and drop one that is not repeated. So lost frames and
   failed nodes need no handling.
-- Each node numbers its frames. One that is not newer than the last is a duplicate or late, and is
-  dropped.
+- Each node numbers its frames, so that receivers can drop duplicate and out-of-order ones.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ REPEAT_AFTER_S = 1.0  # minimum interval for forwarding the same status; clients
 
 
 class Activity(NamedTuple):
-    """What the user of a session does in a conversation."""
+    """What a user is currently doing in a conversation."""
 
     conversation: str
     typing: bool
@@ -48,17 +47,17 @@ class ActivityUpdate(NamedTuple):
     """An activity to be forwarded."""
 
     status: Activity
-    about_typing: bool  # False: only about viewing, which customers do not see
+    about_typing: bool  # False if only the viewing status changed, which customers do not see
 
 
 class Activities:
     """The last forwarded activity of each local session, unless it is idle.
 
-    A session is active in one conversation at a time, which limits the memory.
+    A session is active in one conversation at a time, which bounds memory use.
     """
 
     def __init__(self) -> None:
-        self._forwarded: dict[int, tuple[Activity, float]] = {}  # by session, with the time
+        self._forwarded: dict[int, tuple[Activity, float]] = {}  # session -> (activity, time sent)
 
     def __len__(self) -> int:
         return len(self._forwarded)
@@ -101,12 +100,12 @@ class TypingRelay:
         self._now = asyncio.get_running_loop().time
         self._statuses = Activities()
         self._published = 0
-        self._newest: dict[int, tuple[int, int]] = {}  # by node: incarnation and frame's number
+        self._newest: dict[int, tuple[int, int]] = {}  # node -> (incarnation, frame number)
 
     def on_typing(self, session: Session, typing: Typing) -> None:
         """Forward the activity of a session; raise `Refused` if it is not allowed."""
         conversation = conversation_typed_in(typing, session.identity)
-        # A customer always views their only conversation.
+        # Viewing is only meaningful for agents, since a customer has just one conversation.
         status = Activity(conversation, typing.typing, typing.viewing and session.agent)
         for update in self._statuses.update(session.number, status, self._now()):
             self._forward(session, update)
