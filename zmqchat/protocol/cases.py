@@ -14,9 +14,9 @@
     mark as urgent             open     since the last question        unchanged
     mark as not urgent         same     unchanged                      unchanged
 
-A customer who is already waiting keeps the earlier time. Acts, notes for colleagues, and the
-customer's rating are entries of the case. Customers are only notified that they may rate it, while
-it is done.
+A customer who is already waiting keeps the earlier time. Agent actions, internal notes and the
+customer's rating are recorded as case entries. Customers are only notified that they can rate a
+case once it is done.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Status(enum.StrEnum):
 
 
 class Act(enum.StrEnum):
-    """An action of an agent on a case; also the kind of its entry."""
+    """An agent's action on a case. Also used as `Entry.kind`."""
 
     TAKE = "take"
     GIVE = "give"
@@ -44,38 +44,38 @@ class Act(enum.StrEnum):
     WAIT = "wait"
     BLOCK = "block"  # the customer's account is disabled
     UNBLOCK = "unblock"
-    URGENT = "urgent"  # until it is done
+    URGENT = "urgent"  # cleared when the case is marked as done
     NOT_URGENT = "not_urgent"
 
 
 class Rating(enum.StrEnum):
-    """A customer's rating of a case that is done; also the kind of its entry."""
+    """A customer's rating of a finished case. Also used as `Entry.kind`."""
 
     GOOD = "good"
     BAD = "bad"
 
 
-NOTE = "note"  # the kind of an entry with a note of an agent
+NOTE = "note"  # `Entry.kind` for an agent's internal note
 
 
 class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
     """The state of a case; a higher version is newer."""
 
     status: Status
-    waiting_since: str | None  # ISO 8601; the customer's first message since the last answer
+    waiting_since: str | None  # time of the first unanswered customer message (ISO 8601)
     assignee: str | None  # the agent's account
     version: int
-    entries: int  # their number
-    urgent: bool = False  # listed before all others
+    entries: int  # number of entries
+    urgent: bool = False  # urgent cases are listed first
 
 
 class Entry(msgspec.Struct, frozen=True, rename="camel"):
-    """An entry of a case: an action of an agent, a note for colleagues, or a customer's rating."""
+    """A case history entry: an agent's action, an internal note or a customer's rating."""
 
     id: int
     kind: str  # an `Act`, a `Rating`, or `NOTE`
-    author: str  # the account
-    agent: str  # the display name at that time
+    author: str  # the author's account name
+    agent: str  # the author's display name at that time
     to: str | None  # the agent who got the case; for a rating, the assignee
     msg: str
     create_time: str

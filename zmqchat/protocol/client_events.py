@@ -18,11 +18,11 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.names import check_name, is_blank
 
-PROTOCOL_V1 = "zmqchat.v1"  # the WebSocket subprotocol for all events that the original lacks
-PROOF_PREFIX = "c."  # of the subprotocol that proves that a login continues
-MAX_MESSAGE_BYTES = 64 * 1024  # UTF-8 bytes of a message's text, unless configured lower
-MAX_RATING_BYTES = 1000  # of the text of a rating
-MAX_NUMBER = 2**63 - 1  # of a seq or a time, as the database stores them
+PROTOCOL_V1 = "zmqchat.v1"  # WebSocket subprotocol that enables events beyond the ATP protocol
+PROOF_PREFIX = "c."  # prefix of the subprotocol value that carries a login continuation proof
+MAX_MESSAGE_BYTES = 64 * 1024  # maximum message text size in UTF-8; can be configured lower
+MAX_RATING_BYTES = 1000  # maximum size of a rating's comment
+MAX_NUMBER = 2**63 - 1  # largest seq or timestamp that the database can store
 
 _FILE_ID = re.compile("[0-9a-f]{32}")
 
@@ -54,12 +54,12 @@ class Key(enum.IntEnum):
 
 
 class Role(enum.StrEnum):
-    """The role of an account; admins have all rights of agents, bots most of them."""
+    """An account's role. Admins have all agent permissions, and bots have most of them."""
 
     CUSTOMER = "customer"
     AGENT = "agent"
     ADMIN = "admin"
-    BOT = "bot"  # a program that answers; does not count as an available agent
+    BOT = "bot"  # an automated responder; does not count as an available agent
 
     def __init__(self, value: str) -> None:
         self.is_agent = value != "customer"
@@ -75,7 +75,7 @@ class File(msgspec.Struct, frozen=True, gc=False):
 
 
 class Message(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaults=True):
-    """A stored message: ``data`` of key 3, and a row of the history."""
+    """A stored message, as sent in MESSAGE events (key 3) and in the history."""
 
     id: str  # 16 hex digits
     seq: int  # 1, 2, 3 … in the conversation, without gaps
@@ -99,7 +99,7 @@ class To(enum.StrEnum):
 
 
 class Announcement(msgspec.Struct, frozen=True, rename="camel"):
-    """An announcement to connected users: ``data`` of key 18."""
+    """An announcement to connected users, as sent in ANNOUNCEMENT events (key 18)."""
 
     id: int
     msg: str
@@ -113,7 +113,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     sender: str
     receiver: str
     client_id: str | None = None
-    file: str | None = None  # the id of an uploaded file; then msg may be empty
+    file: str | None = None  # id of an uploaded file; if set, msg may be empty
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):
@@ -139,13 +139,13 @@ class Resume(msgspec.Struct, frozen=True, gc=False):
 
 
 class ResumeHeads(msgspec.Struct, frozen=True, gc=False):
-    """Request the conversations that have changed since a time; for agents."""
+    """Request the conversations that have changed since a timestamp. Agents only."""
 
     since: int  # milliseconds since 1970, by the database's clock
 
 
 class Rate(msgspec.Struct, frozen=True, gc=False):
-    """Rate the customer's own conversation, while it is done."""
+    """Rate the customer's own conversation after it has been marked as done."""
 
     rating: Rating
     msg: str = ""
@@ -260,7 +260,7 @@ def client_id_of(text: bytes | str) -> str | None:
 
 
 def checked_send(send: Send, message_bytes: int) -> Send:
-    """Return a message in its stored form, or raise `Refused`."""
+    """Validate and normalize a message, or raise `Refused`."""
     client_id = send.client_id
     if client_id is not None:
         check_name(client_id, "clientId")
@@ -304,11 +304,11 @@ def _error_text(error: msgspec.ValidationError) -> str:
 
 @functools.lru_cache(maxsize=1024)
 def iso_time(unix_ms: int) -> str:
-    """Format milliseconds since 1970 as the original's JavaScript serialises a date.
+    """Format Unix milliseconds like JavaScript's ``Date.toISOString()``.
 
     >>> iso_time(1684224000123)
     '2023-05-16T08:00:00.123Z'
     """
     seconds, milliseconds = divmod(unix_ms, 1000)
-    moment = datetime.datetime.fromtimestamp(seconds, datetime.UTC)
-    return f"{moment:%Y-%m-%dT%H:%M:%S}.{milliseconds:03d}Z"
+    utc = datetime.datetime.fromtimestamp(seconds, datetime.UTC)
+    return f"{utc:%Y-%m-%dT%H:%M:%S}.{milliseconds:03d}Z"

@@ -1,4 +1,4 @@
-"""Events to clients, encoded as WebSocket frames, once for all recipients.
+"""Encodes outgoing events as WebSocket frames that all recipients can share.
 
 Events that other nodes forward to their clients, such as messages, read marks and typing, are sent
 between nodes as JSON, and each node adds the frame header.
@@ -23,7 +23,7 @@ class _MessageEvent(msgspec.Struct, tag_field="key", tag=int(Key.MESSAGE), gc=Fa
 
 
 class Ack(msgspec.Struct, rename="camel", gc=False):
-    """``data`` of ACK: the message was stored."""
+    """The ACK payload, confirming that a message was stored."""
 
     client_id: str
     id: str
@@ -37,10 +37,10 @@ class _AckEvent(msgspec.Struct, tag_field="key", tag=int(Key.ACK), gc=False):
 
 
 class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
-    """The state of a conversation, for an agent's client that resumes."""
+    """A conversation's state, sent to an agent's client when it resumes."""
 
     conversation: str
-    seq: int  # of the newest message
+    seq: int  # seq of the newest message
     customer_read: int
     desk_read: int
     updated_at: str  # when it last changed, ISO 8601
@@ -48,7 +48,7 @@ class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
 
 
 class Welcome(msgspec.Struct, rename="camel"):
-    """``data`` of WELCOME: the node, its alternatives, and the user."""
+    """The WELCOME payload: this node, the failover nodes and the user."""
 
     node: str
     nodes: list[str]  # URLs of live nodes, this one first
@@ -58,9 +58,9 @@ class Welcome(msgspec.Struct, rename="camel"):
     user: str
     display_name: str
     role: str  # "customer", "agent" or "admin"
-    renewal: str | None  # an agent's bearer token for all nodes
+    renewal: str | None  # an agent's bearer token, valid on all nodes
     ping_interval_ms: int
-    database_epoch: str  # changes when a backup is restored; older seqs are invalid then
+    database_epoch: str  # changes when a backup is restored, which invalidates earlier seqs
     time: int  # the database's clock, milliseconds since 1970
     desk_here: bool = False  # whether an agent is available; not sent by nodes before 0.2
     desk: str = DESK  # the account that customers write to; not sent by older nodes
@@ -70,14 +70,14 @@ class Receipt(msgspec.Struct, frozen=True, rename="camel"):
     """The state of a message that was sent over REST."""
 
     client_id: str
-    message: Message | None = None  # once it is delivered
+    message: Message | None = None  # set once the message has been delivered
     due_at: str | None = None  # ISO 8601, if it is scheduled
     held_until: str | None = None  # ISO 8601; it expires unless the sender releases it by then
-    duplicate: bool = False  # it was already known
+    duplicate: bool = False  # whether this client id had already been submitted
 
 
 class ToCome(msgspec.Struct, frozen=True, rename="camel"):
-    """A scheduled message that is not delivered yet; see `Receipt`."""
+    """A scheduled message that has not been delivered yet; see `Receipt`."""
 
     client_id: str
     receiver: str
@@ -95,8 +95,9 @@ class PresenceChange(msgspec.Struct, rename="camel"):
     closed: list[str]
     unknown: list[str]  # users on unreachable nodes
     online: int  # customers online in the whole cluster
-    list_version: int  # of this node; increases by one with each event
-    display_names: dict[str, str] = {}  # for opened users whose display name is not their name
+    list_version: int  # per-node counter, incremented with each event
+    # Only for users in `opened` whose display name differs from their account name.
+    display_names: dict[str, str] = {}
 
 
 # -- JSON, as it travels between nodes ----------------------------------------------------------
@@ -168,7 +169,7 @@ def welcome_frame(welcome: Welcome) -> bytes:
 def presence_lists_frame(
     key: Key, online_list: Sequence[str], user_list: Sequence[str], online: int
 ) -> bytes:
-    """OPEN or CLOSE (key 1, 2) for clients of the original: full lists of names."""
+    """OPEN or CLOSE (key 1, 2) for legacy ATP clients, with full lists of names."""
     event = {"key": key, "onlineList": online_list, "userList": user_list, "online": online}
     return text_frame(_encode(event))
 
@@ -207,7 +208,7 @@ def re_open_frame(node: str, create_time: str) -> bytes:
 
 
 def ack_frame(message: Message, client_id: str, *, duplicate: bool) -> bytes:
-    """ACK (key 5): the message is committed; ``duplicate`` if it already was."""
+    """ACK (key 5): the message is committed. ``duplicate`` marks a repeated send."""
     data = Ack(client_id, message.id, message.seq, message.create_time, duplicate)
     return text_frame(_encode(_AckEvent(data)))
 
@@ -223,7 +224,7 @@ def error_frame(error: Refused) -> bytes:
 
 
 def resumed_frame(conversation: str, up_to: int, *, complete: bool) -> bytes:
-    """RESUME (key 9): the client has all messages up to ``up_to``, or else must reload them."""
+    """RESUME (key 9): messages up to ``up_to`` were sent. If incomplete, the client reloads."""
     data = {"conversation": conversation, "upTo": up_to, "complete": complete}
     return _frame(Key.RESUME, data)
 
@@ -239,7 +240,7 @@ def drain_frame(node: str, url: str, after_ms: int) -> bytes:
 
 
 def erased_frame(conversation: str | None) -> bytes:
-    """ERASED (key 12): delete a conversation; None, if its name is unknown: reload all lists."""
+    """ERASED (key 12): the client must remove a conversation, or reload all lists if None."""
     return _frame(Key.ERASED, {"conversation": conversation})
 
 

@@ -1,7 +1,7 @@
-"""Customer details, from the customer, their browser and the site; and e-mail addresses.
+"""Validates e-mail addresses and the details supplied by customers, browsers and sites.
 
-A page can send any value, so its facts are stored apart from those that the site's server has
-signed.
+A page can send arbitrary values, so they are stored separately from values signed by the site's
+server.
 """
 
 from __future__ import annotations
@@ -38,10 +38,10 @@ ShortText = Annotated[str, Meta(max_length=64)]
 
 
 class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
-    """The page, browser and time zone of a customer, as the browser reports them, "" if unknown."""
+    """A customer's page, browser and time zone, as reported by the browser ("" if unknown)."""
 
-    title: Annotated[str, Meta(max_length=200)] = ""  # of the page
-    address: Annotated[str, Meta(max_length=1000)] = ""  # of the page, without its query
+    title: Annotated[str, Meta(max_length=200)] = ""  # page title
+    address: Annotated[str, Meta(max_length=1000)] = ""  # page URL without the query string
     site: ShortText = ""
     language: ShortText = ""  # such as de-CH
     browser: ShortText = ""
@@ -50,35 +50,35 @@ class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
 
 
 class RawFacts(msgspec.Struct, frozen=True):
-    """Customer facts as a site sends them, not validated; see `check_facts`."""
+    """Unvalidated customer attributes sent by a site; see `check_facts`."""
 
     email: Annotated[Any, Meta(extra_json_schema={"type": ["string", "null"]})] = None
     fields: Annotated[Any, Meta(extra_json_schema={"type": ["object", "null"]})] = None
 
 
 class Facts(msgspec.Struct, frozen=True, omit_defaults=True):
-    """Customer facts of a site, after validation."""
+    """Validated customer attributes supplied by a site."""
 
     email: str = ""
     fields: dict[str, str | int | float | bool] = {}
 
 
 class Details(msgspec.Struct, frozen=True, omit_defaults=True):
-    """All details of a customer."""
+    """Everything known about a customer."""
 
     email: str = ""  # entered by the customer
     visit: Visit = Visit()
-    said: Facts = Facts()  # from a page, not proven
-    proven: Facts = Facts()  # from a token that the site has signed
+    said: Facts = Facts()  # unverified values sent by a page
+    proven: Facts = Facts()  # verified values from a token signed by the site
 
     @property
     def any_email(self) -> str:
-        """The address to write to, "" if there is none."""
+        """The preferred e-mail address, or "" if there is none."""
         return self.email or self.proven.email or self.said.email
 
 
 def check_email(text: str) -> str:
-    """Return an e-mail address as it is stored, or ""; raise `Refused` for anything else."""
+    """Normalize an e-mail address. Return "" if it is blank; raise `Refused` if it is invalid."""
     try:
         return clean_email(text) if text.strip() else ""
     except ValueError as error:
@@ -93,9 +93,10 @@ def is_email(text: str) -> bool:
 
 
 def clean_email(text: str) -> str:
-    """Return an address as people write it; raise `ValueError`.
+    """Return an address in its human-readable form; raise `ValueError` if it is invalid.
 
-    Removes what keyboards and copying add, and decodes domains, which some browsers encode.
+    Removes stray characters from typing or pasting, and decodes the Punycode domains that some
+    browsers submit.
 
     >>> clean_email("\u200bzoe＠example。com. "), clean_email("info@xn--strae-oqa.de")
     ('zoe@example.com', 'info@straße.de')
@@ -106,13 +107,13 @@ def clean_email(text: str) -> str:
     if "@xn--" not in encoded and ".xn--" not in encoded:
         return email
     local, _, domain = email.rpartition("@")
-    with contextlib.suppress(idna.IDNAError):  # some registries have emoji, which are not valid
+    with contextlib.suppress(idna.IDNAError):  # emoji domains exist, but are not valid IDNA
         domain = idna.decode(domain, uts46=True)
     return f"{local}@{domain}"
 
 
 def smtp_address(email: str) -> str:
-    """Return a clean address in the form for SMTP and mail headers; raise `ValueError`.
+    """Encode a normalized address for SMTP and e-mail headers; raise `ValueError` if invalid.
 
     Some Japanese providers issued addresses with consecutive dots, which must be quoted.
 
@@ -147,26 +148,26 @@ def check_visit(visit: Visit) -> Visit:
 
 
 def check_facts(raw: RawFacts) -> tuple[Facts, list[str]]:
-    """Return the valid facts, with all values as text, and why each other one is left out.
+    """Return the valid attributes as strings, and an error message for each invalid one.
 
-    Null means that there is no value, and so does the empty list that PHP writes for no fields.
+    Null counts as missing, as does the empty list that PHP produces for an empty object.
     """
-    email, given = "", raw.fields or {}
+    email, raw_fields = "", raw.fields or {}
     fields: dict[str, Any] = {}
     problems: list[str] = []
     try:
         email = check_email(_to_text("email", raw.email or ""))
     except Refused as refused:
         problems.append(refused.detail)
-    if not isinstance(given, dict):
-        problems.append(_bad_argument("fields", "an object", type(given).__name__).detail)
-        given = {}
-    for name, value in given.items():
+    if not isinstance(raw_fields, dict):
+        problems.append(_bad_argument("fields", "an object", type(raw_fields).__name__).detail)
+        raw_fields = {}
+    for name, value in raw_fields.items():
         if value is None:
             continue
         if len(fields) == MAX_FIELDS:
             problems.append(
-                _bad_argument("fields", f"at most {MAX_FIELDS}", str(len(given))).detail
+                _bad_argument("fields", f"at most {MAX_FIELDS}", str(len(raw_fields))).detail
             )
             break
         try:
@@ -193,7 +194,8 @@ def _to_text(what: str, value: object) -> str:
         return str(value).lower()
     if not isinstance(value, str | int | float):
         raise _bad_argument(what, "text, a number or a boolean", type(value).__name__)
-    # A surrogate, left where JavaScript has cut an emoji in half, cannot be stored.
+    # Replace lone surrogates, which appear when JavaScript cuts an emoji in half and cannot be
+    # stored.
     return str(value).encode(errors="replace").decode().strip()
 
 

@@ -1,8 +1,9 @@
 """Supported file types for uploads, and their detection.
 
-The type is detected from the first bytes: programs and browsers often use the file extension, which
-may be wrong or missing. If the bytes match several types, as for archives and texts, the MIME type
-and the name decide. File names get an extension of the type, so that a text is opened as a text.
+The type is detected from the leading bytes, because clients often derive the MIME type from an
+extension that may be wrong or missing. If the bytes match several types, as with archives and text
+files, the MIME type and the file name decide. The name is given a matching extension, so that a
+text file is always opened as text.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, Refused
 
-HEAD_BYTES = 512  # enough to distinguish a text from a program
+HEAD_BYTES = 512  # enough to distinguish text from binary data
 MAX_FILE_NAME_CHARS = 120
 UNSPECIFIED_TYPES = ("", "application/octet-stream")  # sent by browsers for unknown types
 
@@ -45,7 +46,7 @@ class FileType(NamedTuple):
 
     mime: str
     file_format: FileFormat
-    extensions: tuple[str, ...]  # the first one is added to names without any of them
+    extensions: tuple[str, ...]  # the first is appended to names that lack a matching extension
     is_picture: bool = False  # can be displayed by browsers
 
 
@@ -87,7 +88,8 @@ _MIME_ALIASES = {
     "audio/x-m4a": "audio/mp4",
     "audio/mp3": "audio/mpeg",
 }
-_AMBIGUOUS = frozenset({FileFormat.ZIP, FileFormat.TEXT})  # also match unlisted types
+# Formats that unsupported file types also use.
+_AMBIGUOUS = frozenset({FileFormat.ZIP, FileFormat.TEXT})
 _SIGNATURES = (
     (b"\x89PNG\r\n\x1a\n", FileFormat.PNG),
     (b"\xff\xd8\xff", FileFormat.JPEG),
@@ -95,7 +97,7 @@ _SIGNATURES = (
     (b"GIF89a", FileFormat.GIF),
     (b"%PDF-", FileFormat.PDF),
     (b"PK\x03\x04", FileFormat.ZIP),
-    (b"PK\x05\x06", FileFormat.ZIP),  # an empty one
+    (b"PK\x05\x06", FileFormat.ZIP),  # an empty archive
     (b"OggS", FileFormat.OGG),
     (b"ID3", FileFormat.MP3),
     *((bytes((0xFF, second)), FileFormat.MP3) for second in (0xFB, 0xFA, 0xF3, 0xF2)),
@@ -108,7 +110,7 @@ _PDF_PADDING = b"\xef\xbb\xbf \t\r\n"  # some servers put these before the signa
 
 
 def detect_format(head: bytes) -> FileFormat:
-    """Detect the format of a file from its first `HEAD_BYTES`, or all of it.
+    """Detect a file's format from its first `HEAD_BYTES` bytes (fewer if the file is shorter).
 
     >>> detect_format(b"%PDF-1.7")
     <FileFormat.PDF: 'a PDF'>
@@ -126,7 +128,7 @@ def detect_format(head: bytes) -> FileFormat:
 
 
 def _detect_by_brand(head: bytes) -> FileFormat:
-    """Distinguish pictures from recordings by the brands in a file, four bytes each."""
+    """Distinguish images from MP4 media by the four-byte brands in the ``ftyp`` box."""
     listed = head[8 : int.from_bytes(head[:4], "big")]
     brands = {listed[at : at + 4] for at in range(0, len(listed), 4)}
     if b"avif" in brands:
@@ -135,12 +137,12 @@ def _detect_by_brand(head: bytes) -> FileFormat:
 
 
 def _is_text(head: bytes) -> bool:
-    """Whether a file is a text, in any encoding."""
+    """Whether the data looks like text in any encoding."""
     return head.startswith(_UTF_16_BOMS) or (head != b"" and not set(_BINARY_BYTES) & set(head))
 
 
 def check_file_type(declared: str, name: str, head: bytes, allowed: Collection[str]) -> FileType:
-    """Return the type of a file sent with the MIME type ``declared``; raise `Refused`."""
+    """Detect a file's type, using ``declared`` as a hint; raise `Refused` if it is not allowed."""
     mime = declared.partition(";")[0].strip().lower()
     mime = _MIME_ALIASES.get(mime, mime)
     file_format = detect_format(head)
@@ -159,25 +161,30 @@ def _find_type(
     mime: str, name: str, file_format: FileFormat, allowed: Collection[str]
 ) -> FileType | None:
     """Find the type by the MIME type, or else by the name, among those that match the format."""
-    candidates = [one for one in FILE_TYPES.values() if one.file_format is file_format]
+    candidates = [
+        candidate for candidate in FILE_TYPES.values() if candidate.file_format is file_format
+    ]
     if not candidates:
         return None
     general = candidates[0]
-    declared = next((one for one in candidates if one.mime == mime), None)
+    declared = next((candidate for candidate in candidates if candidate.mime == mime), None)
     if declared is not None and declared is not general:
         return declared
-    extensions = ((one, one.extensions) for one in candidates if one.mime in allowed)
-    by_name = next((one for one, known in extensions if name.lower().endswith(known)), None)
+    extensions = (
+        (candidate, candidate.extensions) for candidate in candidates if candidate.mime in allowed
+    )
+    by_name = next(
+        (candidate for candidate, known in extensions if name.lower().endswith(known)), None
+    )
     if by_name is not None or declared is not None:
         return by_name or declared
     is_unambiguous = file_format not in _AMBIGUOUS or mime in UNSPECIFIED_TYPES
-    return (
-        general if is_unambiguous and file_format is not FileFormat.MP4 else None
-    )  # usually a video
+    # An MP4 file that is not labelled as audio is usually a video, which is not supported.
+    return general if is_unambiguous and file_format is not FileFormat.MP4 else None
 
 
 def safe_file_name(declared: str, file_type: FileType) -> str:
-    r"""Return a safe file name with an extension of the type.
+    r"""Return a safe file name whose extension matches the type.
 
     >>> safe_file_name("C:\\a\\evil.html", FILE_TYPES["text/plain"])
     'evil.html.txt'
@@ -190,7 +197,9 @@ def safe_file_name(declared: str, file_type: FileType) -> str:
     clean = " ".join(clean.split()).strip(". ") or "file"
     if file_type.is_picture:
         clean = _strip_image_extension(clean, file_type)
-    extension = next((one for one in file_type.extensions if clean.lower().endswith(one)), None)
+    extension = next(
+        (candidate for candidate in file_type.extensions if clean.lower().endswith(candidate)), None
+    )
     if extension is None or len(clean) == len(extension):
         extension = file_type.extensions[0]
         stem = clean
@@ -200,8 +209,12 @@ def safe_file_name(declared: str, file_type: FileType) -> str:
 
 
 def _strip_image_extension(name: str, file_type: FileType) -> str:
-    """Remove the extension of another picture format: many programs save all pictures as .jpg."""
-    others = (one for one in FILE_TYPES.values() if one.is_picture and one is not file_type)
+    """Remove a mismatched image extension; many programs save every image as .jpg."""
+    others = (
+        candidate
+        for candidate in FILE_TYPES.values()
+        if candidate.is_picture and candidate is not file_type
+    )
     extensions = (extension for other in others for extension in other.extensions)
     wrong = next((extension for extension in extensions if name.lower().endswith(extension)), "")
     return name[: len(name) - len(wrong)] or name

@@ -14,7 +14,7 @@ from zmqchat.errors import ErrorCode, Refused
 
 MAX_NAME_CHARS = 64
 DESK = "super_admin"  # the account that customers write to, by default
-VISITOR_PREFIX = "v-"  # of visitors without an account
+VISITOR_PREFIX = "v-"  # name prefix for anonymous visitors
 _BIDI_CONTROLS = frozenset({"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"})
 
 _INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Zs", "Zl", "Zp", "Mn", "Mc", "Me"})
@@ -42,7 +42,7 @@ def name_problem(text: str, what: str = "name") -> str | None:
 
 
 def is_blank(text: str) -> bool:
-    r"""Whether a text has no visible characters: only spaces, controls and combining marks.
+    r"""Whether a string has no visible characters: only spaces, controls and combining marks.
 
     Characters unknown to Python count as visible, since new emoji appear each year.
 
@@ -55,7 +55,7 @@ def is_blank(text: str) -> bool:
 
 
 def site_of(customer: str) -> str:
-    """Return the site of a customer, "" if it is unknown.
+    """Return a customer's site, or "" if it is unknown.
 
     >>> site_of("shop:42"), site_of("v-0123456789abcdef@shop"), site_of("v-0123456789abcdef")
     ('shop', 'shop', '')
@@ -67,7 +67,7 @@ def site_of(customer: str) -> str:
 
 
 def clean_name(text: str) -> str:
-    r"""Convert a text from another program to a valid display name, "" if nothing is left.
+    r"""Convert external input to a valid display name, or to "" if nothing usable remains.
 
     >>> clean_name(" Mu\u0308ller\t& Co "), clean_name("\u200b")
     ('Müller & Co', '')

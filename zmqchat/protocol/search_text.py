@@ -1,7 +1,7 @@
 """Text normalization for search.
 
-Search ignores case, accents, widths, vowel points, the script of digits, and the spaces in phone
-numbers. `web/pages/ui/search-text.js` does the same for the pages; a test compares both.
+Search ignores case, accents, character width, vowel points, numeral systems and the spaces in phone
+numbers. `web/pages/ui/search-text.js` implements the same rules; a test compares the two.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _IGNORED = re.compile(
     "\ufe00-\ufe0f\U000e0100-\U000e01ef"  # variation selectors
     "]+"
 )
-_ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"  # each begins the ten digits of a script
+_ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"  # each script's zero, which is followed by its digits 1 to 9
 _LETTERS = str.maketrans(
     {"ß": "ss", "ς": "σ", "ı": "i", "æ": "ae", "œ": "oe", "ø": "o", "ł": "l", "đ": "d", "ð": "d"}
     | {"þ": "th", "ħ": "h", "ی": "ي", "ى": "ي", "ک": "ك", "ة": "ه"}
@@ -30,14 +30,13 @@ _NUMBER = re.compile("[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]")
 _SEPARATOR = re.compile("[^0-9]+")
 PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not joined
 
-# Unicode normalization takes quadratic time in the number of unordered marks, and blocks all other
-# threads. So texts are folded in pieces, which end before a character that does not combine, if
-# possible.
+# Unicode normalization is quadratic in the number of unordered combining marks, and holds the GIL.
+# Text is therefore folded in chunks, split before a non-combining character where possible.
 PIECE = re.compile(r"(?s).{30,100}?(?=[\0-\x7f\u4e00-\u9fff])|.{1,100}")
 
 
 def fold(text: str) -> str:
-    """Return the normalized form of a text that is searched.
+    """Normalize text for indexing and matching.
 
     >>> fold("ＡＢＣ Straße, İstanbul: +41 44 123-45-67")
     'abc strasse, istanbul: +41441234567'
@@ -46,7 +45,7 @@ def fold(text: str) -> str:
 
 
 def fold_letters(text: str) -> str:
-    """Fold each character; used for the words of a query."""
+    """Fold characters without joining phone numbers; used for query terms."""
     if text.isascii():
         return text.lower()
     return "".join(map(_fold_piece, PIECE.findall(text)))
