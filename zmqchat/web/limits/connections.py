@@ -14,15 +14,16 @@ from zmqchat.web.limits.rates import Bucket, per_second
 from zmqchat.web.limits.slots import Slot, SlotCounter
 from zmqchat.web.server.proxies import limit_key
 
-ADDRESS_BURST_S = 4.0  # handshakes of this many seconds may arrive at once, also for TLS
-RETRY_AFTER_S = 10.0  # a slot may be free by then
-# Per address, for clients with unread data: 1 MiB or more per socket, 400 KiB per request.
+ADDRESS_BURST_S = 4.0  # burst size for WebSocket and TLS handshakes, in seconds at the allowed rate
+RETRY_AFTER_S = 10.0  # retry delay suggested to clients that have too many connections
+# Per-address limits on slow readers, which tie up 1 MiB or more per WebSocket and 400 KiB per
+# request.
 MAX_SLOW_SOCKETS = 50
 MAX_SLOW_REQUESTS = 100
 
 
 class ConnectionLimiter:
-    """Admits connections; ``max_connections`` is the number that the system allows."""
+    """Admits connections; ``max_connections`` is the limit imposed by the operating system."""
 
     def __init__(self, context: LimitContext, max_connections: int) -> None:
         self._context = context
@@ -46,9 +47,9 @@ class ConnectionLimiter:
         return self._all.count("")
 
     def connect(self, peer: str) -> tuple[Slot, Slot] | None:
-        """Take two slots for a new connection, or count it as refused.
+        """Take a connection slot and a half-open slot, or record a refusal and return None.
 
-        The second one must be released after the first request on the connection.
+        The half-open slot must be released when the connection's first request arrives.
         """
         slot, half_open = Slot(), Slot()
         if not slot.take(self._all, "", self._max_connections):
@@ -109,7 +110,7 @@ class ConnectionLimiter:
         self._half_open.remove(connection)
 
     def check_handshake(self, request: HTTPServerRequest) -> None:
-        """Raise `Limited` if one address, or all in total, open WebSockets too often."""
+        """Raise `Limited` if the per-address or node-wide WebSocket handshake rate is exceeded."""
         rate = self._limits.handshakes_per_address_per_s
         text = f"more than {rate:g} connections per second"
         self._context.take_for_address(
@@ -121,7 +122,7 @@ class ConnectionLimiter:
             raise Limited(ErrorCode.BUSY, text, self._handshakes.wait_s())
 
     def open_websocket(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
-        """Take a slot for a WebSocket of a user, or raise `Limited`."""
+        """Take a slot for a user's WebSocket, or raise `Limited`."""
         slot, maximum = Slot(), self._context.role_limits(agent=agent).connections_per_user
         if not slot.take(self._users, user, maximum):
             text = f"this user has {maximum} connections, the maximum"

@@ -1,7 +1,7 @@
 """State and helpers that all limiters share.
 
-Refusals are counted by limit, named like its key in the section ``limits`` if it has one. Refused
-addresses are logged once per minute.
+Refusals are counted per limit. Configurable limits are named after their key in the ``limits``
+section. Each refused address is logged once per minute.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ log = logging.getLogger(__name__)
 _NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}  # every browser has idle connections
 LIMITS = (
     *(limit for limit in Limits.__struct_fields__ if limit not in _NOT_COUNTED),
-    "messages_per_s",  # of agents and customers
+    "messages_per_s",  # agents and customers share one counter
     "connections_per_user",
     "scheduled_messages",
-    "connections",  # this and the following cannot be configured
+    "connections",  # the limits from here on are not configurable
     "slow_per_address",
     "sign_in",
     "header_bytes",
@@ -48,9 +48,10 @@ class LimitContext:
         return self.limits.agent if agent else self.limits.customer
 
     def address_key(self, request: HTTPServerRequest) -> str | None:
-        """Return the address of a request.
+        """Return the rate-limit key for a request's client address.
 
-        None if a trusted proxy does not send it: all its clients would share one limit.
+        Return None if a trusted proxy did not forward the address, since all its clients would
+        otherwise share one limit.
         """
         address = self.proxies.address_of(request)
         return None if self.proxies.trusts(address) else limit_key(address)

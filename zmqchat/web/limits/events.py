@@ -6,7 +6,8 @@ from zmqchat.errors import ErrorCode, Limited
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.rates import Allowance, Allowances
 
-FLOOD_BURSTS = 10  # close a client after this many bursts of refused events without a pause
+# Disconnect a client once its refused events reach this multiple of its burst size.
+FLOOD_BURSTS = 10
 
 
 class EventLimiter:
@@ -17,7 +18,7 @@ class EventLimiter:
         self._allowances = Allowances()
 
     def start_session(self, user: str, *, agent: bool) -> Allowance:
-        """Return the event allowance for a new session of a user."""
+        """Return the event allowance for a user's new session."""
         limits = self._context.role_limits(agent=agent)
         return self._allowances.begin(
             user, limits.messages_per_s, limits.message_burst, self._context.now()
@@ -27,13 +28,13 @@ class EventLimiter:
         self._allowances.end(user, allowance, self._context.now())
 
     def refuse(self, allowance: Allowance, *, agent: bool) -> Limited | None:
-        """Return the error for an event over the limit, None if the client must be closed."""
+        """Return the error for a rate-limited event, or None if the client must be disconnected."""
         refusal = self._too_many_events(agent=agent)
         limits = self._context.role_limits(agent=agent)
         return None if allowance.refused >= FLOOD_BURSTS * limits.message_burst else refusal
 
     def check(self, user: str, size: int, *, agent: bool) -> None:
-        """Apply the event limit of a session to events sent as requests; raise `Limited`."""
+        """Apply the session event limit to a REST request; raise `Limited` if it is exceeded."""
         allowance = self.start_session(user, agent=agent)
         is_allowed = allowance.take(size)
         self.end_session(user, allowance)

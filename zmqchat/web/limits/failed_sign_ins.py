@@ -1,16 +1,17 @@
 """Delays sign-ins after failures.
 
-- An account must wait after `ACCOUNT_THRESHOLD` failures, an address after `ADDRESS_THRESHOLD`,
-  since a whole office may share it: 1 s, doubled after each further failure, up to 60 s. Failures
-  expire after 15 minutes. Attempts during the wait are rejected unchecked, and do not count.
-- Attackers cannot lock a user out of a browser that the user has signed in with before: a cookie
-  identifies that browser, the device, and only failures with the same cookie count.
-- A success does not reset the count: an attacker with one account could otherwise guess the
-  passwords of others without limit. It registers a new device, which has no failures.
-- Names without an account count like any other, so that attackers cannot find out which exist.
+- An account is throttled after `ACCOUNT_THRESHOLD` failures. An address, which a whole office may
+  share, is throttled after `ADDRESS_THRESHOLD`. The delay starts at 1 s and doubles with each
+  further failure, up to 60 s. Failures expire after 15 minutes. Attempts during the delay are
+  rejected without checking the password, and are not counted.
+- Attackers cannot lock a user out of a browser they have signed in with before. A cookie identifies
+  it as a known device, and only failures with the same cookie count against it.
+- A successful sign-in does not reset the count, or an attacker with one account could guess other
+  passwords indefinitely. Instead it registers a new device with no failures.
+- Unknown account names are throttled too, so that attackers cannot find out which accounts exist.
 
-The last `MAX_KEYS` accounts, addresses and devices are stored, separately for those that must wait
-and those that need not yet: so made-up names cannot evict an entry that must wait.
+The most recent `MAX_KEYS` accounts, addresses and devices are tracked. Throttled entries are stored
+separately, so that a flood of made-up names cannot evict them.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ class FailedSignIns:
         self._devices = _Failures(ACCOUNT_THRESHOLD)
 
     def wait_s(self, account: str, address: str, device: str | None, now: float) -> float:
-        """Return the seconds until the next allowed attempt, 0 for now."""
+        """Return the seconds until the next attempt is allowed, or 0 if there is no delay."""
         if device is not None:
             return self._devices.wait_s(device, now)
         return max(self._accounts.wait_s(account, now), self._addresses.wait_s(address, now))
@@ -52,8 +53,8 @@ class FailedSignIns:
 
 @dataclasses.dataclass(slots=True)
 class _FailureCount:
-    failures: int = 0  # without a longer break
-    at: float = 0.0  # the last one
+    failures: int = 0  # reset after `FORGET_S` without a failure
+    at: float = 0.0  # time of the last failure
 
 
 class _Failures:

@@ -1,11 +1,11 @@
 """Limits the connections that have not sent a request yet.
 
-When there are too many, a new one takes the place of another:
+At the limit, a new connection evicts an existing one:
 
-- the oldest of the busiest address, if that has more than `BROWSER_CONNECTIONS`: an attacker only
-  closes its own connections;
-- otherwise the oldest of all, once it has had `GRACE_S` to send something. Until then new ones are
-  not accepted: clients that arrive together would only close each other's connections, and retry.
+- If the busiest address has more than `BROWSER_CONNECTIONS`, its oldest connection is evicted, so
+  attackers only displace their own connections.
+- Otherwise the oldest connection overall is evicted, once it has had `GRACE_S` to send a request.
+  No new connections are accepted until then, or clients in a burst would keep evicting each other.
 """
 
 from __future__ import annotations
@@ -20,17 +20,17 @@ T = TypeVar("T")
 
 
 class HalfOpenConnections(Generic[T]):
-    """At most ``limit`` connections."""
+    """Tracks up to ``limit`` half-open connections."""
 
     def __init__(self, limit: int) -> None:
         self._limit = limit
-        self._open: dict[T, tuple[str, float]] = {}  # address and time, the oldest first
+        self._open: dict[T, tuple[str, float]] = {}  # connection -> (address, time), oldest first
 
     def __len__(self) -> int:
         return len(self._open)
 
     def must_wait(self, now: float) -> bool:
-        """Whether the next connection must not be accepted yet."""
+        """Whether accepting new connections must be paused."""
         if len(self._open) < self._limit or self._busiest_address()[1] > BROWSER_CONNECTIONS:
             return False
         _, since = next(iter(self._open.values()))
@@ -54,5 +54,5 @@ class HalfOpenConnections(Generic[T]):
         self._open.pop(connection, None)
 
     def _busiest_address(self) -> tuple[str, int]:
-        """Return the address with the most connections, and their number."""
+        """Return the address with the most connections, and its connection count."""
         return Counter(address for address, _ in self._open.values()).most_common(1)[0]

@@ -1,8 +1,8 @@
 """Token buckets, by key and by session.
 
-Only the last `MAX_KEYS` keys are stored; an evicted key starts again with a full bucket, so
-another limit for all keys in total is needed. After a refusal a session is refused for one second,
-so that new events do not overtake those that the client must send again.
+Only the most recent `MAX_KEYS` keys are tracked. An evicted key starts again with a full bucket, so
+a separate global limit is needed. Once a session hits its limit, all its events are refused for one
+second, so that new events do not overtake those the client has to resend.
 """
 
 from __future__ import annotations
@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections import OrderedDict
 
 MAX_KEYS = 10_000
-PAUSE_S = 1.0  # a refused session must regain the events of this time
-MAX_DELAY_S = 2.0  # pages time out after four
-EVENT_BYTES = 8 * 1024  # a longer event counts as several, since it costs as much
+PAUSE_S = 1.0  # a rate-limited session must regain this many seconds' worth of tokens
+MAX_DELAY_S = 2.0  # must stay below the web UI's 4 s request timeout
+EVENT_BYTES = 8 * 1024  # an event costs one extra token per this many bytes
 
 
 class Bucket:
-    """Allows ``burst`` at once, and ``rate_per_s`` in the long run."""
+    """A token bucket that holds ``burst`` tokens and refills at ``rate_per_s``."""
 
     __slots__ = ("_burst", "_left", "_rate_per_s", "_updated_at")
 
@@ -35,7 +35,7 @@ class Bucket:
         return True
 
     def charge(self, cost: float) -> None:
-        """Charge more for what was taken last."""
+        """Deduct extra tokens after a `take` that turned out to be expensive."""
         self._left = max(0.0, self._left - cost)
 
     def wait_s(self) -> float:
@@ -43,7 +43,10 @@ class Bucket:
         return max(0.0, (1.0 - self._left) / self._rate_per_s)
 
     def delay_s(self) -> float:
-        """Return the delay for the last `take`: none for the first second's worth, then by rate."""
+        """Return how long to delay the request behind the last `take`.
+
+        One second's worth of requests passes immediately; the rest are paced at the refill rate.
+        """
         ahead = self._burst - self._left - max(1.0, self._rate_per_s)
         return min(MAX_DELAY_S, max(0.0, ahead / self._rate_per_s))
 
@@ -83,7 +86,7 @@ class Buckets:
 
 
 class Allowance:
-    """The event bucket of a session; refilled once for all events that arrive together."""
+    """A session's token bucket for events, refilled once per batch of received events."""
 
     __slots__ = (
         "_burst",
@@ -102,7 +105,7 @@ class Allowance:
         self._required = 1.0  # tokens needed for the next event
         self._resumes_at = max(1.0, min(burst, rate_per_s * PAUSE_S))
         self._updated_at = now
-        self.refused = 0  # since the bucket was last full
+        self.refused = 0  # events refused since the bucket was last full
 
     def refill(self, now: float) -> None:
         """Add tokens for the time since the last call; call this before `take`."""
@@ -131,7 +134,7 @@ class Allowance:
 
 
 class Allowances:
-    """Remaining allowances of ended sessions, by user: reconnecting gives no new burst."""
+    """Keeps a user's allowance between sessions, so that reconnecting does not reset it."""
 
     def __init__(self) -> None:
         self._left: OrderedDict[str, Allowance] = OrderedDict()

@@ -32,16 +32,16 @@ class RequestLimiter:
         )
 
     async def throttle(self, request: HTTPServerRequest) -> None:
-        """Delay requests of an address over the rate, so that others are served first."""
+        """Delay requests from an address that exceeds its rate, so that others are served first."""
         await self._delay(request, self._requests_by_address)
 
     def charge_response(self, request: HTTPServerRequest, size: int) -> None:
-        """Count a long response as several requests, since it costs as much."""
+        """Count a large response as several requests, in proportion to its size."""
         if size >= RESPONSE_BYTES and (key := self._context.address_key(request)) is not None:
             self._requests_by_address.charge(key, size / RESPONSE_BYTES)
 
     async def check_page(self, request: HTTPServerRequest) -> None:
-        """Raise `Limited`, or wait as in `throttle`."""
+        """Throttle a page request, and raise `Limited` if it is over the limit."""
         text = f"more than {self._limits.pages_per_address_per_s:g} pages and files per second"
         try:
             self._context.take_for_address(
@@ -65,7 +65,7 @@ class RequestLimiter:
         )
 
     def check_renewal(self, user: str) -> None:
-        """Limit how often customers renew or update their data, since each time may be a write."""
+        """Limit how often customers renew or update their data, since each may cause a write."""
         text = f"more than {self._limits.identities_per_address_per_min:g} renewals per minute"
         self._context.take(
             user, self._identities_by_address, "identities_per_address_per_min", text

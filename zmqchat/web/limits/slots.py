@@ -6,7 +6,7 @@ import collections
 
 
 class SlotCounter:
-    """Counts slots in use by key; a key is forgotten with its last slot."""
+    """Counts slots in use per key. A key is removed when its last slot is released."""
 
     def __init__(self) -> None:
         self._taken: collections.Counter[str] = collections.Counter()
@@ -18,7 +18,7 @@ class SlotCounter:
         return self._taken[key]
 
     def take(self, key: str, maximum: int) -> bool:
-        """Return False if a key has ``maximum`` slots already."""
+        """Take a slot; return False if the key already holds ``maximum`` slots."""
         if self._taken[key] >= maximum:
             return False
         self._taken[key] += 1
@@ -31,7 +31,7 @@ class SlotCounter:
 
 
 class Slot:
-    """Slots of one or more counters that are released together; releasing twice is harmless."""
+    """Slots from one or more counters that are released together; releasing twice is harmless."""
 
     __slots__ = ("_taken",)
 
@@ -39,7 +39,7 @@ class Slot:
         self._taken: list[tuple[SlotCounter, str]] = []
 
     def take(self, counter: SlotCounter, key: str, maximum: int) -> bool:
-        """Take a slot of a counter; return False if its key has ``maximum`` already."""
+        """Take a slot from a counter; return False if the key already holds ``maximum`` slots."""
         if not counter.take(key, maximum):
             return False
         self._taken.append((counter, key))

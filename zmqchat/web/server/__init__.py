@@ -1,1 +1,1 @@
-"""HTTP and WebSockets on Tornado; the only place that uses its private names."""
+"""The HTTP and WebSocket server; the only package that uses Tornado's private API."""

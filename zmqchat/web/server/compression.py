@@ -12,18 +12,19 @@ from tornado.httputil import (
 )
 from tornado.web import GZipContentEncoding
 
-MIN_THREADED_BYTES = 16 * 1024  # compressing more takes over half a millisecond
+MIN_THREADED_BYTES = 16 * 1024  # larger responses take over 0.5 ms to compress
 PAGE_TYPES = frozenset({"text/html", "text/javascript", "text/css", "image/svg+xml"})
 
 
 class Compression(GZipContentEncoding):
-    """Compresses responses, except streamed ones, which are files of any size.
+    """Compresses all responses except streamed downloads, which can be arbitrarily large.
 
-    Pages and their files are compressed once and cached; long responses are compressed before.
+    Pages and static assets are compressed once and cached. Large responses have already been
+    compressed by `compress_in_thread`.
     """
 
-    MIN_LENGTH = 200  # most files of the pages are small
-    GZIP_LEVEL = 1  # for long texts nearly as good as 6, in half the time
+    MIN_LENGTH = 200  # most static assets are small
+    GZIP_LEVEL = 1  # almost as effective as level 6 on long text, and twice as fast
 
     def transform_first_chunk(
         self, status_code: int, headers: HTTPHeaders, chunk: bytes, finishing: bool
@@ -38,7 +39,7 @@ class Compression(GZipContentEncoding):
         return super().transform_first_chunk(status_code, headers, chunk, finishing)
 
 
-@functools.lru_cache(maxsize=256)  # more than there are files and rendered pages
+@functools.lru_cache(maxsize=256)  # enough for all static assets and rendered pages
 def compressed(text: bytes) -> bytes:
     return gzip.compress(text, mtime=0)
 

@@ -1,4 +1,4 @@
-"""Parser for WebSocket frames of clients (RFC 6455), which reads all buffered frames at once."""
+"""Parses client WebSocket frames (RFC 6455), processing all buffered frames in one pass."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _FIN = 0x80
 _RESERVED = 0x70
 _OPCODE = 0x0F
 _MASKED = 0x80
-_FINAL_TEXT = 0x81  # FIN and opcode text: nearly every frame
+_FINAL_TEXT = 0x81  # FIN bit plus text opcode, by far the most common case
 
 
 class Opcode(enum.IntEnum):
@@ -27,13 +27,13 @@ class Opcode(enum.IntEnum):
 
 
 class Violation(NamedTuple):
-    """A protocol violation of the peer: close with this code, and stop reading."""
+    """A protocol violation by the peer. The caller must close with ``code`` and stop reading."""
 
     code: int
     text: str
 
 
-MAX_FRAMES = 256  # per message: each costs as much as a short message
+MAX_FRAMES = 256  # maximum fragments per message; each costs as much to parse as a short message
 _CLOSE_CODES = frozenset({1000, 1001, 1002, 1003, *range(1007, 1015), *range(3000, 5000)})
 
 Received = bytes | tuple[Opcode, bytes] | Violation
@@ -45,8 +45,9 @@ PROTOCOL_ERROR = 1002
 class FrameReader:
     """Splits a client's bytes into messages and control frames.
 
-    ``unmask`` takes a mask of 4 bytes and the masked payload. Text messages are returned as bytes
-    with unchecked UTF-8, control frames as (opcode, payload), binary messages as a violation.
+    ``unmask`` takes a 4-byte mask and the masked payload. Text messages are returned as bytes
+    without UTF-8 validation, and control frames as (opcode, payload). Binary messages are reported
+    as a `Violation`.
     """
 
     __slots__ = ("_fragments", "_frame_size", "_frames", "_max_bytes", "_partial", "_unmask")
@@ -57,7 +58,7 @@ class FrameReader:
         self._partial = bytearray()  # an incomplete frame
         self._frame_size = 0  # its full size, 0 if unknown
         self._fragments: bytearray | None = None
-        self._frames = 0  # of the fragmented message
+        self._frames = 0  # number of fragments in the current message
 
     def feed(self, data: bytes) -> list[Received]:
         """Add received bytes; return the complete messages, up to the first violation."""
@@ -115,7 +116,7 @@ class FrameReader:
         return None
 
     def _assemble(self, first: int, payload: bytes) -> Received | None:
-        """Add a control frame or a fragment; return a completed message."""
+        """Process a control frame or fragment; return None if the message is still incomplete."""
         opcode = first & _OPCODE
         if opcode == Opcode.CLOSE and (violation := _check_close(payload)) is not None:
             return violation

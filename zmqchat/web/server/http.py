@@ -1,8 +1,8 @@
 """The HTTP server of a node, with connection limits and a timeout for each step of a request.
 
-Tornado accepts up to a hundred connections before it serves open ones, has the same timeout for
-headers and idle connections, none for clients that do not read the response, and reports neither.
-Here a connection has one timer at a time:
+Stock Tornado accepts up to a hundred new connections before serving existing ones. It uses a single
+timeout for headers and idle connections, has no timeout for clients that do not read the response,
+and does not report timeouts. In this server, each connection has one timer at a time:
 
     accepted -> header_timeout_s -> headers -> body_timeout_s -> body -> answer_timeout_s
                                               (or upload_timeout_s)
@@ -52,18 +52,18 @@ from zmqchat.web.server.tls import Certificate
 log = logging.getLogger(__name__)
 _reports = RateLimitedLog(log)
 
-ACCEPT_BATCH_SIZE = 8  # takes a millisecond without TLS
-PAUSE_S = 1.0  # after accept() has failed
-HALF_OPEN_PAUSE_S = 0.01  # while half-open connections may still send something
+ACCEPT_BATCH_SIZE = 8  # one batch takes about 1 ms without TLS
+PAUSE_S = 1.0  # back-off after accept() fails
+HALF_OPEN_PAUSE_S = 0.01  # back-off while all half-open slots are in use
 MAX_BODY_BYTES = 64 * 1024
-MESSAGES = "/api/messages"  # texts as long as by WebSocket, possibly escaped as \u6587
+MESSAGES = "/api/messages"  # accepts full-size messages, even if JSON-escaped as \u6587
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
 UPLOADS = "/api/files/"  # bodies are streamed, with their own size limit
 MAX_HEADER_BYTES = 16 * 1024
-MAX_HEADER_LINES = 100  # browsers and proxies send about thirty; Tornado needs 10 ms for thousands
-MAX_ARGUMENTS = 100  # of a query; the pages send five at most
-MAX_REFUSALS = 20  # consecutive responses with 429 before the connection is closed
-MAX_DIGITS = 19  # of Content-Length
+MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 10 ms
+MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
+MAX_REFUSALS = 20  # consecutive 429 responses before the connection is closed
+MAX_DIGITS = 19  # maximum digits parsed from Content-Length
 
 IDLE = "idle_timeout_s"  # not counted as a refusal, since every browser has idle connections
 
@@ -71,17 +71,17 @@ _FINAL_RESPONSE = "HTTP/1.1 {}\r\nServer: zmqchat\r\nConnection: close\r\nConten
 
 
 class ClientStream(CallbackStream):
-    """A stream with the slots of its connection, and one timer."""
+    """A client connection's stream, with its limiter slots and timeout timer."""
 
     limiter: Limiter
     slot: Slot
-    half_open_slot: Slot  # until the headers of the first request have arrived
-    had_request = False  # whether it had a request before
-    refusals = 0  # consecutive responses with 429
+    half_open_slot: Slot  # held until the first request's headers have arrived
+    had_request = False  # whether a request has been received on this connection
+    refusals = 0  # consecutive 429 responses
     _timer: asyncio.TimerHandle | None = None
 
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
-        """Refuse too many headers before they are parsed."""
+        """Reject a request with too many header lines before parsing them."""
         head = await super().read_until_regex(regex, max_bytes)
         if head.count(b"\n") > MAX_HEADER_LINES:
             error = UnsatisfiableReadError(f"more than {MAX_HEADER_LINES} lines of headers")
@@ -111,7 +111,7 @@ class ClientStream(CallbackStream):
         self.close()
 
     def close(self, exc_info: Any = False) -> None:
-        """Answer 431 first if the headers are too long, or too many."""
+        """Close the stream, first responding with 431 if the headers exceeded a limit."""
         if isinstance(exc_info, UnsatisfiableReadError) and not self.closed():
             self.limiter.counts["header_bytes"] += 1
             self._send_last("431 Request Header Fields Too Large")
@@ -163,7 +163,7 @@ class Server(HTTPServer):
             self._listen(listener)
 
     def _listen(self, listener: socket.socket) -> None:
-        if listener.fileno() in self._sockets:  # else it was closed during a pause
+        if listener.fileno() in self._sockets:  # it may have been closed during a pause
             loop = asyncio.get_running_loop()
             loop.add_reader(listener, self._accept, listener)
 
@@ -231,7 +231,7 @@ class Server(HTTPServer):
         self, server_conn: object, request_conn: HTTPConnection
     ) -> HTTPMessageDelegate:
         delegate = super().start_request(server_conn, request_conn)
-        assert isinstance(request_conn, HTTP1Connection)  # nosec B101 # noqa: S101 - there is no other kind
+        assert isinstance(request_conn, HTTP1Connection)  # nosec B101 # noqa: S101 - only HTTP/1 is served
         return _Request(delegate, request_conn, self._limiter)
 
 
@@ -245,7 +245,7 @@ class _Request(HTTPMessageDelegate):
         self._connection = connection
         self._limiter = limiter
         self._is_delegated = False
-        assert isinstance(connection.stream, ClientStream)  # nosec B101 # noqa: S101 - the server makes no others
+        assert isinstance(connection.stream, ClientStream)  # nosec B101 # noqa: S101 - see _make_stream
         self._stream: ClientStream = connection.stream
         limits = limiter.limits
         if self._stream.had_request:
@@ -289,8 +289,8 @@ class _Request(HTTPMessageDelegate):
         self._stream.start_timer(limit, seconds, self._connection)
 
     def _refuse(self, code: ErrorCode, detail: str) -> None:
-        answer = {"code": 0, "msg": f"{code.text}: {detail}", "data": None, "error": code}
-        body = msgspec.json.encode(answer)
+        response = {"code": 0, "msg": f"{code.text}: {detail}", "data": None, "error": code}
+        body = msgspec.json.encode(response)
         headers = HTTPHeaders(
             {
                 "Server": "zmqchat",
@@ -302,25 +302,25 @@ class _Request(HTTPMessageDelegate):
         line = ResponseStartLine("HTTP/1.1", code.status, HTTPStatus(code.status).phrase)
         self._connection.set_max_body_size(2**63)  # or Tornado would write its own response
         self._connection.write_headers(line, headers, body)
-        self._connection.finish()  # and close, since the body is not read
+        self._connection.finish()  # also closes the connection, since the body was not read
 
 
 def close_connection(handler: RequestHandler) -> None:
-    """Close the connection of a request, even with unsent data."""
+    """Close a request's connection, discarding any unsent data."""
     stream = getattr(handler.request.connection, "stream", None)
     if stream is not None:
         stream.close()
 
 
 def count_refusals(handler: RequestHandler) -> None:
-    """Count consecutive responses with 429 on a connection."""
+    """Count consecutive 429 responses on a connection."""
     stream = getattr(handler.request.connection, "stream", None)
-    if isinstance(stream, ClientStream):  # else it is closed, or a WebSocket has taken over
+    if isinstance(stream, ClientStream):  # false once closed or upgraded to a WebSocket
         stream.refusals = stream.refusals + 1 if handler.get_status() == 429 else 0
 
 
 def content_length(headers: HTTPHeaders) -> int:
-    """Return 0 for a length that is missing or invalid."""
+    """Return the Content-Length, or 0 if it is missing or invalid."""
     length = headers.get("Content-Length", "")
     return int(length[:MAX_DIGITS]) if length.isascii() and length.isdigit() else 0
 
@@ -332,9 +332,9 @@ def _is_post(line: RequestStartLine | ResponseStartLine, path: str) -> bool:
 
 
 def _should_log(record: logging.LogRecord) -> bool:
-    """Filter Tornado's log: log connection errors once per minute and address.
+    """Filter Tornado's log, limiting connection errors to one per minute for each address.
 
-    Client errors are not logged: the response reports them, and limits are counted.
+    Client errors are not logged, because the response reports them and metrics count limit hits.
     """
     match str(record.msg), record.args:
         case str(message), (int(status), *_) if message.startswith("%d %s: "):

@@ -1,4 +1,4 @@
-"""Client addresses behind trusted proxies, and requests from operators.
+"""Determines client addresses behind trusted proxies, and recognizes operator requests.
 
 Any client can send X-Forwarded-For. A proxy appends its peer's address, so the list is
 read from the right, skipping trusted proxies.
@@ -19,7 +19,7 @@ from zmqchat.protocol.tokens import BadToken, Tokens
 
 FORWARDED_FOR = "X-Forwarded-For"
 MAX_HOPS = 32
-MAX_CHARS = 100  # of an address, including an interface name
+MAX_CHARS = 100  # maximum address length, including an interface name
 
 # Headers that only proxies add: a request with one of them came through a proxy.
 PROXY_HEADERS = (
@@ -36,7 +36,7 @@ _Ip = ipaddress.IPv4Address | ipaddress.IPv6Address
 
 
 def limit_key(address: str) -> str:
-    """Return the key of an address for rate limits: for IPv6 its /64 network."""
+    """Return an address's rate-limit key. IPv6 addresses are grouped by /64 network."""
     parsed = _parse(address)
     return address if parsed is None else parsed.limit_key
 
@@ -53,7 +53,7 @@ class Networks:
 
 
 class Proxies:
-    """Reads forwarding headers, only from proxies in trusted networks."""
+    """Reads forwarding headers, but only from trusted proxies."""
 
     def __init__(self, trusted: Iterable[str]) -> None:
         self._trusted = Networks(trusted)
@@ -62,11 +62,11 @@ class Proxies:
         return address in self._trusted
 
     def address_of(self, request: HTTPServerRequest) -> str:
-        """Return a client's address; that of the trusted proxy if it sends none."""
+        """Return the verified client address, falling back to the address of the direct peer."""
         return self.verified_address(request) or _normalize(peer_address(request))
 
     def verified_address(self, request: HTTPServerRequest) -> str | None:
-        """Return a client's address, None behind an untrusted proxy."""
+        """Return the client's address, or None if a proxy is untrusted or does not forward it."""
         peer = peer_address(request)
         if not any(header in request.headers for header in PROXY_HEADERS):
             return _normalize(peer)
@@ -80,7 +80,7 @@ class Proxies:
         return None if hop is None else str(hop)
 
     def is_secure(self, request: HTTPServerRequest) -> bool:
-        """Whether the client uses TLS, with this node or with a trusted proxy."""
+        """Whether the client connected over TLS, either to this node or to a trusted proxy."""
         if request.protocol == "https":
             return True
         scheme = request.headers.get("X-Forwarded-Proto", "").rpartition(",")[2]
@@ -88,7 +88,7 @@ class Proxies:
 
 
 class Operators:
-    """Recognizes operators: commands with a token, and requests from configured addresses.
+    """Recognizes operator requests by their CLI token or their source address.
 
     ``node_urls`` returns the current URLs of the nodes.
     """
@@ -108,7 +108,7 @@ class Operators:
         self._now_ms = now_ms
 
     def sent_command(self, request: HTTPServerRequest) -> bool:
-        """Whether a command sent a request; raise `BadToken` if its token is invalid."""
+        """Whether a request carries a CLI token; raise `BadToken` if the token is invalid."""
         return self._tokens.check_command(request.headers.get("Authorization", ""), self._now_ms())
 
     def includes(self, request: HTTPServerRequest) -> bool:
@@ -118,11 +118,11 @@ class Operators:
         return self._is_listed(request)
 
     def _is_listed(self, request: HTTPServerRequest) -> bool:
-        """Whether a request certainly comes from one of the addresses.
+        """Whether a request verifiably comes from a configured operator address.
 
-        Requests through an untrusted proxy never count: the proxy may run on this machine. Nor do
-        requests for a host name that is not a node's: another site may point its own name to this
-        address, so that its page in the operator's browser can read the answer (DNS rebinding).
+        Requests through an untrusted proxy never count, because the proxy may run on this machine.
+        Requests for an unknown host name do not count either: a malicious site could point its name
+        at this address and read the response in the operator's browser (DNS rebinding).
         """
         address = self._proxies.verified_address(request)
         return address is not None and address in self._networks and self._has_node_host(request)
@@ -155,7 +155,7 @@ class _Address(NamedTuple):
 
 
 def _parse(text: str) -> _Address | None:
-    """Parse an address; IPv4 mapped to IPv6 is IPv4."""
+    """Parse an address, converting IPv4-mapped IPv6 addresses to IPv4."""
     return _parse_cached(text) if len(text) <= MAX_CHARS else None
 
 

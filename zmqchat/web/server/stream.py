@@ -1,7 +1,7 @@
 """Streams that pass received data to a callback, and write directly to the socket.
 
-Tornado creates a Future for each read and write, wakes a task with it, and then checks again for
-data to read. For clients that write a message now and then, that is half of the event loop's work.
+Tornado creates a Future for each read and write, uses it to wake a task, and then checks for more
+data. For clients that send only occasional messages, this is half of the event loop's work.
 """
 
 from __future__ import annotations
@@ -14,8 +14,8 @@ from collections.abc import Callable
 
 from tornado.iostream import IOStream, SSLIOStream, StreamClosedError
 
-# About thirty small messages, or hundreds of empty frames: one or two milliseconds of work. Then
-# other connections are served.
+# Maximum read size before other connections get a turn. This is about thirty small messages or
+# hundreds of empty frames, which take 1 to 2 ms to process.
 READ_BYTES = 4 * 1024
 
 _buffer = memoryview(bytearray(READ_BYTES))  # shared: data is copied out before the next read
@@ -27,7 +27,7 @@ class CallbackStream(IOStream):
     _sink: Callable[[bytes], None] | None = None
 
     def start_reading(self, sink: Callable[[bytes], None]) -> None:
-        """Call ``sink`` with received data, starting with the buffer.
+        """Call ``sink`` with received data, starting with any that is already buffered.
 
         It gets at most `READ_BYTES` at a time, so that other connections are served in between. The
         close callback reports the end of the stream.
@@ -60,7 +60,7 @@ class CallbackStream(IOStream):
         return None if sent == len(data) else self.write(data[sent:])
 
     def end_writing(self) -> None:
-        """Close the sending direction after pending writes; the client may still send."""
+        """Half-close the connection after pending writes; the client can still send."""
 
         def on_written(written: asyncio.Future[None]) -> None:
             if written.exception() is None and not self.closed():
@@ -97,9 +97,9 @@ class CallbackTlsStream(CallbackStream, SSLIOStream):
     socket: ssl.SSLSocket
 
     def _shut_down(self) -> None:
-        """Send the close_notify of TLS, without which the end looks like a truncation attack.
+        """Send a TLS close_notify alert, so that closing does not look like a truncation attack.
 
-        Raises an error because the client has not sent its own yet; reading continues.
+        This raises an error because the client's alert has not arrived yet; reading still works.
         """
         self.socket.unwrap()
 

@@ -1,7 +1,7 @@
-"""TLS certificates: loads, reloads and checks the node's own, and trusts those of other nodes.
+"""Loads, reloads and monitors the node's TLS certificate, and creates TLS client contexts.
 
-Open connections keep the old certificate. If a new one cannot be loaded, an error is logged and the
-old one stays in use.
+After a reload, open connections keep using the old certificate. If the new one cannot be loaded, an
+error is logged and the old one stays in use.
 """
 
 from __future__ import annotations
@@ -34,7 +34,8 @@ _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE--
 
 
 CHECK_EVERY_S = 3600.0
-MAX_NOTICE = datetime.timedelta(days=14)  # CAs recommend renewing earlier
+# Maximum expiry warning period; renewal is normally earlier.
+MAX_NOTICE = datetime.timedelta(days=14)
 
 
 class Validity(NamedTuple):
@@ -44,7 +45,10 @@ class Validity(NamedTuple):
     until: datetime.datetime
 
     def problem(self, now: datetime.datetime) -> str:
-        """Return a warning if it has expired, or in its last third, but 14 days at most."""
+        """Return a warning if the certificate has expired or expires soon, otherwise "".
+
+        The warning period is a third of the certificate's lifetime, capped at `MAX_NOTICE`.
+        """
         if now > self.until:
             return f"expired on {self.until:%Y-%m-%d at %H:%M} UTC"
         if self.until - now < min(MAX_NOTICE, (self.until - self.since) / 3):
@@ -67,7 +71,7 @@ class Certificate:
         return self._validity.until if self._validity else None
 
     def problem(self) -> str:
-        """Return a warning if it has expired, or will soon; otherwise ""."""
+        """Return a warning if the certificate has expired or expires soon, otherwise ""."""
         warning = self._validity.problem(_now()) if self._validity else ""
         return f"{self._cert} {warning}" if warning else ""
 
@@ -87,7 +91,7 @@ class Certificate:
         return context, parse_validity(Path(self._cert).read_text(errors="replace"))
 
     def reload(self) -> None:
-        """Read the files again, unless that would replace a valid certificate by an expired one."""
+        """Reload the files, unless that would replace a valid certificate with an expired one."""
         self.watching.soon()
         try:
             context, validity = self._read()
@@ -121,14 +125,14 @@ def parse_validity(pem: str) -> Validity | None:
 
 
 def _time(short: bytes | None, long: bytes | None) -> datetime.datetime:
-    if short is not None:  # two digits of the year: 50 is 1950
+    if short is not None:  # two-digit years from 50 to 99 mean 1950 to 1999
         long = (b"19" if short >= b"50" else b"20") + short
     text = (long or b"").decode()
     return datetime.datetime.strptime(text, "%Y%m%d%H%M%S").replace(tzinfo=datetime.UTC)
 
 
 def load_certificate(tls: Tls) -> Certificate | None:
-    """Return None if the configuration has no certificate; raise `ConfigError`."""
+    """Load the configured certificate, if any; raise `ConfigError` if it cannot be used."""
     if tls.ca is not None:
         client_context(tls)
     if tls.cert is None or tls.key is None:
@@ -137,7 +141,7 @@ def load_certificate(tls: Tls) -> Certificate | None:
 
 
 def client_context(tls: Tls) -> ssl.SSLContext:
-    """Make a context for requests to nodes; trusts system CAs, ``tls.ca``, ``tls.cert``.
+    """Create a client context that trusts the system CAs, ``tls.ca`` and ``tls.cert``.
 
     Raise `ConfigError` if ``tls.ca`` cannot be used.
     """
@@ -145,7 +149,7 @@ def client_context(tls: Tls) -> ssl.SSLContext:
 
 
 async def client_ssl(urls: Iterable[str], tls: Tls) -> ssl.SSLContext | bool:
-    """Return the ``ssl`` argument of aiohttp for requests to these URLs; see `client_context`."""
+    """Return aiohttp's ``ssl`` argument for requests to these URLs; see `client_context`."""
     if not any(url.startswith("https:") for url in urls):
         return True
     return await asyncio.to_thread(client_context, tls)
@@ -157,14 +161,13 @@ def _mtime_ns(path: str | None) -> int:
     return 0
 
 
-@functools.lru_cache(maxsize=1)  # it takes 20 ms, and the page /ops sends requests every second
+@functools.lru_cache(maxsize=1)  # creating a context takes 20 ms, and /ops polls every second
 def _make_context(
     ca: str | None, _ca_changed_at: int, cert: str | None, _cert_changed_at: int
 ) -> ssl.SSLContext:
     context = ssl.create_default_context()
-    context.verify_flags |= (
-        ssl.VERIFY_X509_PARTIAL_CHAIN
-    )  # or it would accept only self-signed ones
+    # Without this flag, only self-signed certificates can be trust anchors.
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if ca is not None:
         try:
             context.load_verify_locations(ca)
@@ -173,7 +176,7 @@ def _make_context(
         except OSError as error:
             raise ConfigError(f"tls.ca: {ca}: cannot be read: {reason(error)}") from None
     if cert is not None:
-        with contextlib.suppress(OSError):  # the node reports the problem; also an SSLError
+        with contextlib.suppress(OSError):  # includes SSLError; the node itself reports the problem
             context.load_verify_locations(cert)
     return context
 
@@ -191,7 +194,7 @@ def _read(cert: str, key: str) -> ssl.SSLContext:
     context.set_alpn_protocols(["http/1.1"])
     try:
         # Without this argument OpenSSL would prompt for the password of a protected key.
-        context.load_cert_chain(cert, key, password="")  # nosec B106 # there is none
+        context.load_cert_chain(cert, key, password="")  # nosec B106 # not a real password
     except ssl.SSLError as error:
         raise ConfigError(f"tls: {cert} and {key}: {_describe_error(error)}") from error
     return context

@@ -29,11 +29,11 @@ class TextWebSocketHandler(WebSocketHandler):
     """Base class for handlers of text WebSockets."""
 
     async def admit(self) -> bool:
-        """Return False if a client with a valid handshake was refused."""
+        """Decide whether to accept a client whose handshake request is valid."""
         raise NotImplementedError
 
     def on_data(self) -> None:
-        """Called once before the messages that arrived together."""
+        """Called once before each batch of received messages."""
         raise NotImplementedError
 
     def on_text(self, payload: bytes) -> None:
@@ -54,15 +54,15 @@ class WebSocketConnection(WebSocketProtocol13):
     """The server side of a WebSocket connection."""
 
     handler: TextWebSocketHandler
-    stream: CallbackStream  # the server makes no others
+    stream: CallbackStream  # the server only creates streams of this type
 
     def __init__(self, handler: TextWebSocketHandler) -> None:
         super().__init__(handler, False, _WebSocketParams(max_message_size=MAX_FRAME_BYTES))
-        self._has_stream = False  # until the session is ready, the request owns it
+        self._has_stream = False  # the HTTP request owns the stream until the session is ready
         self._reader = FrameReader(_websocket_mask, MAX_FRAME_BYTES)
 
     async def accept_connection(self, handler: WebSocketHandler) -> None:
-        """Admit the client, shake hands, and serve until the connection ends.
+        """Admit the client, complete the handshake, and serve until the connection ends.
 
         Tornado calls this after checking the request and its origin, so that refused requests never
         log a user in.
@@ -70,7 +70,7 @@ class WebSocketConnection(WebSocketProtocol13):
         try:
             self._handle_websocket_headers(handler)
         except ValueError:
-            await super().accept_connection(handler)  # which refuses it
+            await super().accept_connection(handler)  # let Tornado reject the request
             return
         if await self.handler.admit() and not self.client_terminated:
             self._has_stream = True
@@ -95,7 +95,7 @@ class WebSocketConnection(WebSocketProtocol13):
             if not finished.done():
                 finished.set_result(violation)
 
-        def take(data: bytes) -> None:
+        def on_data(data: bytes) -> None:
             violation = self._dispatch(data)
             if violation is not None or self.client_terminated:
                 end(violation)
@@ -103,7 +103,7 @@ class WebSocketConnection(WebSocketProtocol13):
         stream.set_close_callback(end)
         try:
             if not stream.closed():
-                stream.start_reading(take)
+                stream.start_reading(on_data)
                 if (violation := await finished) is not None:
                     await self._refuse(violation)
             if stream.closed():
@@ -131,7 +131,7 @@ class WebSocketConnection(WebSocketProtocol13):
         return None
 
     async def _refuse(self, violation: Violation) -> None:
-        """Close with the reason, and give the client time to read it.
+        """Send a close frame describing the violation, and give the client time to read it.
 
         Closing a socket with unread bytes resets the connection, and the client would lose the
         close frame. So only the sending direction is closed, and incoming data is discarded until

@@ -1,8 +1,8 @@
-"""Removes metadata from HEIC and AVIF pictures, such as place and camera.
+"""Removes metadata, such as location and camera model, from HEIC and AVIF images.
 
-These files consist of boxes. ``meta`` lists the items of the picture with their offsets, mostly in
-``mdat``. Items that a decoder needs are kept, and all others overwritten, so that no offset
-changes. Of an image sequence only the first picture is kept. See ISO/IEC 14496-12, 8.11.
+These files consist of boxes. The ``meta`` box lists the image's items and their offsets, most of
+which point into ``mdat``. Items that a decoder needs are kept; the rest are overwritten in place so
+that offsets stay valid. Image sequences keep only their first frame. See ISO/IEC 14496-12, 8.11.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _NO_EXIF = bytes(4) + exif_with(UPRIGHT)  # the first bytes are the offset of th
 
 class _Extent(NamedTuple):
     item: int
-    is_in_meta: bool  # offsets refer to the box idat in meta, not to the file
+    is_in_meta: bool  # offsets are relative to the idat box inside meta, not to the file
     start: int
     end: int
 
@@ -40,13 +40,13 @@ class HeifFilter(PictureFilter):
 
     def __init__(self) -> None:
         super().__init__()
-        self._remaining = 0  # missing bytes of the current box
+        self._remaining = 0  # bytes left to read in the current box
         self._is_data = False  # whether that box may contain items
-        self._kept: list[tuple[int, int]] | None = None  # ranges of the file, sorted
+        self._kept: list[tuple[int, int]] | None = None  # sorted byte ranges to keep
         self._exif = (0, 0)
 
     def finish(self) -> bytes:
-        """Accept a truncated picture: a part of it can be shown."""
+        """Accept a truncated image, since part of it can still be displayed."""
         if self._kept is None:
             raise self._damaged()
         return b""
@@ -115,7 +115,7 @@ class HeifFilter(PictureFilter):
         at = self._offset
         part = self._take(min(self._remaining, len(self._buffer)))
         self._remaining -= len(part)
-        # Before meta there can only be other boxes, such as the uuid box of C2PA provenance data.
+        # Any box before meta is non-image data, such as a uuid box with C2PA provenance.
         return _with_empty_exif(_masked(part, at, self._kept or []), at, *self._exif)
 
 
@@ -138,7 +138,7 @@ def _boxes(data: bytes, at: int, end: int) -> Iterator[tuple[bytes, int, int]]:
 def _item_kinds(data: bytes, start: int, end: int) -> dict[int, bytes]:
     kinds = {}
     for _, at, _ in _boxes(data, start + (6 if data[start] == 0 else 8), end):
-        if data[at] >= 2:  # its version; earlier ones have no kind
+        if data[at] >= 2:  # box versions before 2 have no item type
             number, _, kind = struct.unpack_from(
                 ">HH4s" if data[at] == 2 else ">IH4s", data, at + 4
             )
@@ -163,7 +163,7 @@ def _extents(data: bytes, start: int, end: int) -> Iterator[_Extent]:
     for _ in range(number(2 if version < 2 else 4)):
         item = number(2 if version < 2 else 4)
         method = number(2) & 15 if version else 0
-        number(2)  # the index of the file: there is only one
+        number(2)  # skip data_reference_index, since all data is in this file
         base = number(base_size)
         for _ in range(number(2)):
             number(index_size)
@@ -172,7 +172,7 @@ def _extents(data: bytes, start: int, end: int) -> Iterator[_Extent]:
 
 
 def _merged(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
-    """Put parts in their order, without overlaps."""
+    """Sort ranges and merge those that overlap."""
     merged: list[tuple[int, int]] = []
     for start, end in sorted(parts):
         if merged and start <= merged[-1][1]:
@@ -183,7 +183,7 @@ def _merged(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
 
 
 def _masked(part: bytes, at: int, kept: list[tuple[int, int]]) -> bytes:
-    """Overwrite everything outside the kept ranges in a part of the file that begins ``at``."""
+    """Zero all bytes outside the ``kept`` ranges; ``at`` is the file offset of ``part``."""
     masked = bytearray(len(part))
     first = max(bisect.bisect(kept, (at, 0)) - 1, 0)
     for start, end in itertools.islice(kept, first, None):
@@ -195,9 +195,9 @@ def _masked(part: bytes, at: int, kept: list[tuple[int, int]]) -> bytes:
 
 
 def _with_empty_exif(part: bytes, at: int, start: int, end: int) -> bytes:
-    """Replace Exif data by empty data: some programs reject pictures with invalid Exif."""
+    """Write an empty Exif block, because some programs reject images with invalid Exif."""
     if end - start < len(_NO_EXIF) or not at - len(_NO_EXIF) < start < at + len(part):
         return part
     begin = max(start - at, 0)
-    written = _NO_EXIF[max(at - start, 0) :][: len(part) - begin]
-    return part[:begin] + written + part[begin + len(written) :]
+    replacement = _NO_EXIF[max(at - start, 0) :][: len(part) - begin]
+    return part[:begin] + replacement + part[begin + len(replacement) :]

@@ -1,6 +1,6 @@
-"""A file during its upload: checks it, removes metadata and splits it into chunks.
+"""Processes a streaming upload: validates it, removes metadata and splits it into chunks.
 
-Keeps one chunk and a few pieces in memory, however large the file is.
+Memory use is limited to roughly one chunk, regardless of the file size.
 """
 
 from __future__ import annotations
@@ -18,13 +18,13 @@ from zmqchat.web.uploads.webp import WebpFilter
 
 
 class IncomingFile:
-    """One upload; ``content_type`` is the type that the client sent. Raises `Refused`."""
+    """An upload with a client-declared ``content_type``. Methods raise `Refused` to reject it."""
 
     def __init__(
         self, content_type: str, name: str, allowed: Collection[str], max_bytes: int
     ) -> None:
         self.file_type: FileType | None = None  # detected from the first bytes
-        self.bytes = 0  # size of the returned chunks
+        self.bytes = 0  # total size of the chunks yielded so far
         self._content_type = content_type
         self._name = name
         self._allowed = allowed

@@ -1,10 +1,10 @@
-"""Removes metadata from JPEG pictures, such as place and camera.
+"""Removes metadata, such as location and camera model, from JPEG images.
 
-A JPEG consists of segments: a marker of two bytes, and usually a length and content. Only segments
-that a decoder needs are kept: of the application segments only JFIF, the colour profile and
-Adobe's. Comments are removed, and so is everything after the end, where phones store videos and
-further pictures. Exif is replaced by one with only the orientation. Files with other data between
-segments are refused, since it could contain anything.
+A JPEG consists of segments: a two-byte marker, usually followed by a length and content. Only
+segments that a decoder needs are kept, including the JFIF, colour profile and Adobe application
+segments. Comments are removed, as is everything after the end marker, where phones store videos and
+extra images. Exif data is reduced to the orientation tag. Files with stray data between segments
+are rejected, since it could contain anything.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from zmqchat.web.uploads.picture import PictureFilter
 _SOI, _EOI, _SOS = 0xD8, 0xD9, 0xDA
 _APP0, _APP1, _APP2, _APP14, _APP15, _COM = 0xE0, 0xE1, 0xE2, 0xEE, 0xEF, 0xFE
 _STANDALONE = frozenset({0x01, *range(0xD0, 0xD8)})  # markers without a length
-_KEPT = {_APP0: b"JF", _APP2: b"ICC_PROFILE\0", _APP14: b"Adobe"}  # prefixes of their content
+_KEPT = {_APP0: b"JF", _APP2: b"ICC_PROFILE\0", _APP14: b"Adobe"}  # marker -> content prefix
 _EXIF = b"Exif\0\0"
 # In a scan 0xff is followed by 0 or by a restart marker, or it starts a segment.
 _END_OF_SCAN = re.compile(b"\xff[^\x00\xd0-\xd7\xff]")

@@ -9,7 +9,8 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import FileFormat
 
 _HEADER_BYTES = 8
-_FREE_PARTS = 300  # each costs time: further parts must have 1 KiB on average
+# Parts allowed regardless of size; one more is allowed per KiB, to bound CPU time.
+_FREE_PARTS = 300
 
 
 def keep_all(part: bytes) -> bytes:
@@ -21,7 +22,7 @@ def drop_all(_part: bytes) -> bytes:
 
 
 class Filter:
-    """Processes a file in pieces, and returns the filtered bytes; this one keeps everything."""
+    """A streaming file filter. This base class passes all data through unchanged."""
 
     def feed(self, piece: bytes) -> bytes:
         return piece
@@ -36,7 +37,7 @@ class PictureFilter(Filter, abc.ABC):
     file_format: FileFormat
 
     def __init__(self) -> None:
-        self._buffer = bytearray()  # received and not processed
+        self._buffer = bytearray()  # bytes received but not yet processed
         self._offset = 0  # number of processed bytes
         self._parts = 0
 
@@ -55,7 +56,7 @@ class PictureFilter(Filter, abc.ABC):
         return taken
 
     def _count_part(self) -> None:
-        """Refuse a picture with far more parts than any program writes."""
+        """Count a part, and reject the image if it has implausibly many."""
         self._parts += 1
         if self._parts > _FREE_PARTS + self._offset // 1024:
             raise self._damaged()
@@ -66,15 +67,15 @@ class PictureFilter(Filter, abc.ABC):
 
 
 class ChunkFilter(PictureFilter):
-    """Filters by chunks: a header of eight bytes, with the kind and the length of the body.
+    """Filters formats whose chunks have an 8-byte header with the type and body length.
 
-    Data after the last chunk is removed. Only one piece and one header are in memory.
+    Data after the last chunk is removed. Chunk bodies are streamed rather than buffered.
     """
 
     def __init__(self, start_bytes: int) -> None:
         super().__init__()
-        self._start_bytes = start_bytes  # before the first chunk; 0 after reading them
-        self._remaining = 0  # missing bytes of the current body
+        self._start_bytes = start_bytes  # size of the file header; 0 once it has been read
+        self._remaining = 0  # bytes left to read in the current chunk body
         self._transform: Callable[[bytes], bytes] = keep_all  # filters each part of that body
         self._is_last = False  # whether this is the last chunk
 
@@ -94,7 +95,7 @@ class ChunkFilter(PictureFilter):
 
     @abc.abstractmethod
     def _has_picture(self) -> bool:
-        """Whether the last chunk contains pixels."""
+        """Whether the most recent chunk contains pixel data."""
 
     def _next(self) -> bytes | None:
         if self._remaining:

@@ -1,8 +1,8 @@
-"""Removes metadata from PNG pictures, such as place, camera and comments.
+"""Removes metadata, such as location, camera model and comments, from PNG images.
 
-Only chunks that a decoder needs are kept, including animations and colours. Data after the end is
-removed, since some programs leave cropped parts there. Exif is replaced by one with only the
-orientation.
+Only chunks that a decoder needs are kept, including animation and colour chunks. Trailing data is
+removed, since some editors leave cropped-out content there. Exif data is reduced to the orientation
+tag.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ _PICTURE = frozenset({b"IDAT", b"fdAT"})
 _COLOURS = frozenset({b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI"})
 _RENDERING = frozenset({b"PLTE", b"sBIT", b"bKGD", b"pHYs", b"acTL", b"fcTL"})
 _KEPT = _PICTURE | _COLOURS | _RENDERING | {_FIRST, _LAST}
-_CRC_BYTES = 4  # after each body
-_MAX_BYTES = 2**31 - 1  # of a body
-_MAX_EXIF_BYTES = 64 * 1024  # that are parsed: the maximum of a JPEG
+_CRC_BYTES = 4  # size of the checksum after each chunk body
+_MAX_BYTES = 2**31 - 1  # maximum chunk body size
+_MAX_EXIF_BYTES = 64 * 1024  # parse at most this much Exif data, the same limit as in JPEG
 
 
 class PngFilter(ChunkFilter):
@@ -32,7 +32,7 @@ class PngFilter(ChunkFilter):
 
     def __init__(self) -> None:
         super().__init__(len(_SIGNATURE))
-        self._kind = b""  # of the current chunk
+        self._kind = b""  # type of the current chunk
         self._exif = b""
 
     def _on_start(self, start: bytes) -> bytes:

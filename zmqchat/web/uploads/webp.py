@@ -1,8 +1,8 @@
 """Removes metadata from WebP pictures: Exif, XMP, and unknown chunks.
 
-The file begins with its size, which is written before the metadata is known. So such a chunk is
-replaced by padding of the same length. The orientation is removed too, since browsers ignore it in
-WebP.
+The file header contains the total size and is written before any metadata has been seen, so
+metadata chunks are replaced with padding of the same length. The orientation is removed too, since
+browsers ignore it in WebP.
 """
 
 from __future__ import annotations
@@ -13,23 +13,23 @@ from zmqchat.protocol.file_types import FileFormat
 from zmqchat.web.uploads.picture import ChunkFilter, keep_all
 
 _START_BYTES, _HEADER_BYTES = 12, 8
-_EXTENDED = b"VP8X"  # the first chunk of a picture with more than pixels
+_EXTENDED = b"VP8X"  # the first chunk in the extended file format
 _EXTENDED_BYTES = 10
 _EXIF_FLAG, _XMP_FLAG = 0x08, 0x04
 _PICTURE = frozenset({b"VP8 ", b"VP8L", b"ANMF"})
 _KEPT = _PICTURE | {_EXTENDED, b"ALPH", b"ANIM", b"ICCP"}
-_PADDING = b"JUNK"  # the padding chunk of RIFF
+_PADDING = b"JUNK"  # RIFF's padding chunk
 
 
 class WebpFilter(ChunkFilter):
-    """Replaces chunks with metadata by padding."""
+    """Replaces metadata chunks with padding."""
 
     file_format = FileFormat.WEBP
 
     def __init__(self) -> None:
         super().__init__(_START_BYTES)
-        self._kind = b""  # of the current chunk
-        self._room = 0  # bytes left for further chunks, by the size in the header
+        self._kind = b""  # type of the current chunk
+        self._room = 0  # bytes left for further chunks, according to the file header
 
     def _on_start(self, start: bytes) -> bytes:
         riff, size, webp = struct.unpack("<4sI4s", start)
