@@ -1,8 +1,8 @@
-"""One batch of writes: runs the statements of its transaction, and collects the result of each job.
+"""Executes a batch of writes in one transaction and collects each job's result.
 
-Threads, time and retries are up to the caller, who passes a cursor in an open transaction, commits
-it, and creates a new `Batch` for every attempt. Results are in the order of the jobs, and valid
-only after the commit.
+The caller handles threading, timing and retries. It passes in a cursor with an open transaction,
+commits it, and creates a new `Batch` for every attempt. Results are in job order, and are only
+valid after the commit.
 """
 
 from __future__ import annotations
@@ -42,10 +42,10 @@ JobResult = Outcome | Login | int | None
 
 
 class Batch:
-    """The jobs of one transaction, sorted by kind.
+    """The jobs in one transaction, grouped by type.
 
-    ``name_hash`` hashes names, to look up erased ones. ``events`` queues events for webhooks and
-    e-mail, if there are any. ``renumber`` assigns new ids to drafts whose ids are taken.
+    ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
+    and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
     """
 
     def __init__(
@@ -69,8 +69,8 @@ class Batch:
         self._logins: list[tuple[int, LogIn]] = []
         self._first_index: dict[MessageKey, int] = {}
         self._existing: dict[MessageKey, Message] = {}  # messages already stored under these keys
-        self._files: dict[int, FileRow] = {}  # files of drafts, by index
-        # By conversation: new messages, and how many of them by the desk.
+        self._files: dict[int, FileRow] = {}  # job index -> attached file
+        # Conversation -> [number of new messages, how many of them are from the desk].
         self._added: dict[str, list[int]] = {}
         for index, job in enumerate(jobs):
             if isinstance(job, Append):
@@ -122,9 +122,9 @@ class Batch:
                 self._resolve_duplicate(index, job.draft, self._message_for(key))
 
     def _find_committed(self, cursor: Cursor, statements: Statements) -> None:
-        """Find messages of an earlier attempt that was committed although the commit failed here.
+        """Find messages stored by an earlier attempt whose commit only appeared to fail.
 
-        The id alone is no proof: another instance of this node may have used the same one.
+        A matching id is not enough: another instance of this node may have used the same one.
         """
         rows = {
             row.id: row for row in statements.by_id(cursor, [job.id for _, job in self._pending])
@@ -146,10 +146,10 @@ class Batch:
             self._renumber(taken)
 
     def _refuse_disabled(self, cursor: Cursor, statements: Statements) -> None:
-        """Refuse jobs of disabled and erased people.
+        """Refuse jobs from disabled or erased users.
 
-        Customers who write in their own conversation are checked by `_refuse_erased`, and only if
-        the conversation is new: an erasure deletes it.
+        Erased customers' messages are handled by `_refuse_erased`. It only needs to check new
+        conversations, because an erasure deletes the existing one.
         """
         authors = {job.draft.author for _, job in self._pending}
         agents = {job.draft.author for _, job in self._pending if job.draft.by_desk}
@@ -218,7 +218,7 @@ class Batch:
                 self.results[index] = login
 
     def _separate_repeats(self) -> None:
-        """Move duplicates of a key in this batch from the pending drafts to the repeats."""
+        """Move drafts that repeat an earlier key in this batch to ``_repeats``."""
         drafts, self._pending = self._pending, []
         for index, job in drafts:
             draft = job.draft
@@ -262,7 +262,7 @@ class Batch:
         self._logins = [(index, job) for index, job in self._logins if results[index] is None]
 
     def _head_updates(self, now_ms: int) -> list[HeadUpdate]:
-        """Count the new messages by conversation, for each run of messages of one side.
+        """Build a head update for each run of consecutive messages from the same side.
 
         The result is sorted by conversation, so that all nodes lock the rows in the same order.
         """
@@ -332,7 +332,7 @@ class Batch:
         statements.end_waits(cursor, waits)
 
     def _add_cases(self, heads: dict[str, HeadRow], now_ms: int) -> None:
-        """Add the changed case of a conversation to the result for its last message."""
+        """Attach each changed case to the result of its conversation's last message."""
         changed = {name for name in self._added if heads[name].case_version >= now_ms}
         for index, job in reversed(self._pending):
             if not changed:

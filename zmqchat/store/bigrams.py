@@ -1,13 +1,13 @@
 """Search tokens: the bigrams of a text, each written in plain ASCII.
 
-Chinese has no spaces between words, so every pair of neighbouring characters is a token, written
-as both code points in hex: 上海 becomes ``u4e0au6d77``. No database rule about short words, stop
-words or scripts applies to such tokens. The last character of a run follows its pairs as a token of
-its own: this separates runs, so that adjacent tokens always are adjacent characters, and a search
-for a single character can use it as a prefix.
+Chinese has no spaces between words, so every pair of neighbouring characters is a token, encoded as
+two hex code points: 上海 becomes ``u4e0au6d77``. Such tokens are unaffected by database rules about
+short words, stop words or scripts. A *run* is a sequence of characters without separators. Its last
+character also gets a token of its own. This ensures that adjacent tokens always represent adjacent
+characters, and lets a prefix query find any single character.
 
-This module must not depend on databases. Letters, digits, marks and symbols such as emoji count, as
-`search_text` folds them; everything else is a separator.
+This module must not depend on the database. After folding by `search_text`, letters, digits, marks
+and symbols such as emoji are searchable; everything else is a separator.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from typing import NamedTuple
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold, fold_letters
 
-MAX_CHARS = 100  # per query
+MAX_CHARS = 100  # maximum query length
 
 _MAX_CACHED_CHARS = 65_536
 
 
 class _Codes(dict[str, str]):
-    """Caches the code of each character, "" for a separator."""
+    """Caches each character's code. Separators map to ""."""
 
     def __missing__(self, char: str) -> str:
         category = unicodedata.category(char)
@@ -40,7 +40,7 @@ _codes = _Codes()
 
 
 def tokens_of(text: str) -> str:
-    """Return the tokens of a text in their order, separated by spaces.
+    """Return the text's tokens in order, separated by spaces.
 
     >>> tokens_of("上海 ok")
     'u4e0au6d77 u6d77 u6fu6b u6b'
@@ -51,7 +51,7 @@ def tokens_of(text: str) -> str:
 
 
 class SearchQuery(NamedTuple):
-    """A search query: all of these runs of characters, in any order."""
+    """A search query. A match must contain all of its runs, in any order."""
 
     runs: tuple[str, ...]
 
@@ -70,7 +70,7 @@ class SearchQuery(NamedTuple):
 
     @property
     def selective_runs(self) -> list[str]:
-        """The runs to look up in the index, at least one."""
+        """The runs to look up in the index; never empty."""
         return [run for run in self.runs if _is_selective(run)]
 
     def matches(self, text: str) -> bool:
@@ -89,7 +89,7 @@ def code_of(char: str) -> str:
 
 
 def _is_selective(run: str) -> bool:
-    """Whether a run narrows the search; a single letter of an alphabet is in nearly all texts."""
+    """Whether a run narrows the search. A single ASCII character matches almost everything."""
     return len(run) > 1 or not run.isascii()
 
 

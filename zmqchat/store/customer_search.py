@@ -1,4 +1,4 @@
-"""Customer search by prefixes of the words of a name, or of the parts of an e-mail address.
+"""Prefix search over customer names and e-mail addresses.
 
 Words are folded like messages, and stored shortly after an account or a customer's details change.
 ``tom mei`` finds Tom Meier, and so do ``t.meier@ex`` and ``meier@example.com``.
@@ -35,10 +35,10 @@ from zmqchat.store.records import LOOK_BACK_MS, FoundCustomer
 from zmqchat.store.transactions import Transactions
 
 MAX_WORD_CHARS = 64  # longer words are truncated
-MAX_WORDS = 100  # per customer
+MAX_WORDS = 100  # maximum indexed words per customer
 MAX_RESULTS = 20
 MAX_CANDIDATES = 200
-MAX_FIRST_MATCHES = 10_000  # matches of the first word that are checked for the others
+MAX_FIRST_MATCHES = 10_000  # maximum first-word matches to check against the remaining words
 BATCH_ROWS = 100
 _MAX_CHAR = "\U0010ffff"  # sorts after any continuation of a prefix
 
@@ -46,7 +46,7 @@ _decode = msgspec.json.Decoder(Details).decode
 
 
 def words_of(text: str) -> set[str]:
-    """Return the text from each beginning of a word to the next space.
+    """Return every substring that runs from the start of a word to the next space.
 
     In scripts without spaces between words, every character begins a word.
 
@@ -67,7 +67,7 @@ def _word_starts(part: str) -> Iterator[int]:
 
 
 def find(database: Database, q: str) -> list[FoundCustomer]:
-    """Find customers who have a conversation, those with the last change first."""
+    """Find matching customers who have a conversation, most recently updated first."""
     wanted = sorted(set(map(_trimmed, fold(q).split())) - {""}, key=len, reverse=True)
     if not wanted or (len(wanted[0]) < 2 and wanted[0].isascii()):
         return []  # would match nearly every customer
@@ -102,23 +102,23 @@ def _user_words(row: tuple[Any, ...]) -> set[str]:
 
 
 def _details_words(row: tuple[Any, ...]) -> set[str]:
-    known = _decode(row[0])
-    return words_of(f"{known.email} {known.proven.email} {known.said.email}")
+    details = _decode(row[0])
+    return words_of(f"{details.email} {details.proven.email} {details.said.email}")
 
 
 class Source(NamedTuple):
-    """A table that is searched for customers, and the table with its words."""
+    """A table of searchable customer data, together with its word index table."""
 
     model: type[Table]
     customer: Any
     columns: tuple[Any, ...]
     words_of: Callable[[tuple[Any, ...]], set[str]]
     word: type[Table]
-    since: str  # the setting with the time up to which words are stored
+    since: str  # key of the setting that records indexing progress
 
     def customers(self, database: Database, wanted: list[str]) -> list[str]:
         """Find customers by prefixes of words, all of which must match."""
-        first, *others = wanted  # the longest is the rarest
+        first, *others = wanted  # start with the longest word, which is the most selective
         word: Any = self.word
         first_matches = word.select(word.owner).where(_has_prefix(word, first))
         first_matches = (
@@ -131,7 +131,7 @@ class Source(NamedTuple):
         for prefix in others:
             other: Any = word.alias()
             same = (other.owner == model.id) & _has_prefix(other, prefix)
-            # COUNT, because a server would turn EXISTS into a join, and sort all matches of either.
+            # Use COUNT: MySQL would turn EXISTS into a join and sort all matches on either side.
             query = query.where(other.select(fn.COUNT(other.id)).where(same) > 0)
         return [name for (name,) in fetch_rows(database, query.limit(MAX_CANDIDATES))]
 
@@ -161,7 +161,7 @@ SOURCES = (
 
 
 class WordIndexer:
-    """Updates the words of one source after changes; blocks.
+    """Keeps one source's word index up to date. All methods are blocking.
 
     Several nodes may do this at the same time: the later ones find nothing to change.
     """
@@ -196,7 +196,7 @@ class WordIndexer:
         return False
 
     def _store(self, wanted: dict[int, set[str]], upto_ms: int) -> None:
-        """Replace the words of rows where they have changed."""
+        """Update the index for rows whose words have changed."""
         known = self._stored_words(self._transactions.reading, wanted)
         if all(known[row_id] == words for row_id, words in wanted.items()):
             return
@@ -208,7 +208,7 @@ class WordIndexer:
             mark = SettingTable.update(value=str(upto_ms)).where(
                 SettingTable.key == self._source.since
             )
-            mark.execute(database)  # first: this locks out other nodes until the commit
+            mark.execute(database)  # run this first to lock out other nodes until the commit
             existing = self._source.model.select(key).where(key.in_(list(wanted)))
             known = self._stored_words(
                 database, {row_id for (row_id,) in fetch_rows(database, existing)}

@@ -1,13 +1,13 @@
-"""Message ids: 42 bits of milliseconds since 2020, 10 bits of node number, 12 bits of a counter.
+"""Message ids: a 42-bit timestamp (ms since 2020), a 10-bit node number and a 12-bit counter.
 
-Milliseconds and counter together are one number that only grows, the *tick*: 4,096 ticks per
-millisecond. When the ticks of a millisecond are used up, those of the next one follow, and the same
-happens while a clock that was set back catches up. Node numbers are unique, so the ids of two nodes
-never collide. An id is a number in the database and 16 hex digits everywhere else.
+The timestamp and counter together form a strictly increasing *tick*, with 4,096 ticks per
+millisecond. If a millisecond's ticks run out or the clock is set back, ticks are borrowed from the
+following milliseconds. Node numbers are unique, so ids from different nodes never collide. An id is
+an integer in the database and 16 hex digits everywhere else.
 
-Two instances of one node may run for some seconds until the older one stops. So each starts the
-counter of a millisecond at a different offset, and the writer replaces ids that still collide.
-Offset 0 is reserved for nodes of earlier versions, which all start there.
+Two instances of a node may overlap for a few seconds until the older one stops. Each therefore
+starts its counter at a different offset, and the writer replaces any ids that still collide. Offset
+0 is reserved for older releases, which always use it.
 """
 
 from __future__ import annotations
@@ -23,10 +23,10 @@ _OFFSET_SLOTS = 8
 
 
 class MessageIds:
-    """Generates the ids of one node, in ascending order and higher than ``above``.
+    """Generates a node's message ids in ascending order, all greater than ``above``.
 
-    ``above`` is the highest id stored when the node's incarnation began: so ids stay unique even if
-    the clock was set back since the previous incarnation.
+    ``above`` is the highest id stored when the node started. This keeps ids unique even if the
+    clock has been set back since the previous run.
     """
 
     def __init__(self, node: int, above: int = 0, incarnation: int = 0) -> None:
@@ -49,12 +49,12 @@ class MessageIds:
 
 
 def lowest_id(ms: int) -> int:
-    """Return the lowest id of messages since a time in milliseconds since 1970."""
+    """Return the lowest possible id for a message created at Unix time ``ms`` or later."""
     return max(0, ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
 
 
 def id_text(message_id: int) -> str:
-    """Write an id as clients see it: 16 lower-case hex digits.
+    """Format an id as clients see it: 16 lower-case hex digits.
 
     >>> id_text(1 << 22)
     '0000000000400000'

@@ -1,4 +1,4 @@
-"""Write transactions of the search index, which must not delay messages."""
+"""Runs the search index's write transactions without delaying messages."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ from zmqchat.store.transactions import Transactions
 class IndexWriter:
     """Runs short transactions in a thread of normal priority.
 
-    The other threads of a store have a low priority: inside a transaction, they would block writers
-    until the machine is less busy.
+    The store's other threads run at low priority. On a busy machine they could be starved in the
+    middle of a transaction, and would then block all writers.
     """
 
     def __init__(self, transactions: Transactions) -> None:
         self._transactions = transactions
-        self.held_s = 0.0  # how long all transactions together held the database
+        self.held_s = 0.0  # total time spent inside write transactions
         # A thread inherits the priority of the one that starts it, so start it here.
         self._thread = ThreadPoolExecutor(1, "index")
         self._thread.submit(int).result()
 
     def close(self) -> None:
-        """Finish the running transaction."""
+        """Wait for the current transaction to finish."""
         self._thread.shutdown()
 
     def write(self, change: Callable[[], bool]) -> bool:
-        """Call a function in a transaction that excludes erasures; return its result."""
+        """Call ``change`` in a transaction that locks out erasures, and return its result."""
         return self._thread.submit(self._write, change).result()
 
     def _write(self, change: Callable[[], bool]) -> bool:

@@ -1,9 +1,9 @@
 """The writer's jobs, and the queue between the event loop and the writer's thread.
 
-The queue is bounded in number and bytes. Each side has its own counters and only reads the other's,
-so that counting needs no lock. Waking the other thread is the most expensive part, and a writer
-woken by the first of many jobs would commit that one alone: so it is woken once for all jobs of an
-event-loop iteration, and only if it waits.
+The queue is bounded by job count and total size. Each thread updates its own counters and only
+reads the other's, so no lock is needed. Waking the writer is expensive, and waking it for the first
+of many jobs would commit that job alone. It is therefore woken once per event-loop iteration, and
+only if it is waiting.
 """
 
 from __future__ import annotations
@@ -19,34 +19,34 @@ from zmqchat.store.records import Draft, Side
 
 
 class Append(msgspec.Struct, gc=False):
-    """A draft that waits to be stored; retries keep its ``id``."""
+    """A draft waiting to be stored; retries keep its ``id``."""
 
     draft: Draft
-    done: Callable[[Any], None]  # gets an Outcome
-    size: int  # bytes
+    done: Callable[[Any], None]  # called with an Outcome
+    size: int  # size in bytes
     id: int = 0
 
 
 class Mark(msgspec.Struct, gc=False):
-    """A read mark that waits to be stored."""
+    """A read mark waiting to be stored."""
 
     conversation: str
     side: Side
     seq: int
-    done: Callable[[Any], None]  # gets the mark, or None if it did not move
-    size: int = 200  # bytes, about
+    done: Callable[[Any], None]  # called with the new mark, or None if it did not move
+    size: int = 200  # approximate size in bytes
 
 
 class LogIn(msgspec.Struct, gc=False):
-    """A login that waits for its epoch."""
+    """A login waiting to be assigned an epoch."""
 
     user: str
     session: str
-    continues: bool  # reconnects the session of an earlier login
+    continues: bool  # whether this is a reconnect that continues an earlier login
     node: int
     incarnation: int
-    done: Callable[[Any], None]  # gets a Login, a Refused, or None if the store closes
-    size: int = 300  # bytes, about
+    done: Callable[[Any], None]  # called with a Login, a Refused, or None if the store closes
+    size: int = 300  # approximate size in bytes
 
 
 Job = Append | Mark | LogIn
@@ -85,7 +85,7 @@ class JobQueue:
         return True
 
     def wake(self) -> None:
-        """Wake the consumer if it waits."""
+        """Wake the consumer if it is waiting."""
         if self._is_waiting:
             self._is_waiting = False
             self._wakeups.put(None)
@@ -96,9 +96,9 @@ class JobQueue:
         self._wakeups.put(None)
 
     def take(self, max_jobs: int, max_bytes: int) -> list[Job]:
-        """Wait for jobs and take them; returns none once the queue is closed and empty.
+        """Block until jobs are available and return them; return [] once closed and empty.
 
-        The job that reaches ``max_bytes`` is the last one.
+        The batch ends with the job that brings its size to ``max_bytes`` or more.
         """
         while not self._jobs:
             self._is_waiting = True

@@ -1,7 +1,7 @@
 """Full-text search of messages, newest first.
 
-An index of bigrams returns candidates, each of which is then compared with the query. Messages that
-are too new to be indexed are scanned.
+A bigram index returns candidates, which are then checked against the query. Messages that have not
+been indexed yet are scanned directly.
 """
 
 from __future__ import annotations
@@ -23,16 +23,16 @@ from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow
 from zmqchat.store.search_index import indexed_since, limit_spans, recently_changed, within
 
-MAX_UNINDEXED = 5000  # messages that are scanned
-MAX_CONVERSATIONS = 2000  # conversations that are checked for them
-MAX_CANDIDATES = 2000  # compared for one page
+MAX_UNINDEXED = 5000  # maximum unindexed messages to scan
+MAX_CONVERSATIONS = 2000  # maximum conversations to check for unindexed messages
+MAX_CANDIDATES = 2000  # maximum candidates to check per result page
 BATCH_CANDIDATES = 200
 
 _CURSOR = re.compile("[0-9a-f]{16}")
 
 
 class _Tail(NamedTuple):
-    """Matches among messages that are not indexed, newest first; ``complete`` if all were scanned.
+    """Matches among unindexed messages, newest first. ``complete`` means none were skipped.
 
     Rows are read lazily: there may be thousands of long ones.
     """
@@ -42,7 +42,7 @@ class _Tail(NamedTuple):
 
 
 class MessageSearch:
-    """Searches one database; blocks."""
+    """Searches the messages in a database. All methods are blocking."""
 
     def __init__(self, database: Database, statements: SearchStatements) -> None:
         self._database = database
@@ -76,7 +76,7 @@ class MessageSearch:
         for row in heapq.merge(tail, indexed, key=lambda row: row.id, reverse=True):
             if progress.last is not None and row.id < progress.last:
                 return  # it belongs to the next page
-            if row.id < last:  # a message that was just indexed is in both
+            if row.id < last:  # a message that was just indexed appears in both sources
                 last = row.id
                 yield row
 
@@ -111,7 +111,7 @@ class MessageSearch:
         return [message_id for (message_id,) in fetch_rows(self._database, query)]
 
     def _scan(self, terms: SearchQuery, ids: list[int]) -> Iterator[MessageRow]:
-        """Yield the matches among these messages, read in small batches, since they may be long."""
+        """Yield the matches among these messages, reading in small batches to bound memory use."""
         for batch in batched(ids):
             texts = MessageTable.select(MessageTable.id, MessageTable.msg).where(
                 MessageTable.id.in_(batch)

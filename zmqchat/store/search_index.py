@@ -1,15 +1,15 @@
-"""Indexes messages for search, shortly after their commit.
+"""Indexes messages for search shortly after they are committed.
 
-Indexing them in the same transaction would double the cost of a message. Each step indexes some
-messages in a separate transaction, which excludes erasures and other nodes that index. Seqs are
-assigned in the order of commits, so one seq per conversation records how far it is indexed.
+Indexing in the same transaction would double the cost of storing a message. Instead, each step
+indexes a batch in its own transaction, which locks out erasures and other indexers. Seqs are
+assigned in commit order, so one seq per conversation is enough to record progress.
 
-After its start a node checks all conversations once, newest first, so that neither a crash nor a
-clock that was set back leaves gaps. After that it only checks conversations that have changed.
+On startup a node checks all conversations once, newest first, to fill any gaps left by a crash or a
+clock adjustment. After that it only checks conversations that have changed.
 
-The speed depends on how many messages all nodes store, because with SQLite indexing blocks them. It
-uses half of an idle machine, a small share of a busy one, and pauses under very high load. Searches
-scan the messages that are not indexed yet.
+Indexing blocks other writers on SQLite, so it adapts to the cluster's message rate. It runs half of
+the time when the cluster is idle, much less when it is busy, and pauses under very high load.
+Searches scan any messages that have not been indexed yet.
 """
 
 from __future__ import annotations
@@ -43,16 +43,16 @@ log = logging.getLogger(__name__)
 
 
 class Span(NamedTuple):
-    """A range of a conversation, possibly with gaps; empty if all of it is indexed."""
+    """A conversation's range of unindexed seqs. It may have gaps, or be empty."""
 
     conversation: int
-    first: int  # seq
+    first: int  # first unindexed seq
     last: int
-    updated_at: int  # of the conversation
+    updated_at: int  # when the conversation last changed
 
     @property
     def messages(self) -> int:
-        """The maximum number of messages in it."""
+        """The maximum number of messages in the span."""
         return self.last - self.first + 1
 
 
@@ -105,12 +105,15 @@ def unindexed_since(database: Database, since_ms: int, limit: int) -> list[Span]
 
 
 def created_before(database: Database, conversation: int, limit: int) -> list[Span]:
-    """List the conversations that began before another one, newest first."""
+    """List the conversations created before ``conversation``, newest first."""
     return _spans(database, ConversationTable.id < conversation, ConversationTable.id.desc(), limit)
 
 
 def limit_spans(messages: int, spans: Sequence[Span], *, newest: bool = False) -> list[Span]:
-    """Limit spans to a number of messages; the last one keeps its oldest or ``newest`` ones."""
+    """Truncate spans to a total number of messages.
+
+    The last span keeps its oldest messages, or its newest ones if ``newest`` is set.
+    """
     cut = []
     for span in spans:
         if messages <= 0:
@@ -124,7 +127,7 @@ def limit_spans(messages: int, spans: Sequence[Span], *, newest: bool = False) -
 
 
 def within(spans: Sequence[Span]) -> Any:
-    """Build the condition that a message is in one of these spans, at least one."""
+    """Build a condition that matches messages in any of ``spans``, which must not be empty."""
     parts = [
         (MessageTable.conversation == span.conversation)
         & MessageTable.seq.between(span.first, span.last)
@@ -134,27 +137,27 @@ def within(spans: Sequence[Span]) -> Any:
 
 
 def _any_of(parts: Sequence[Any]) -> Any:
-    """Join conditions with OR as a balanced tree: a chain of a thousand is nested too deep."""
+    """Join conditions with OR as a balanced tree, since a long chain would nest too deeply."""
     if len(parts) == 1:
         return parts[0]
     half = len(parts) // 2
     return _any_of(parts[:half]) | _any_of(parts[half:])
 
 
-# Writers wait while a step locks an SQLite file, and for the GIL while it is prepared.
+# Keep batches small: a step holds the GIL while preparing, and the SQLite lock while writing.
 BATCH_MESSAGES = 50
-BATCH_CHARS = 20_000  # but at least one message: a very long one takes 0.1 s
+BATCH_CHARS = 20_000  # a batch has at least one message; a very long one takes 0.1 s
 BATCH_CONVERSATIONS = 50
 SWEEP_CONVERSATIONS = 200
 
-BUSY_MESSAGES = 200  # stored by all nodes within `BUSY_MS`
+BUSY_MESSAGES = 200  # the cluster is busy if it stored this many messages within `BUSY_MS`
 BUSY_MS = 1000
-IDLE_MS = 2000  # without a message
-IDLE_SHARE = 0.5  # of the time, while the machine is idle
+IDLE_MS = 2000  # the cluster is idle after this long without a message
+IDLE_SHARE = 0.5  # fraction of time spent indexing while idle
 IDLE_BATCH_FACTOR = 4
 BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, pause this many times as long as a step took
-MAX_WAIT_S = 20.0  # then it indexes under any load, since a search scans only 5,000 messages
-POLL_INTERVAL_S = 1.0  # while there is nothing to do
+MAX_WAIT_S = 20.0  # longest pause under load, since a search scans only 5,000 unindexed messages
+POLL_INTERVAL_S = 1.0  # polling interval while the index is up to date
 
 
 class Indexer:
@@ -165,13 +168,14 @@ class Indexer:
         self._search = search
         self._writer = IndexWriter(transactions)
         self._words = [WordIndexer(transactions, clock, self._writer, source) for source in SOURCES]
-        self._swept_to: int | None = MAX_NUMBER  # a conversation's id; None: all were checked
-        self._since_ms = 0  # earlier changes are indexed, once all conversations were checked
+        # Conversation id reached by the startup sweep, or None when it is done.
+        self._swept_to: int | None = MAX_NUMBER
+        self._since_ms = 0  # after the sweep, all changes before this time are indexed
         self._caught_up_at = time.monotonic()  # when the index was last complete
         self._is_idle = False
 
     def close(self) -> None:
-        """Finish the running step."""
+        """Wait for the current step to finish."""
         self._writer.close()
 
     def run(self) -> float:
@@ -206,7 +210,7 @@ class Indexer:
         reading = self._transactions.reading  # most steps find nothing to do
         if self._swept_to is not None:
             return self._sweep(reading, self._swept_to)
-        newest_ms = newest_change(reading)  # first: the next step finds later changes
+        newest_ms = newest_change(reading)  # read first, so the next step finds later changes
         spans = unindexed_since(reading, self._since_ms, BATCH_CONVERSATIONS)
         done = self._index(reading, spans)
         if done == len(spans) < BATCH_CONVERSATIONS:
@@ -230,7 +234,7 @@ class Indexer:
         return True
 
     def _index(self, reading: Database, spans: list[Span]) -> int:
-        """Index the first of these spans; return how many of them are finished.
+        """Index one batch from the start of ``spans``; return the number of completed spans.
 
         With SQLite the transaction blocks all other writes, so everything possible is prepared
         before it. If anything has changed by then, the next step tries again.
@@ -251,12 +255,12 @@ class Indexer:
         changes = list(_changes(database, batch, tokens))
 
         def store() -> bool:
-            ((since_ms,),) = _run(database, lock)  # waits until no other node is doing this
+            ((since_ms,),) = _run(database, lock)  # waits for any other node that is indexing
             upto = dict(_run(database, marks))
             if any(upto.get(span.conversation, 0) != span.first - 1 for span in batch):
-                return False  # another node has done some of it
+                return False  # another node has already indexed part of the batch
             if {message_id for (message_id,) in _run(database, messages)} != tokens.keys():
-                return False  # some were deleted
+                return False  # some of the messages have been deleted
             for change in changes:
                 database.execute_sql(*change)
             if self._swept_to is None and int(since_ms) < self._since_ms:
@@ -293,7 +297,7 @@ _Compiled = tuple[str, Sequence[Any]]  # a statement and its values
 
 
 def _compile(database: Database, query: Any) -> _Compiled:
-    """Convert a query to SQL in advance, which takes longer than running most of them."""
+    """Compile a query to SQL in advance, since compiling often takes longer than executing."""
     sql, values = query.bind(database).sql()
     return sql, values
 
@@ -307,9 +311,9 @@ def _progress_row() -> Any:
 
 
 def _marks(spans: list[Span]) -> Any:
-    names = [span.conversation for span in spans]
+    ids = [span.conversation for span in spans]
     query = SearchMarkTable.select(SearchMarkTable.conversation, SearchMarkTable.seq)
-    return query.where(SearchMarkTable.conversation.in_(names))
+    return query.where(SearchMarkTable.conversation.in_(ids))
 
 
 def _changes(

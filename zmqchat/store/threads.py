@@ -36,14 +36,14 @@ class Threads:
     def __init__(self, dialect: Dialect) -> None:
         self.database: Database = dialect.database(for_writing=False)
         self._dialect = dialect
-        # The driver's, too: peewee does not wrap all of them, for example while fetching rows.
+        # Include driver errors, since peewee does not always wrap them (e.g. while fetching rows).
         self._errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
         self._pool = concurrent.futures.ThreadPoolExecutor(THREADS, "store", lower_priority)
         self._connections: set[Any] = set()
         self._lock = threading.Lock()
 
     async def run(self, work: Callable[[], _Result], retry_for_s: float = 0.0) -> _Result:
-        """Run a function in one of the threads; raise `StoreUnavailable` for the database's errors.
+        """Run a function in the pool; raise `StoreUnavailable` on a database error.
 
         Temporary errors are retried for ``retry_for_s``, without blocking a thread in between. A
         query that took too long is not retried, and raises `QueryTimeout`.

@@ -1,4 +1,4 @@
-"""The interface of database dialects: connections, locks, errors, and the SQL of a batch."""
+"""The database dialect interface: connections, locks, errors and batch SQL."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Clock = Callable[[Cursor], int]  # returns the time for timestamps, milliseconds
 
 
 class ErrorKind(enum.Enum):
-    """The kind of a database error, which decides how a write continues."""
+    """The category of a database error, which determines whether a write is retried."""
 
     TRANSIENT = "temporary, such as a deadlock, a lost connection or a full disk: retry later"
     DUPLICATE_KEY = "duplicate key, just stored by another process: look it up, then retry"
@@ -35,17 +35,17 @@ MAX_WAIT_S = 0.5
 
 
 def retry_delays_s() -> Iterator[float]:
-    """Yield the pause before each retry, doubled every time."""
+    """Yield exponentially increasing retry delays."""
     wait_s = FIRST_WAIT_S
     while True:
         yield wait_s
         wait_s = min(wait_s * 2, MAX_WAIT_S)
 
 
-# Identifies a message that is sent again: conversation, author, client id.
+# The deduplication key for resent messages: conversation, author, client id.
 MessageKey = tuple[str, str, str]
 
-# A row for the table message, a plain tuple because there are many.
+# A row for the ``message`` table; a plain tuple for speed.
 NewMessageRow = tuple[
     int, int, int, str, str | None, str, str, str | None, str, int, str, str | None
 ]
@@ -56,7 +56,7 @@ _NEW_ROW = (
 
 
 def insert_message(placeholder: str) -> str:
-    """Build the INSERT of messages for `for_rows`, with the driver's ``placeholder``."""
+    """Build the message INSERT template for `for_rows`, using the driver's ``placeholder``."""
     values = ",".join([placeholder] * len(_NEW_ROW.split(",")))
     return f"INTO message ({_NEW_ROW}, audience) VALUES [({values},{Audience.ALL:d})]"
 
@@ -84,25 +84,25 @@ class FileAttachment(NamedTuple):
 
 
 class HeadUpdate(NamedTuple):
-    """The change of a conversation's head by a batch; it creates the conversation if necessary.
+    """A batch's update to a conversation head. Creates the conversation if necessary.
 
-    A read mark that is at the head is raised by its number here: the own messages of a reader who
-    has read everything don't count as unread.
+    A read mark that is already at the head advances by ``customer_read`` or ``desk_read``, so that
+    an up-to-date reader's own messages don't count as unread.
     """
 
     customer: str
-    messages: int  # of one side, the customer or the desk
+    messages: int  # number of new messages, all from the same side (customer or desk)
     customer_read: int
     desk_read: int
     now_ms: int
-    waiting_since: int | None  # None: the desk wrote them
+    waiting_since: int | None  # None if the messages are from the desk
     assignee: str | None
     case_version: int
-    waited_since: int | None  # 0: the desk's first answer in the batch, which ends any wait
+    waited_since: int | None  # 0 for the desk's first reply in the batch, which ends any wait
 
 
 class HeadRow(NamedTuple):
-    """The row of a conversation inside the transaction."""
+    """A conversation row, as seen inside the transaction."""
 
     id: int
     customer: str
@@ -115,7 +115,7 @@ class HeadRow(NamedTuple):
     case_version: int
     entries: int
     is_urgent: int
-    waited_since: int | None  # start of the wait that was answered last; 0 if there was none
+    waited_since: int | None  # start of the most recently ended wait, or 0 if there was none
 
     def to_case(self) -> Case:
         return make_case(*self[5:11])
@@ -133,7 +133,7 @@ class Marks(NamedTuple):
 
 
 class NewWait(NamedTuple):
-    """A wait that was ended by an answer."""
+    """A period during which a customer waited for a reply."""
 
     conversation_id: int
     site: str
@@ -154,7 +154,7 @@ class NewEvent(NamedTuple):
 
 
 class NewLogin(NamedTuple):
-    """A login that gets the next epoch of its user."""
+    """A login to be assigned the user's next epoch."""
 
     user: str
     session: str
@@ -163,35 +163,35 @@ class NewLogin(NamedTuple):
 
 
 def insert_waits(placeholder: str) -> str:
-    """Build the INSERT of waits; see `insert_message`."""
+    """Build the INSERT template for ended waits; see `insert_message`."""
     values = ",".join([placeholder] * len(NewWait._fields))
     return f"INTO ended_wait ({', '.join(NewWait._fields)}) VALUES [({values})]"
 
 
 def insert_events(placeholder: str) -> str:
-    """Build the INSERT of events; see `insert_message`."""
+    """Build the INSERT template for events; see `insert_message`."""
     values = ",".join([placeholder] * len(NewEvent._fields))
     return f"INTO event ({', '.join(NewEvent._fields)}, tries) VALUES [({values},0)]"
 
 
 class Statements(Protocol):
-    """The statements of a batch, all inside one transaction that the caller began.
+    """The SQL statements for a batch, all run inside the caller's transaction.
 
-    Their number does not grow with the batch (with SQLite logarithmically), and each finds its rows
-    by an index. On a server, where batches of several nodes run at the same time, rows are locked
-    in the order of their keys, logins before conversations, which prevents deadlocks. A transaction
-    that writes names of people must first call `lock_names_shared`, and an erasure `lock_names`: so
-    an erasure never misses a name that is being written.
+    The number of statements is independent of the batch size (logarithmic with SQLite), and each
+    one uses an index. On a database server, batches from several nodes run concurrently. To prevent
+    deadlocks, rows are locked in key order, logins before conversations. Locks are held until the
+    transaction ends. A transaction that writes user names must first call `lock_names_shared`, and
+    an erasure must call `lock_names`, so that it never misses a name that is being written.
     """
 
     def now_ms(self, cursor: Cursor) -> int:
-        """Return the time for timestamps in ms since 1970, from the server if there is one."""
+        """Return the Unix time in milliseconds, using the database server's clock if any."""
 
     def lock_names_shared(self, cursor: Cursor) -> None:
         """Block erasures until the end of the transaction; others may write names concurrently."""
 
     def lock_names(self, cursor: Cursor) -> None:
-        """Wait for all transactions that write names, and block new ones until the end."""
+        """Wait for all transactions that write names, and block new ones."""
 
     def disabled_or_erased(
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
@@ -205,10 +205,10 @@ class Statements(Protocol):
         """Return the messages with these keys."""
 
     def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        """Lock the conversations of these customers until the end, in this order."""
+        """Lock these customers' conversations in the given order."""
 
     def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
-        """Advance the heads in this order, and lock their rows until the end."""
+        """Advance the heads in the given order, locking their rows."""
 
     def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         """Return the existing conversations of these customers."""
@@ -220,7 +220,7 @@ class Statements(Protocol):
         """Store messages."""
 
     def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
-        """Return the existing files with these keys, and lock them until the end."""
+        """Lock and return the existing files with these keys."""
 
     def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
         """Assign files to messages; their rows are already locked."""
@@ -235,16 +235,16 @@ class Statements(Protocol):
         """Queue events for delivery."""
 
     def logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
-        """Return the newest logins of these users, and lock them until the end."""
+        """Lock and return each user's newest login."""
 
     def log_in(self, cursor: Cursor, rows: Sequence[NewLogin]) -> None:
         """Increment the epoch of each row's user, in this order; users may occur repeatedly."""
 
 
 class SearchStatements(Protocol):
-    """The SQL of searches and of indexing."""
+    """The SQL for searching and indexing."""
 
-    share: float  # the part of its time that a node may spend on indexing
+    share: float  # the fraction of time that a node may spend indexing
     scans_first: int  # the number of newest messages that are scanned without the index
 
     def candidates(
@@ -256,31 +256,31 @@ class SearchStatements(Protocol):
         """
 
     def locking(self, query: Any, *, shared: bool) -> Any:
-        """Make a peewee query lock its rows until the end, exclusively or ``shared``."""
+        """Add an exclusive or ``shared`` row lock to a peewee query."""
 
 
 class Dialect(Protocol):
-    """One kind of database at one address."""
+    """Backend-specific access to one database."""
 
-    where: str  # the address of the database for messages, without a password
+    where: str  # database location for logs and error messages, without the password
     statements: Statements
     search: SearchStatements
-    errors: tuple[type[Exception], ...]  # of the driver
+    errors: tuple[type[Exception], ...]  # the driver's exception types
 
     def exists(self) -> bool:
-        """Whether the database exists; always true for a server, which is not asked."""
+        """Whether the database exists. A database on a server is assumed to exist."""
 
     def database(self, *, for_writing: bool, patient: bool = False) -> Database:
         """Create a database object, which connects in each thread that uses it.
 
-        With ``patient`` statements may take any time, for example to change a large table, as long
-        as the server still answers other connections. Otherwise the connection is lost if the
-        server does not answer for some seconds, and long queries are cancelled. ``begin`` requires
+        By default, long queries are cancelled, and the connection is considered lost if the server
+        does not respond within a few seconds. ``patient`` lifts these limits, for example to alter
+        a large table, as long as the server still responds on other connections. ``begin`` requires
         ``for_writing``, and waits briefly for the write lock.
         """
 
     def prepare(self) -> None:
-        """Create or check the database; raise `StartError`, in one line, if it cannot be used."""
+        """Create or check the database; raise a one-line `StartError` if it cannot be used."""
 
     def migration_lock(self) -> AbstractContextManager[None]:
         """Lock out migrations by other processes; this is not a transaction."""
@@ -289,16 +289,16 @@ class Dialect(Protocol):
         """Keep nodes from starting; raise `StartError` if the database is in use."""
 
     def check(self, database: Database) -> None:
-        """Raise `StartError` if a row refers to one that does not exist."""
+        """Raise `StartError` if a foreign key constraint is violated."""
 
     def warnings(self, database: Database) -> list[str]:
         """List server settings that may lose acknowledged messages."""
 
     def free_bytes(self, database: Database) -> int | None:
-        """Return the free disk space, None if only a server knows it."""
+        """Return the free disk space, or None for a database server."""
 
     def full_disk(self) -> str:
-        """Describe a full disk; "" if there is space, or if only a server knows."""
+        """Return a message if the disk is known to be full, otherwise ""."""
 
     def explain(self, error: Exception) -> str:
         """Return the text of an error, with its cause or remedy if one is known."""
@@ -307,10 +307,10 @@ class Dialect(Protocol):
         """Return the size of unused pages that `compact` would free."""
 
     def compact(self) -> int:
-        """Free unused disk space; return how many bytes. Raise `StartError` if it fails."""
+        """Reclaim unused disk space and return the bytes freed, or raise `StartError`."""
 
     def error_kind(self, error: Exception) -> ErrorKind:
-        """Classify an error of a batch."""
+        """Classify an error raised while writing a batch."""
 
     def lost(self, error: Exception) -> bool:
         """Whether an error means that the connection is lost, and a new one may work."""
@@ -324,7 +324,7 @@ class Dialect(Protocol):
 
 @contextlib.contextmanager
 def start_errors(dialect: Dialect) -> Iterator[None]:
-    """Convert errors of a database to a `StartError`, in one line that names the database."""
+    """Convert database errors to a one-line `StartError` that names the database."""
     errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
     try:
         yield
@@ -333,12 +333,12 @@ def start_errors(dialect: Dialect) -> Iterator[None]:
 
 
 def error_text(error: Exception) -> str:
-    """Format an error of a driver: the text, then its number if there is one.
+    """Format a driver error as its message, followed by its error code if it has one.
 
     >>> error_text(Exception(2013, "Lost connection to MySQL server during query (timed out)"))
     'Lost connection to MySQL server during query (timed out) (2013)'
     """
-    found = getattr(error, "orig", error)
-    if len(found.args) < 2:
-        return str(found)
-    return f"{found.args[1]} ({found.args[0]})"
+    original = getattr(error, "orig", error)
+    if len(original.args) < 2:
+        return str(original)
+    return f"{original.args[1]} ({original.args[0]})"

@@ -10,14 +10,14 @@ MOUNTS = Path("/proc/self/mountinfo")  # Linux only; elsewhere the check is skip
 _NETWORK = re.compile(
     r"9p|acfs|afs|beegfs|ceph|cifs|coda|davfs|gfs2|glusterfs|gpfs|lustre|ncpfs|nfs4?|ocfs2"
     r"|orangefs|panfs|prl_fs|pvfs2|smb[23]|smbfs|vboxsf|vmhgfs"
-    # FUSE has hundreds, most of them remote; these are known to be local.
+    # Most FUSE file systems are remote, so only those known to be local are exempt.
     r"|fuse(?!\.(bindfs|encfs|exfat|ext[234]|fuse2fs|fuse-overlayfs|gocryptfs|mergerfs|ntfs|ntfs-3g"
     r"|unionfs|unionfs-fuse|zfs-fuse)$)(\..*)?"
 )
 
 
 def network_file_system(path: Path, mounts: str) -> str | None:
-    """Return the type of the network file system that a path is on, None for a local one.
+    """Return the type of the network file system containing ``path``, or None if it is local.
 
     ``mounts`` has the format of /proc/self/mountinfo. Later mounts hide earlier ones.
     """

@@ -1,8 +1,7 @@
-"""MySQL and MariaDB: connections, the migration lock and the classification of errors.
+"""MySQL and MariaDB: connections, the migration lock and error classification.
 
-Connections compare names byte by byte, use UTC, and the isolation level READ COMMITTED: a statement
-must find rows that another node has just stored, and must not lock gaps in which another node
-inserts.
+Connections use binary collation, UTC and the READ COMMITTED isolation level. Statements must see
+rows that another node has just committed, and must not take gap locks that block its inserts.
 """
 
 from __future__ import annotations
@@ -34,50 +33,50 @@ from zmqchat.store.dialects.mysql_sql import MysqlSearch, MysqlStatements
 log = logging.getLogger(__name__)
 
 CONNECT_TIMEOUT_S = 5
-RESPONSE_TIMEOUT_S = 5  # without an answer for longer, the connection is lost
-QUERY_TIMEOUT_S = 3  # limit for queries of nodes; pages wait longer before they ask another node
+RESPONSE_TIMEOUT_S = 5  # the connection is considered lost after this long without a response
+QUERY_TIMEOUT_S = 3  # read query timeout; shorter than the time after which pages try another node
 MIGRATION_LOCK_TIMEOUT_S = 60
-DISCONNECT_TIMEOUT_S = 10  # until the server has forgotten a connection that was closed
+DISCONNECT_TIMEOUT_S = 10  # how long to wait for closed connections to leave the process list
 MIN_VERSIONS = {"MariaDB": (10, 4), "MySQL": (8, 0)}
 # A batch has at most 1 MiB plus one message; escaping and encoding may triple that.
 MIN_PACKET_BYTES = 4 * 1024 * 1024
 
 _LOST = frozenset(
     {
-        0,  # the driver's own, of a connection it has closed
-        1047,  # a member of a cluster that is not ready; another may be
-        1053,  # the server shuts down
+        0,  # raised by the driver when the connection is already closed
+        1047,  # this cluster member is not ready, but another one may be
+        1053,  # the server is shutting down
         1079,
         1152,  # an aborted connection
-        *range(1158, 1162),  # errors of the network
-        1290,  # read-only, such as a former primary; a new connection finds the current one
+        *range(1158, 1162),  # network errors
+        1290,  # the server is read-only, e.g. after a failover; reconnecting finds the new primary
         1792,
         1836,
-        1927,  # killed, by MariaDB
+        1927,  # connection killed (MariaDB)
         2002,
         2003,
         2006,
         2013,
         2014,
         2055,
-        3032,  # offline
-        3100,  # commit rejected by the group, for example of an expelled member
-        3169,  # killed, by MySQL
+        3032,  # the server is in offline mode
+        3100,  # commit rejected by group replication, e.g. on an expelled member
+        3169,  # session killed (MySQL)
         4031,  # idle for too long
     }
 )
-_TIMED_OUT = frozenset({1969, 3024})  # a query, by the limit of MariaDB or MySQL
+_TIMED_OUT = frozenset({1969, 3024})  # query timeout in MariaDB and MySQL, respectively
 _TRANSIENT = (
     _LOST
     | _TIMED_OUT
     | {
         3,  # error when writing a file, usually because the disk is full
         20,  # disk full
-        1020,  # changed since it was read
+        1020,  # the row has changed since it was read
         1021,  # disk full
         1026,  # error when writing a file
-        1030,  # error of the storage engine, such as a full disk
-        1037,  # out of memory, up to 1041
+        1030,  # storage engine error, such as a full disk
+        1037,  # out of memory (also 1038 and 1041)
         1038,
         1041,
         1040,  # too many connections
@@ -88,15 +87,15 @@ _TRANSIENT = (
         1129,
         1130,
         1142,
-        1180,  # error at the commit
-        1203,  # too many connections of this user
+        1180,  # error during commit
+        1203,  # too many connections for this user
         1205,  # timeout while waiting for a lock
         1206,
         1213,  # deadlock
         1223,
         1226,
         1317,  # interrupted
-        3101,  # rolled back by the group, because of a conflict
+        3101,  # rolled back by group replication because of a conflict
         3572,  # rows locked by another transaction
     }
 )
@@ -164,7 +163,7 @@ class MysqlDialect:
 
     @contextlib.contextmanager
     def migration_lock(self) -> Iterator[None]:
-        """Hold a server lock, which ends with its connection; see `Dialect`."""
+        """Hold a named server lock, which is released on disconnect; see `Dialect`."""
         with self._locked():
             yield
 
@@ -184,7 +183,7 @@ class MysqlDialect:
 
     @contextlib.contextmanager
     def exclusive(self) -> Iterator[None]:
-        """Hold the lock that nodes need to start, and wait for other connections; see `Dialect`."""
+        """Take the startup lock and wait for other connections to close; see `Dialect`."""
         with self._locked() as database:
             deadline = time.monotonic() + DISCONNECT_TIMEOUT_S
             while users := self._other_connections(database):
@@ -197,7 +196,7 @@ class MysqlDialect:
             yield
 
     def _other_connections(self, database: Database) -> list[str]:
-        """List other connections to the database, as far as its user may see them."""
+        """List the other connections to the database that this user is allowed to see."""
         (own,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
         others = {
             f"{user} from {host.partition(':')[0]}"
@@ -220,12 +219,12 @@ class MysqlDialect:
         """Do nothing: the server always enforces foreign keys."""
 
     def warnings(self, database: Database) -> list[str]:
-        found = dict(database.execute_sql("SHOW VARIABLES"))
-        found |= dict(database.execute_sql("SHOW STATUS LIKE 'wsrep_cluster_size'"))
-        return list(_unsafe_settings(found))
+        variables = dict(database.execute_sql("SHOW VARIABLES"))
+        variables |= dict(database.execute_sql("SHOW STATUS LIKE 'wsrep_cluster_size'"))
+        return list(_unsafe_settings(variables))
 
     def free_bytes(self, database: Database) -> int | None:  # noqa: ARG002 - Dialect API
-        """Return None: only the server knows its disk."""
+        """Return None: the server's free disk space is unknown."""
         return None
 
     def full_disk(self) -> str:
@@ -262,35 +261,37 @@ class MysqlDialect:
         return read_timed_out or _code(error) in _TIMED_OUT
 
 
-def _unsafe_settings(found: Mapping[str, str]) -> Iterator[str]:
-    """Yield the problems of a server's variables; each kind of server has only some of them."""
+def _unsafe_settings(variables: Mapping[str, str]) -> Iterator[str]:
+    """Yield warnings about unsafe server variables. Not every server defines all of them."""
     synced = ["innodb_flush_log_at_trx_commit"]
-    if found["log_bin"] == "ON":  # then commits missing in the binary log are undone after a crash
+    if (
+        variables["log_bin"] == "ON"
+    ):  # crash recovery rolls back commits missing from the binary log
         synced.append("sync_binlog")
     for name in synced:
-        if found[name] != "1":
+        if variables[name] != "1":
             yield (
-                f"{name} is {found[name]}; set it to 1, or a power failure may lose acknowledged"
-                " messages"
+                f"{name} is {variables[name]}; set it to 1, or a power failure may lose"
+                " acknowledged messages"
             )
-    in_group = found.get("group_replication_group_name", "") != ""
-    if in_group and found["group_replication_consistency"] == "EVENTUAL":
+    in_group = variables.get("group_replication_group_name", "") != ""
+    if in_group and variables["group_replication_consistency"] == "EVENTUAL":
         yield (
             "group_replication_consistency is EVENTUAL; set it to BEFORE_ON_PRIMARY_FAILOVER, or a"
             " new primary may miss acknowledged messages"
         )
-    members = int(found.get("wsrep_cluster_size", 0))
-    if found.get("wsrep_on") == "ON" and members > 1:
+    members = int(variables.get("wsrep_cluster_size", 0))
+    if variables.get("wsrep_on") == "ON" and members > 1:
         yield (
-            f"{found['wsrep_node_name']} is one of {members} members of a Galera cluster; connect"
-            " all nodes to the same member, or erased data may reappear"
+            f"{variables['wsrep_node_name']} is one of {members} members of a Galera cluster;"
+            " connect all nodes to the same member, or erased data may reappear"
         )
 
 
 def _code(error: Exception) -> int | None:
-    found = getattr(error, "orig", error)
-    if isinstance(found, pymysql.Error) and found.args and isinstance(found.args[0], int):
-        return found.args[0]
+    original = getattr(error, "orig", error)
+    if isinstance(original, pymysql.Error) and original.args and isinstance(original.args[0], int):
+        return original.args[0]
     return None
 
 
@@ -299,7 +300,7 @@ def _connection_options(url: ServerUrl) -> dict[str, Any]:
     if url.socket is not None:
         options["unix_socket"] = url.socket
     if url.ssl_ca is None and (url.socket or Address(url.host, url.port).is_loopback):
-        # A local connection; otherwise TLS is used if the server supports it.
+        # Skip TLS for local connections. Remote ones use it if the server supports it.
         options["ssl_disabled"] = True
     elif url.ssl_ca is not None:
         options |= {"ssl_ca": url.ssl_ca, "ssl_verify_cert": True}

@@ -14,7 +14,8 @@ from pymysql.constants import CR
 
 LOCK_TIMEOUT_S = 2  # how long to wait for locked rows; the writer retries afterwards
 PROBE_INTERVAL_S = 5.0
-MAX_FAILED_PROBES = 2  # in a row: a single one may fail because the server is very busy
+# Consecutive failures; a single probe may fail just because the server is busy.
+MAX_FAILED_PROBES = 2
 
 _SETTINGS = (
     "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED",
@@ -26,13 +27,13 @@ _SETTINGS = (
 class ServerDatabase(peewee.MySQLDatabase):
     """A database with the same settings and timeouts for all its connections.
 
-    A connection is lost if the server does not answer for ``response_timeout_s``. With ``patient``
-    this holds only while connecting: a statement may then take hours, as long as the server answers
-    probes. The server cancels queries that take longer than ``query_timeout_s``.
+    A connection is considered lost if the server does not respond within ``response_timeout_s``. If
+    ``patient`` is set, that applies only while connecting, and statements can run for hours as long
+    as the server responds to probes. The server cancels queries after ``query_timeout_s``.
     """
 
-    # A message may have 64 KiB, one byte more than MySQL's TEXT.
-    # A chunk of a file is larger than its BLOB.
+    # A message can be 64 KiB, one byte more than MySQL's TEXT holds, and a file chunk is too large
+    # for BLOB.
     field_types = peewee.MySQLDatabase.field_types | {"TEXT": "MEDIUMTEXT", "BLOB": "MEDIUMBLOB"}
 
     def __init__(
@@ -46,7 +47,7 @@ class ServerDatabase(peewee.MySQLDatabase):
     ) -> None:
         self._patient = patient
         self._query_timeout_s = query_timeout_s
-        self._watchdogs: dict[Any, ConnectionWatchdog] = {}  # by connection
+        self._watchdogs: dict[Any, ConnectionWatchdog] = {}  # keyed by connection
         super().__init__(
             name, read_timeout=response_timeout_s, write_timeout=response_timeout_s, **options
         )
@@ -81,15 +82,16 @@ def _query_limit(version: str, query_timeout_s: float) -> str:
 
 
 class ConnectionWatchdog:
-    """Removes the timeout of a connection, and closes it when its server stops answering.
+    """Disables a connection's timeout, and closes it if the server stops responding.
 
-    On the waiting connection, a long statement and a server that hangs look the same. So a thread
-    opens other connections to ask the server whether this one still exists.
+    From the waiting connection, a slow statement is indistinguishable from a hung server. A thread
+    therefore opens separate connections to check that the watched one still exists.
     """
 
     def __init__(self, connection: Any, connect: Callable[[], Any]) -> None:
         with connection.cursor() as cursor:
-            cursor.execute("SELECT CONNECTION_ID()")  # a proxy may have sent another number
+            # A proxy's handshake may report a different id.
+            cursor.execute("SELECT CONNECTION_ID()")
             (self._connection_id,) = cursor.fetchone()
         # PyMySQL has no public way to change timeouts, or to interrupt a reading thread.
         connection._read_timeout = connection._write_timeout = None  # noqa: SLF001
@@ -106,7 +108,7 @@ class ConnectionWatchdog:
         while not self._stopped.wait(0 if failures else PROBE_INTERVAL_S):
             failures = 0 if self._is_alive() else failures + 1
             if failures == MAX_FAILED_PROBES:
-                with contextlib.suppress(OSError):  # it was closed just now
+                with contextlib.suppress(OSError):  # the socket has just been closed
                     self._socket.shutdown(socket.SHUT_RDWR)
                 return
 
@@ -116,6 +118,6 @@ class ConnectionWatchdog:
                 cursor.execute("SHOW PROCESSLIST")
                 return any(row[0] == self._connection_id for row in cursor.fetchall())
         except pymysql.Error as error:
-            # An error such as "too many connections" is an answer, too.
+            # An error such as "too many connections" still shows that the server is alive.
             code = error.args[0] if error.args else None
             return isinstance(code, int) and not CR.CR_ERROR_FIRST <= code <= CR.CR_ERROR_LAST

@@ -1,13 +1,13 @@
 # ruff: noqa: S608 - nothing but placeholders is put into the SQL; this also covers each B608
-"""The SQL of batches and of searches for MySQL and MariaDB.
+"""Batch and search SQL for MySQL and MariaDB.
 
 Each statement handles all rows at once. Every table has an index hint: for a small table, or with
 old statistics, the server would scan all rows, and a locking statement would then lock them all.
 
-Searches use FULLTEXT in boolean mode. The server collects all matching rows before it returns the
-newest: 8 ms for a thousand of them, and ten times as long for phrases, for which it reads every
-text again. So the query only requires all tokens, and the texts are compared afterwards. It runs
-only if the newest messages, which are scanned first, don't contain enough matches.
+Searches use FULLTEXT in boolean mode. The server collects all matching rows before returning the
+newest. That takes 8 ms per thousand rows, and ten times as long for phrase searches, which re-read
+every text. The query therefore only checks that all tokens are present, and the caller verifies the
+matches. It runs only if a scan of the newest messages does not find enough matches.
 """
 
 from __future__ import annotations
@@ -44,16 +44,16 @@ class MysqlStatements:
     """The statements of a batch; see `zmqchat.store.dialects.base.Statements`."""
 
     def now_ms(self, cursor: Cursor) -> int:
-        """Return the time of the server's clock, because the clocks of nodes may differ."""
+        """Return the database server's time, because node clocks may differ."""
         cursor.execute("SELECT CAST(UNIX_TIMESTAMP(NOW(3)) * 1000 AS SIGNED)")
         return int(cursor.fetchone()[0])
 
     def lock_names_shared(self, cursor: Cursor) -> None:
-        """Lock the row of the hash key of erased names in share mode."""
+        """Take a shared lock on the `ERASE_KEY` setting row, which serves as the name lock."""
         cursor.execute(f"{_ERASE_KEY} LOCK IN SHARE MODE", (ERASE_KEY,))
 
     def lock_names(self, cursor: Cursor) -> None:
-        """Lock that row exclusively: every transaction that writes names shares it."""
+        """Lock the `ERASE_KEY` row exclusively, blocking all transactions that write names."""
         cursor.execute(f"{_ERASE_KEY} FOR UPDATE", (ERASE_KEY,))
 
     def disabled_or_erased(
@@ -103,7 +103,7 @@ class MysqlStatements:
         return [MessageRow._make(row) for row in _execute(cursor, sql, known)]
 
     def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
-        """Lock the existing rows; the index returns them in the order of the names."""
+        """Lock the existing rows; the index returns them in name order."""
         _execute(cursor, f"{_HEADS} FOR UPDATE", one_column(customers))
 
     def advance_heads(self, cursor: Cursor, updates: Sequence[HeadUpdate]) -> None:
@@ -112,7 +112,7 @@ class MysqlStatements:
             " (customer, last_seq, customer_read_seq, desk_read_seq, updated_at,"
             " waiting_since, assignee, case_version, waited_since)"
             " VALUES [(%s,%s,%s,%s,%s,%s,%s,%s,%s)]"
-            " ON DUPLICATE KEY UPDATE"  # left to right: last_seq is the old value until its line
+            " ON DUPLICATE KEY UPDATE"  # evaluated in order: last_seq is unchanged until assigned
             " customer_read_seq = customer_read_seq"
             " + VALUES(customer_read_seq) * (customer_read_seq = last_seq),"
             " desk_read_seq = desk_read_seq + VALUES(desk_read_seq) * (desk_read_seq = last_seq),"
@@ -203,7 +203,7 @@ def _execute(
     return list(cursor.fetchall())
 
 
-MAX_TOKENS = 4  # per run; more hardly narrow the result, and each costs time
+MAX_TOKENS = 4  # tokens used per search term; more would cost time but barely narrow the result
 
 
 class MysqlSearch:

@@ -1,11 +1,11 @@
-"""SQLite: connections, a fair write lock, the migration lock and the classification of errors.
+"""SQLite: connections, a fair write lock, the migration lock and error classification.
 
-Several nodes may write to one file. SQLite itself waits for the write lock with increasing pauses,
-so that one writer may starve for seconds while another gets the lock again and again. Here all
-writers retry every fifth of a millisecond, and wait about equally long.
+Several nodes may write to one file. SQLite's busy handler backs off with increasing delays, so one
+writer can starve for seconds while another repeatedly takes the lock. Here, all writers retry every
+0.2 ms instead, which gives them similar wait times.
 
-A file on a network file system is refused. The write-ahead log uses shared memory: nodes on two
-machines would not see each other's, and would corrupt the file.
+Files on network file systems are rejected. The write-ahead log relies on shared memory, so nodes on
+different machines would corrupt the database.
 """
 
 from __future__ import annotations
@@ -35,13 +35,13 @@ from zmqchat.store.dialects.base import (
 from zmqchat.store.dialects.mounts import network_file_system, read_mounts
 from zmqchat.store.dialects.sqlite_sql import SqliteSearch, SqliteStatements
 
-LOCK_POLL_INTERVAL_S = 0.0002  # between two attempts to get the write lock
+LOCK_POLL_INTERVAL_S = 0.0002  # interval between attempts to take the write lock
 LOCK_TIMEOUT_S = 2.0  # timeout for the write lock; the writer retries afterwards, others give up
-READ_TIMEOUT_S = 5  # timeout of a read, for example while the file is being recovered
+READ_TIMEOUT_S = 5  # read timeout, which applies for example during crash recovery
 MIGRATION_LOCK_TIMEOUT_S = 60.0
-MIN_SQLITE_VERSION = (3, 33)  # the first one with UPDATE … FROM
+MIN_SQLITE_VERSION = (3, 33)  # the first version with UPDATE … FROM
 
-MIN_FREE_BYTES = 10_000_000  # the write-ahead log alone takes some MB
+MIN_FREE_BYTES = 10_000_000  # the write-ahead log alone needs several megabytes
 
 _PRAGMAS = {
     "synchronous": "FULL",  # acknowledged commits survive a power failure
@@ -77,10 +77,10 @@ peewee.sqlite3 = sqlite3  # type: ignore[attr-defined]
 
 
 class FairDatabase(peewee.SqliteDatabase):
-    """A database whose transactions get the write lock when they begin, with fair waiting.
+    """A database whose transactions take the write lock up front, and wait for it fairly.
 
-    SQLite's own way of waiting is used only while a connection is opened, when another process may
-    be recovering the write-ahead log, and with ``patient`` for statements outside of transactions.
+    SQLite's busy handler is used only while connecting, when another process may be recovering the
+    write-ahead log. If ``patient`` is set, it is also used for statements outside transactions.
     """
 
     def __init__(self, path: str, *, patient: bool = False, **options: Any) -> None:
@@ -99,7 +99,7 @@ class FairDatabase(peewee.SqliteDatabase):
             try:
                 super().begin("IMMEDIATE")
             except peewee.OperationalError as error:
-                # Including its extended codes, such as a recovery of the write-ahead log.
+                # Also match extended codes, such as SQLITE_BUSY_RECOVERY.
                 busy = (_code(error) or 0) & 0xFF == sqlite3.SQLITE_BUSY
                 if not busy or time.monotonic() > deadline:
                     raise
@@ -137,7 +137,7 @@ class SqliteDialect:
         return True
 
     def database(self, *, for_writing: bool, patient: bool = False) -> Database:
-        # Connections are used by one thread, and closed by another one after that has ended.
+        # Each connection is used by one thread, but closed by another after that thread exits.
         pragmas = _PRAGMAS | (_COMMAND_PRAGMAS if patient else {})
         options: dict[str, Any] = {"pragmas": pragmas, "check_same_thread": False}
         if for_writing:
@@ -145,7 +145,7 @@ class SqliteDialect:
         return peewee.SqliteDatabase(str(self.path), timeout=READ_TIMEOUT_S, **options)
 
     def prepare(self) -> None:
-        """Switch the file to a write-ahead log, and check that it is writable.
+        """Enable write-ahead logging, and check that the file is writable.
 
         A new file is readable only by its owner, because it contains secrets and messages.
         """
@@ -154,11 +154,11 @@ class SqliteDialect:
             raise StartError(f"SQLite {sqlite3.sqlite_version}; expected {minimum} or later")
         try:
             os.close(os.open(self.path, os.O_CREAT | os.O_EXCL, 0o600))
-        except FileExistsError:  # closing it would release the locks of this process
+        except FileExistsError:  # don't open it: closing it would release this process's locks
             pass
         except OSError as error:
             raise StartError(f"database {self.where}: {reason(error)}") from error
-        # SQLite opens a file without write access read-only, and fails at the first write.
+        # SQLite silently opens unwritable files read-only, and only fails on the first write.
         if problem := self._access_problem():
             raise StartError(f"database {self.where}: {problem}")
         database = FairDatabase(str(self.path), patient=True, pragmas=_PRAGMAS)
@@ -170,7 +170,7 @@ class SqliteDialect:
     @contextlib.contextmanager
     def migration_lock(self) -> Iterator[None]:
         """Hold a lock on a file beside the database; see `Dialect`."""
-        self._refuse_network()  # before locking, which is unreliable there
+        self._refuse_network()  # check first: file locks are unreliable on network file systems
         path = self.path.with_name(self.path.name + ".migrate")
         try:
             lock = path.open("a")
@@ -214,7 +214,7 @@ class SqliteDialect:
             )
 
     def warnings(self, database: Database) -> list[str]:  # noqa: ARG002 - Dialect API
-        """Return nothing: there is no server."""
+        """Return no warnings, since SQLite has no server settings."""
         return []
 
     def free_bytes(self, database: Database) -> int | None:
@@ -223,7 +223,7 @@ class SqliteDialect:
         return shutil.disk_usage(self.path.parent).free + unused
 
     def full_disk(self) -> str:
-        with contextlib.suppress(OSError):  # there is no such folder
+        with contextlib.suppress(OSError):  # the directory may not exist
             free = shutil.disk_usage(self.path.resolve().parent).free
             if free < MIN_FREE_BYTES:
                 return f"the disk is full: {free / 1e6:.1f} MB are free"
@@ -235,10 +235,10 @@ class SqliteDialect:
         return "; ".join(filter(None, causes))
 
     def _access_problem(self) -> str:
-        """Describe the first file that SQLite must write, but this process cannot."""
+        """Describe the first file that SQLite needs but cannot write, or return ""."""
         database = self.path.resolve()
         log, index = (database.with_name(database.name + end) for end in ("-wal", "-shm"))
-        # Without a write-ahead log SQLite creates one in the folder.
+        # If there is no write-ahead log yet, SQLite needs to create one in the directory.
         needed = [database, log, index] if os.path.exists(log) else [database.parent, database]  # noqa: PTH110
         found = (write_problem(path) for path in needed if os.path.lexists(path))
         return next(filter(None, found), "")
@@ -249,7 +249,7 @@ class SqliteDialect:
         return int(unused)
 
     def compact(self) -> int:
-        """Rewrite the file, while no node uses it; after a crash it is unchanged."""
+        """Run VACUUM, which requires all nodes to be stopped. A crash leaves the file intact."""
         if not self.exists():
             raise StartError(f"database {self.where}: does not exist yet")
         size = self.path.stat().st_size

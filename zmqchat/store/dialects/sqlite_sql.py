@@ -1,13 +1,13 @@
 # ruff: noqa: S608 - nothing but question marks is put into the SQL; this also covers each B608
-"""The SQL of batches and of searches for SQLite.
+"""Batch and search SQL for SQLite.
 
-Python releases the GIL at every step of a statement, and then waits for it again, behind an event
-loop that may be busy: working row by row (``executemany``, or fetching many rows) made a batch of
-200 take a second on a busy node. So rows are inserted by statements for 1, 2, 4 … 256 rows, few
-enough to stay in the statement cache, and the heads are returned as one JSON value.
+Python releases the GIL at every step of a statement, and then competes with the event loop to get
+it back. Working row by row (``executemany``, or fetching many rows), a batch of 200 takes a second
+on a busy node. Rows are therefore inserted with multi-row statements of 1, 2, 4 … 256 rows, few
+enough variants to fit in the statement cache, and heads are returned as a single JSON value.
 
-Searches use FTS5, which returns rows lazily from the newest on. A run becomes a phrase of adjacent
-tokens; the expression contains only generated tokens, never user input.
+Searches use FTS5, which returns rows lazily, newest first. Each search term becomes a phrase of
+adjacent tokens. The expression contains only generated tokens, never user input.
 """
 
 from __future__ import annotations
@@ -55,8 +55,8 @@ _decode_logins = msgspec.json.Decoder(list[tuple[str, int, str, int]]).decode
 class SqliteStatements:
     """The statements of a batch; see `zmqchat.store.dialects.base.Statements`."""
 
-    def now_ms(self, cursor: Cursor) -> int:  # noqa: ARG002 - a file has no clock
-        """Return the time of this machine, on which all nodes run."""
+    def now_ms(self, cursor: Cursor) -> int:  # noqa: ARG002 - required by the protocol
+        """Return the local clock's time; with SQLite, all nodes run on one machine."""
         return time.time_ns() // 1_000_000
 
     def lock_names_shared(self, cursor: Cursor) -> None:
@@ -133,8 +133,8 @@ class SqliteStatements:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([?])", one_column(conversations))
 
     def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
-        # OR FAIL saves the journal that the default needs to undo a failed statement; the batch is
-        # rolled back anyway.
+        # OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The
+        # whole batch is rolled back on failure anyway.
         _execute(cursor, f"INSERT OR FAIL {insert_message('?')}", rows)
 
     def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
