@@ -1,4 +1,4 @@
-"""File ownership: explains denied access, and hands files created by root to services."""
+"""Explains permission errors, and fixes the ownership of files created by root."""
 
 from __future__ import annotations
 
@@ -11,20 +11,22 @@ from pathlib import Path
 
 
 def reason(error: OSError) -> str:
-    """Return the cause of a file error; for denied access, with the owner and this account."""
+    """Describe a file error. For a permission error, name the owner and the current user."""
     text = error.strerror or str(error)
     if error.errno != errno.EACCES or not isinstance(error.filename, str | bytes | os.PathLike):
         return text
     path = Path(os.fsdecode(error.filename)).absolute()
-    folders = reversed(path.parents)
-    inaccessible = (one for one in folders if not os.access(one, os.X_OK, effective_ids=True))
+    parents = reversed(path.parents)
+    inaccessible = (
+        parent for parent in parents if not os.access(parent, os.X_OK, effective_ids=True)
+    )
     denied = next(inaccessible, None) or (path if path.exists() else path.parent)
-    owner, own = _user_name(denied.stat().st_uid), _user_name(os.geteuid())
-    return f"{text}; {denied} belongs to {owner}, and this process runs as {own}"
+    owner, user = _user_name(denied.stat().st_uid), _user_name(os.geteuid())
+    return f"{text}; {denied} belongs to {owner}, and this process runs as {user}"
 
 
 def write_problem(path: Path) -> str:
-    """Return why this process cannot read and write a file or folder, "" if it can.
+    """Return why this process cannot read and write a file or directory, or "" if it can.
 
     The file is not opened: closing it would release the locks that SQLite holds on it.
     """
@@ -38,24 +40,24 @@ def write_problem(path: Path) -> str:
     return f"cannot be written: {reason(OSError(number, os.strerror(number), str(path)))}"
 
 
-def _user_name(number: int) -> str:
+def _user_name(uid: int) -> str:
     try:
-        return pwd.getpwuid(number).pw_name
+        return pwd.getpwuid(uid).pw_name
     except KeyError:
-        return str(number)
+        return str(uid)
 
 
 def match_folder_owner(*paths: Path) -> None:
-    """As root, change the owner of files created by root to the owner of their folder.
+    """When running as root, give root-owned files to the owner of their directory.
 
-    Otherwise a service that runs as that owner could not use them, such as a key or a database.
+    Otherwise a service running as that user could not open a key or database that root created.
     """
     if os.geteuid() != 0:
         return
     for path in paths:
         with contextlib.suppress(OSError):
-            folder, found = path.parent.stat(), path.lstat()
-            # Never a link, which would change the owner of another file.
-            ours = found.st_uid == 0 and found.st_nlink == 1 and stat.S_ISREG(found.st_mode)
-            if ours and folder.st_uid != 0:
-                os.chown(path, folder.st_uid, folder.st_gid, follow_symlinks=False)
+            directory, file = path.parent.stat(), path.lstat()
+            # Skip links, since that would change the owner of a different file.
+            ours = file.st_uid == 0 and file.st_nlink == 1 and stat.S_ISREG(file.st_mode)
+            if ours and directory.st_uid != 0:
+                os.chown(path, directory.st_uid, directory.st_gid, follow_symlinks=False)

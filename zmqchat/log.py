@@ -1,4 +1,4 @@
-"""Logging of all processes, with a rate limit for warnings that clients can cause."""
+"""Logging setup, and rate limiting for warnings that clients can trigger."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ _TIME_FORMAT = "%Y-%m-%dT%H:%M:%S"
 
 
 class _Formatter(logging.Formatter):
-    """Escapes control characters, since messages quote untrusted input, but not in line breaks."""
+    """Escapes control characters in untrusted input. Tracebacks keep their line breaks."""
 
     def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - an override
         return _escaped(super().formatMessage(record))
 
     def format(self, record: logging.LogRecord) -> str:
-        # Indented, since the text of an error may contain lines that look like log lines.
+        # Indent continuation lines, so that exception text cannot pass for a log line.
         return "\n  ".join(map(_escaped, super().format(record).split("\n")))
 
 
@@ -34,7 +34,7 @@ def _escaped(text: str) -> str:
 
 
 def timestamp(at_s: float | None = None) -> str:
-    """Format a time for the log, by default now."""
+    """Format a log timestamp, defaulting to the current time."""
     now_ms = int((time.time() if at_s is None else at_s) * 1000)
     return f"{time.strftime(_TIME_FORMAT, time.gmtime(now_ms // 1000))}.{now_ms % 1000:03}Z"
 
@@ -42,9 +42,9 @@ def timestamp(at_s: float | None = None) -> str:
 def json_line(
     node: str, message: str, *, logger: str, level: str = "INFO", at_s: float | None = None
 ) -> str:
-    """Format a log line as JSON; in ASCII, so that it cannot control a terminal.
+    """Format a log line as ASCII-only JSON, which cannot contain terminal control sequences.
 
-    ``node`` is the name of a node or forwarder, or ``up``; ``at_s`` is the time, by default now.
+    ``node`` is the name of a node or forwarder, or ``up``. ``at_s`` defaults to the current time.
     """
     line = {
         "time": timestamp(at_s),
@@ -58,7 +58,7 @@ def json_line(
 
 class _JsonFormatter(logging.Formatter):
     def __init__(self, node: str) -> None:
-        super().__init__("%(message)s")  # and a traceback below it
+        super().__init__("%(message)s")  # the base class appends any traceback
         self._node = node
 
     def format(self, record: logging.LogRecord) -> str:
@@ -74,9 +74,9 @@ class _JsonFormatter(logging.Formatter):
 def configure_logging(
     stream: TextIO | None = None, level: int | str = logging.INFO, *, json_node: str | None = None
 ) -> None:
-    """Log messages of at least ``level`` to a stream, by default stderr.
+    """Log messages at ``level`` or above to ``stream`` (default: stderr).
 
-    ``json_node`` is the name of the node in JSON lines; without it, the log is text.
+    If ``json_node`` is set, write JSON lines with that node name instead of plain text.
     """
     formatter = (
         _Formatter(_LINE_FORMAT, _TIME_FORMAT) if json_node is None else _JsonFormatter(json_node)
@@ -89,14 +89,14 @@ def configure_logging(
 
 class _LastWarning(NamedTuple):
     at_s: float
-    suppressed: int  # how often it was suppressed since
+    suppressed: int  # number of repeats suppressed since then
 
 
 class RateLimitedLog:
-    """Logs each warning about each address at most once in `INTERVAL_S`, to keep the log small.
+    """Logs each combination of warning and address at most once per `INTERVAL_S`.
 
-    The next such line has the number of suppressed ones. Above `MAX_SUBJECTS` in an interval,
-    further addresses share one.
+    The next logged line reports how many repeats were suppressed. Once `MAX_SUBJECTS` combinations
+    are being tracked, any further addresses are grouped together.
     """
 
     def __init__(self, log: logging.Logger, now: Callable[[], float] = time.monotonic) -> None:
@@ -105,9 +105,9 @@ class RateLimitedLog:
         self._last_warnings: dict[tuple[str, str], _LastWarning] = {}
 
     def warn(self, message: str, address: str, detail: str = "") -> bool:
-        """Log ``message`` about an address unless it was logged recently; return whether it was.
+        """Log a warning about an address; return False if it was suppressed as a repeat.
 
-        Text from clients, or that they can vary, must be in ``detail``.
+        Client-controlled text belongs in ``detail``, or clients could bypass the rate limit.
         """
         subject = (message, address)
         if subject not in self._last_warnings and len(self._last_warnings) >= MAX_SUBJECTS:

@@ -17,13 +17,13 @@ from pathlib import Path
 
 log = logging.getLogger(__name__)
 
-# The exit code of a node that stopped because a newer instance of it runs. A supervisor must not
-# start it again: the two would stop each other in turn.
+# Exit code for a node that stopped because a newer instance is running. A supervisor must not
+# restart it, or the two instances would keep replacing each other.
 EXIT_REPLACED = 3
 
 
 def raise_file_limit() -> None:
-    """Raise the limit of open files, and so of connections, to the hard limit."""
+    """Raise the open-file limit, which also caps connections, to the hard limit."""
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     with contextlib.suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -35,9 +35,9 @@ def file_limit() -> int:
 
 
 def open_files() -> int | None:
-    """Return the number of open file descriptors, None if the system does not provide it."""
+    """Return the number of open file descriptors, or None if it is unavailable."""
     try:
-        return sum(1 for _ in Path("/dev/fd").iterdir()) - 1  # without the descriptor of /dev/fd
+        return sum(1 for _ in Path("/dev/fd").iterdir()) - 1  # exclude the listing's own descriptor
     except OSError:
         return None
 
@@ -46,26 +46,27 @@ _PR_SET_PDEATHSIG = 1  # prctl(2)
 
 
 def end_with_parent(parent: int | None) -> None:
-    """Kill this process when its parent ends; on Linux only, and not for None.
+    """Kill this process when its parent exits. Does nothing on platforms other than Linux.
 
-    ``parent`` is the process id that the parent passed, to detect one that ended before this call.
+    ``parent`` is the parent's process id, used to detect that it has already exited. Pass None to
+    disable this behaviour.
     """
     if parent is None or sys.platform != "linux":
         return
-    # SIGKILL also ends a child that hangs or is stopped. Acknowledged messages are in the database.
+    # SIGKILL also works on a hung or stopped child. Acknowledged messages are already stored.
     ctypes.CDLL(None, use_errno=True).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     if os.getppid() != parent:
         os.kill(os.getpid(), signal.SIGKILL)
 
 
-BEAT_S = 1.0  # between two heartbeats
+BEAT_S = 1.0  # interval between watchdog heartbeats
 _ready = threading.Event()
 
 
 def notify(state: str) -> None:
     """Report the state of this process to its supervisor: systemd or `zmqchat up`.
 
-    The protocol is that of sd_notify(3): ``WATCHDOG=1`` repeatedly, ``READY=1`` once.
+    This uses the sd_notify(3) protocol: ``WATCHDOG=1`` repeatedly, ``READY=1`` once.
     Without a supervisor nothing is sent.
     """
     if state == "READY=1":
@@ -80,13 +81,13 @@ def notify(state: str) -> None:
 
 
 class SighupHandler:
-    """Handles SIGHUP: the log was rotated, or the terminal of this process was closed.
+    """Handles SIGHUP, which means that the log was rotated or the terminal was closed.
 
-    Create it early: until then the signal ends the process.
+    Create it early, because SIGHUP terminates the process until a handler is installed.
     """
 
     def __init__(self) -> None:
-        is_ignored = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # by nohup
+        is_ignored = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # running under nohup
         fds = (0, 1, 2)
         self._terminal = None if is_ignored else next(filter(os.isatty, fds), None)
         self._files = {fd: path for fd in fds[1:] if (path := _file_of(fd)) is not None}
@@ -95,7 +96,7 @@ class SighupHandler:
     def handle(self) -> bool:
         """Reopen the log files; return True if the process must stop.
 
-        It must stop when its terminal was closed. A signal sent manually never ends it.
+        The process stops only if its terminal was closed, never on a manually sent SIGHUP.
         """
         if self._terminal is not None and not os.isatty(self._terminal):
             return True
@@ -112,7 +113,7 @@ class SighupHandler:
 
 
 def _file_of(fd: int) -> str | None:
-    """Return the path of the regular file that a descriptor writes to; on Linux only."""
+    """Return the path of the regular file behind a descriptor, if any (Linux only)."""
     with contextlib.suppress(OSError):
         if stat.S_ISREG(os.fstat(fd).st_mode):
             return str(Path(f"/proc/self/fd/{fd}").readlink())
@@ -121,14 +122,14 @@ def _file_of(fd: int) -> str | None:
 
 @functools.cache
 def sighup_handler() -> SighupHandler:
-    """Return the handler of this process; call this first in the main thread."""
+    """Return the process-wide handler. The first call must come from the main thread."""
     return SighupHandler()
 
 
 def notify_while_starting() -> None:
-    """Send heartbeats until this process is ready; after that, it must send them itself.
+    """Send heartbeats from a background thread until the process reports that it is ready.
 
-    A start may take minutes, such as for the migration of large tables. Heartbeats let a supervisor
+    Startup can take minutes, for example when migrating large tables. Heartbeats let a supervisor
     distinguish that from a frozen process.
     """
 

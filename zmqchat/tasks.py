@@ -1,4 +1,4 @@
-"""Background tasks of a node."""
+"""Helpers for background and periodic asyncio tasks."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ T = TypeVar("T")
 
 
 def is_cancelled() -> bool:
-    """Whether a `CancelledError` is for the current task, not for the one that it awaits."""
+    """Whether the current task itself is being cancelled, rather than a task it is awaiting."""
     task = asyncio.current_task()
     return task is not None and task.cancelling() > 0
 
 
 def retrieve_exception(future: asyncio.Future[Any]) -> None:
-    """Mark the exception of a future as retrieved, as a callback if nothing may await it."""
+    """Mark an exception as retrieved; a done callback for futures that may never be awaited."""
     if not future.cancelled():
         future.exception()
 
 
 class Tasks:
-    """Tasks that are not awaited. A failure is logged immediately, and ``failed`` is called.
+    """A group of fire-and-forget tasks. If one fails, it is logged and ``failed`` is called.
 
     Tasks spawned after `cancel` are cancelled, too.
     """
@@ -51,7 +51,7 @@ class Tasks:
         return task
 
     async def finish(self, within_s: float = 1.0) -> None:
-        """Wait for running tasks, such as writes to the audit log, then cancel the rest."""
+        """Give running tasks, such as audit log writes, time to finish, then cancel the rest."""
         if self._running:
             await asyncio.wait(self._running, timeout=within_s)
         await self.cancel()
@@ -70,7 +70,7 @@ class Tasks:
 
 
 async def in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
-    """Call ``work`` for thousands of values, in batches that let other tasks run in between."""
+    """Call ``work`` for each value, pausing between batches to let other tasks run."""
     remaining = iter(list(values))
     while batch := list(itertools.islice(remaining, BATCH_SIZE)):
         for value in batch:
@@ -81,8 +81,8 @@ async def in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
 class Repeating:
     """Runs work periodically, and immediately after `soon`.
 
-    ``every_s`` returns the interval before each run; ``min_s`` is the shortest one. A failure of
-    the database is logged once as ``cannot {what}``, and so is its recovery.
+    ``every_s`` returns the delay before each run, and ``min_s`` is the minimum delay. A database
+    outage is logged once when it begins, as ``cannot {what}``, and once when it ends.
     """
 
     def __init__(
