@@ -48,7 +48,7 @@ print(turns)
         ("sqlite:///{folder}/missing/chat.db", "missing/chat.db.migrate: No such file"),
         ("sqlite:///{folder}/folder", "folder: unable to open database file"),
         ("sqlite:///{folder}/text.db", "text.db: file is not a database"),
-        ("sqlite:///:memory:", "expected the path of a file"),
+        ("sqlite:///:memory:", "expected a file path"),
         ("sqlite:///{folder}/chat.db?mode=ro", "sqlite takes no options, got {'mode': 'ro'}"),
         (
             "postgres://localhost/chat",

@@ -79,7 +79,7 @@ async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
         try:
             return await read()
         except StoreUnavailable as error:
-            _reports.warn("cannot read their state, will retry", "conversations", str(error))
+            _reports.warn("cannot read conversation state, will retry", "conversations", str(error))
             await asyncio.sleep(RETRY_READ_S)
 
 

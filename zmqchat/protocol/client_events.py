@@ -279,7 +279,7 @@ def checked_send(send: Send, message_bytes: int) -> Send:
             raise Refused(ErrorCode.EMPTY_MESSAGE, client_id=client_id)
         send = msgspec.structs.replace(send, msg="")
     if send.file is not None and not _FILE_ID.fullmatch(send.file):
-        raise Refused(ErrorCode.NO_FILE, "expected the id of an upload", client_id)
+        raise Refused(ErrorCode.NO_FILE, "invalid upload id", client_id)
     return send
 
 

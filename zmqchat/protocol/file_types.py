@@ -37,8 +37,8 @@ class FileFormat(enum.Enum):
     OGG = "an Ogg recording"
     MP4 = "an MP4 file"
     MP3 = "an MP3 recording"
-    TEXT = "a text"
-    OTHER = "something unknown"
+    TEXT = "a text file"
+    OTHER = "an unknown format"
 
 
 class FileType(NamedTuple):
@@ -150,7 +150,7 @@ def check_file_type(declared: str, name: str, head: bytes, allowed: Collection[s
     if known is None:
         problem = f"it looks like {file_format.value}"
         if mime not in UNSPECIFIED_TYPES:
-            problem = f"it is sent as {mime[:80]}, but looks like {file_format.value}"
+            problem = f"it was sent as {mime[:80]}, but looks like {file_format.value}"
         raise Refused(ErrorCode.FILE_TYPE, problem)
     if known.mime not in allowed:
         raise Refused(ErrorCode.FILE_TYPE, f"files.types does not list {known.mime}")

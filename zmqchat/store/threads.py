@@ -81,7 +81,7 @@ class Threads:
         except self._errors as error:
             self._disconnect()
             if self._dialect.timed_out(error) and not self._dialect.lost(error):
-                raise QueryTimeout(f"timeout of a database query: {error_text(error)}") from error
+                raise QueryTimeout(f"database query timed out: {error_text(error)}") from error
             cause = self._dialect.explain(error)
             raise StoreUnavailable(f"the database does not answer: {cause}") from error
 

@@ -189,7 +189,7 @@ class MysqlDialect:
             while users := self._other_connections(database):
                 if time.monotonic() > deadline:
                     raise StartError(
-                        f"database {self.where}: is in use, by {', '.join(users)}; stop all nodes"
+                        f"database {self.where} is in use by {', '.join(users)}; stop all nodes"
                         " first"
                     )
                 time.sleep(0.1)
@@ -243,7 +243,7 @@ class MysqlDialect:
 
     def compact(self) -> int:
         raise StartError(
-            f"database {self.where}: expected an SQLite file; on a server, OPTIMIZE TABLE does this"
+            f"database {self.where}: only SQLite can be compacted; use OPTIMIZE TABLE instead"
         )
 
     def error_kind(self, error: Exception) -> ErrorKind:

@@ -120,7 +120,7 @@ class SqliteDialect:
         if options:
             raise StartError(f"database {database}: sqlite takes no options, got {options}")
         if database == ":memory:":
-            raise StartError("database sqlite: expected the path of a file, as sqlite:////path")
+            raise StartError("database sqlite: expected a file path, such as sqlite:////path")
         self.path = Path(database)
         self.where = str(self.path)
         self.statements: Statements = SqliteStatements()
@@ -190,7 +190,7 @@ class SqliteDialect:
                         connection.execute("PRAGMA journal_mode = DELETE")
                     except sqlite3.OperationalError as error:
                         raise StartError(
-                            f"database {self.where}: is in use ({error}); stop all nodes first"
+                            f"database {self.where} is in use ({error}); stop all nodes first"
                         ) from error
             yield
 
@@ -199,8 +199,8 @@ class SqliteDialect:
         if kind is not None:
             verb = "may be" if kind.startswith("fuse") else "is"
             raise StartError(
-                f"database {self.where}: {verb} on a network file system ({kind}), where SQLite"
-                " loses data; expected a local disk, or a mysql: database"
+                f"database {self.where} {verb} on a network file system ({kind}), where SQLite"
+                " can lose data; use a local disk or a mysql: database"
             )
 
     def check(self, database: Database) -> None:
@@ -251,7 +251,7 @@ class SqliteDialect:
     def compact(self) -> int:
         """Run VACUUM, which requires all nodes to be stopped. A crash leaves the file intact."""
         if not self.exists():
-            raise StartError(f"database {self.where}: does not exist yet")
+            raise StartError(f"database {self.where} does not exist yet")
         size = self.path.stat().st_size
         # SQLite would make its copy in /tmp, which is often small.
         os.environ.setdefault("SQLITE_TMPDIR", str(self.path.resolve().parent))
@@ -262,7 +262,7 @@ class SqliteDialect:
                 free = shutil.disk_usage(self.path.parent).free
                 if free < needed:
                     raise StartError(
-                        f"database {self.where}: needs {needed / 1e6:,.0f} MB of free disk space;"
+                        f"database {self.where} needs {needed / 1e6:,.0f} MB of free disk space;"
                         f" {free / 1e6:,.0f} MB are free"
                     )
                 database.execute_sql("VACUUM")

@@ -71,7 +71,7 @@ class ConnectionLimiter:
         ):
             if not target.take(counter, key, maximum):
                 self._context.record_refusal(
-                    limit, f"has {maximum} connections, the maximum of {limit}", key
+                    limit, f"reached the {limit} limit of {maximum} connections", key
                 )
                 slot.release()
                 return None

@@ -111,7 +111,7 @@ class FrameReader:
             if size > 125 or not first & _FIN:
                 return Violation(PROTOCOL_ERROR, "a control frame is too long or fragmented")
         elif size + len(self._fragments or b"") > self._max_bytes:
-            text = f"a message of {size} bytes exceeds {self._max_bytes}"
+            text = f"message size {size} exceeds the limit of {self._max_bytes} bytes"
             return Violation(CloseCode.TOO_BIG, text)
         return None
 
@@ -133,7 +133,7 @@ class FrameReader:
         self._fragments += payload
         self._frames += 1
         if self._frames > MAX_FRAMES:
-            return Violation(CloseCode.TOO_BIG, f"a message of more than {MAX_FRAMES} frames")
+            return Violation(CloseCode.TOO_BIG, f"message has more than {MAX_FRAMES} frames")
         if not first & _FIN:
             return None
         message, self._fragments = bytes(self._fragments), None
@@ -147,5 +147,5 @@ def _check_close(payload: bytes) -> Violation | None:
     try:
         payload[2:].decode()
     except UnicodeDecodeError:
-        return Violation(CloseCode.INVALID_TEXT, "the reason of a close frame is not UTF-8")
+        return Violation(CloseCode.INVALID_TEXT, "the close reason is not valid UTF-8")
     return None

@@ -269,7 +269,7 @@ class _Request(HTTPMessageDelegate):
             if content_length(headers) > max_bytes:
                 self._limiter.counts["body_bytes"] += 1
                 return self._refuse(
-                    ErrorCode.MESSAGE_TOO_LARGE, f"at most {max_bytes:,} bytes here"
+                    ErrorCode.MESSAGE_TOO_LARGE, f"the body can be at most {max_bytes:,} bytes"
                 )
         self._is_delegated = True
         return self._delegate.headers_received(start_line, headers)

@@ -84,4 +84,4 @@ _FILTERS: dict[FileFormat, type[Filter]] = {
 
 
 def too_large(size: int, max_bytes: int) -> Refused:
-    return Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes exceed file_bytes {max_bytes}")
+    return Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes; file_bytes is {max_bytes}")

@@ -62,7 +62,7 @@ class PictureFilter(Filter, abc.ABC):
             raise self._damaged()
 
     def _damaged(self) -> Refused:
-        text = f"damaged {self.file_format.value} picture"
+        text = f"damaged {self.file_format.name} picture"
         return Refused(ErrorCode.FILE_TYPE, text)
 
 
