@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import socket
+import ssl
 from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -36,6 +37,7 @@ class Hook:
         self.posts: list[Post] = []
         self.taken: list[Event] = []  # answered with 200
         self.answer: Callable[[Event], int] = lambda _: 200
+        self.response_body = b""
         self._secret_file = folder / "webhook.secret"
         self._secret_file.write_text(f"{SECRET}\n")
         self._sockets: list[socket.socket] = bind_sockets(0, "127.0.0.1")
@@ -46,9 +48,9 @@ class Hook:
         return {"url": self.url, "secret_file": str(self._secret_file), "internal": True, **more}
 
     @contextlib.asynccontextmanager
-    async def serving(self) -> AsyncIterator[None]:
+    async def serving(self, tls: ssl.SSLContext | None = None) -> AsyncIterator[None]:
         """Serve requests in this event loop."""
-        server = HTTPServer(self._serve)
+        server = HTTPServer(self._serve, ssl_options=tls)
         server.add_sockets(self._sockets)
         try:
             yield
@@ -68,8 +70,12 @@ class Hook:
             return
         if status == 200:
             self.taken.append(event)
-        headers = HTTPHeaders({"Content-Length": "0", "Location": "/elsewhere"})
-        connection.write_headers(ResponseStartLine("HTTP/1.1", status, "so"), headers)
+        headers = HTTPHeaders(
+            {"Content-Length": str(len(self.response_body)), "Location": "/elsewhere"}
+        )
+        connection.write_headers(
+            ResponseStartLine("HTTP/1.1", status, "so"), headers, self.response_body
+        )
         connection.finish()
 
     def texts(self, conversation: str) -> list[str]:

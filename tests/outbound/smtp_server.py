@@ -27,7 +27,7 @@ class SmtpServer(Resource):
     """
 
     def __init__(self, folder: Path) -> None:
-        make_authority(folder, "post")
+        make_authority(folder, "post", "DNS:localhost,DNS:smtp.shop.example,IP:127.0.0.1")
         self.certificate = folder / "post.pem"
         self._tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         self._tls.load_cert_chain(self.certificate, folder / "post.key")
@@ -84,7 +84,9 @@ class SmtpServer(Resource):
 
 def _knows(*asked: object) -> AuthResult:
     """Check the user name and password."""
-    return AuthResult(success=asked[-1] == LoginPassword(USER.encode(), PASSWORD.encode()))
+    return AuthResult(
+        success=asked[-1] == LoginPassword(USER.encode(), PASSWORD.encode()), handled=False
+    )
 
 
 async def _close(server: asyncio.Server) -> None:

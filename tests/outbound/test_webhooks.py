@@ -8,18 +8,20 @@ from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import msgspec
 import pytest
 
 from tests.outbound.hooks import DROP, HANG, SECRET, Hook
+from tests.store.stores import draft, store_draft
 from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.processes import ClusterProcesses
 from tests.web.one_node import one_node
 from zmqchat.config import Webhook
 from zmqchat.outbound import webhooks
 from zmqchat.outbound.addresses import CheckedResolver, is_public
-from zmqchat.store import event_queue
+from zmqchat.store import event_queue, restore_hold
 from zmqchat.web import node_status
 from zmqchat.web.cluster_status import ProblemKind, find_problems
 
@@ -132,6 +134,26 @@ async def test_dead_receiver_is_reported_in_status_and_metrics(
         await until("a success", lambda: sender.failing_s == 0, lambda: hook.posts)
         assert await troubles() == []
         await zoe.close()
+
+
+async def test_restore_hold_keeps_events_until_confirmed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The webhook is newer than the backup, so the hold has not taken its lease."""
+    async with one_node(tmp_path) as node:
+        await node.services.store.write(restore_hold.begin)
+    is_held = Mock(wraps=restore_hold.is_held)
+    monkeypatch.setattr(restore_hold, "is_held", is_held)
+    hook = Hook(tmp_path)
+    async with hook.serving(), one_node(tmp_path, **webhook_settings(hook)) as node:
+        services = node.services
+        (item,) = services.settings.webhooks
+        assert (await services.outbound.test_webhook(item)).reason == "restore_hold"
+        await store_draft(services.store, draft("zoe", "help"))
+        await until("several polls", lambda: is_held.call_count > 4, lambda: hook.posts)
+        assert hook.posts == []
+        await services.store.write(restore_hold.confirm, "root")
+        await until("the event", lambda: hook.texts("zoe") == ["help"], lambda: hook.posts)
 
 
 @pytest.mark.cluster

@@ -13,13 +13,14 @@ from tests.store.test_cost import WatchedCursor, some_jobs
 from tests.store.test_privacy import erase, exported
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind
-from zmqchat.store import audit_log, cases, event_queue, leases
+from zmqchat.store import audit_log, cases, deliveries, event_queue, leases
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.event_queue import MAX_AGE_MS, DeliveryFailure, QueuedEvent
 from zmqchat.store.events import Events, Receiver
 from zmqchat.store.leases import LEASE_MS
+from zmqchat.store.models import WebhookDeliveryTable
 
 ANNA = ("anna", "Anna")
 ALL = Receiver("all", frozenset(map(EventKind, WEBHOOK_KINDS)))
@@ -129,6 +130,37 @@ async def test_failed_conversation_backs_off_and_expires_after_a_day(db: TempDat
         assert (note.action, note.actor) == ("events_given_up", "hook")
         left = (await waiting(store, "all", now[0]))[0]
         assert [event.tries for event in left] == [0] * 4
+
+
+async def test_events_expire_no_sooner_than_a_day_after_a_pause(db: TempDatabase) -> None:
+    tell, now = clock()
+    async with opened(db, clock=tell, receivers=[ALL]) as store:
+        await store_draft(store, draft("u1", "hi"))
+        now[0] += 30 * MAX_AGE_MS
+        await store.write(event_queue.postpone_expiry, "all")
+        now[0] += MAX_AGE_MS - 1
+        assert await store.write(event_queue.discard_expired, "all", "hook") == 0
+        now[0] += 1
+        assert await store.write(event_queue.discard_expired, "all", "hook") == 3
+
+
+async def test_delivery_log_is_bounded_and_cleanup_spares_file_webhooks(db: TempDatabase) -> None:
+    deleted, in_file = (
+        deliveries.stored_receiver("a"),
+        deliveries.file_receiver("https://b.example"),
+    )
+    attempts = [deliveries.WebhookDelivery(at, "done", True, 200, "OK", 1) for at in range(60)]
+    async with opened(db) as store:
+        store.set_receivers([ALL._replace(name=name) for name in (deleted, in_file)])
+        await store_draft(store, draft("u1", "hi"))
+        for name in (deleted, in_file):
+            await store.write(deliveries.add, name, attempts)
+            await store.write(leases.acquire, leases.RECEIVER_PREFIX + name, "n1")
+        await store.write(deliveries.delete_orphans)
+        assert await store.read(event_queue.receivers) == {in_file}
+        assert await store.read(event_queue.count, in_file) == 3
+        assert await store.read(deliveries.latest, in_file) == attempts[:9:-1]
+        assert await store.read(WebhookDeliveryTable.select().count) == 50
 
 
 async def test_lease_is_exclusive_until_released_or_expired(db: TempDatabase) -> None:

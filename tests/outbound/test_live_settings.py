@@ -1,0 +1,156 @@
+"""Webhooks and mail servers that an admin manages while the node runs."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import socket
+import ssl
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tornado.httpclient import HTTPRequest
+
+from tests.outbound.hooks import Hook
+from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer, text_of
+from tests.outbound.test_webhooks import documented_verifier
+from tests.store.stores import draft, store_draft
+from tests.support.accounts import Person, ask, data_of
+from tests.support.certificates import make_authority
+from tests.support.client import until
+from tests.support.processes import PATIENCE_S
+from tests.web.auth.test_rights import World, world
+from zmqchat.outbound import addresses, sender, webhooks
+from zmqchat.store import customer_profile, deliveries, event_queue, restore_hold
+
+
+@pytest.fixture(autouse=True)
+def local_network(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Resolve every host name to this machine, and poll often."""
+    resolve = socket.getaddrinfo
+    monkeypatch.setattr(socket, "getaddrinfo", lambda _, *a, **k: resolve("127.0.0.1", *a, **k))
+    monkeypatch.setattr(sender, "POLL_INTERVAL_S", 0.05)
+    monkeypatch.setattr(sender, "RENEW_AFTER_S", 0.2)
+    monkeypatch.setattr(sender, "COUNT_INTERVAL_S", 0)
+
+
+def admin(here: World) -> Person:
+    root = here["root"]
+    return root._replace(headers={**root.headers, "X-XSRF-Token": root.xsrf})
+
+
+async def post(here: World, path: str, **body: Any) -> Any:
+    return data_of(await ask(f"{here.url}/api/{path}", admin(here), body))
+
+
+async def eventually(read: Callable[[], Awaitable[object]], expected: object) -> None:
+    async with asyncio.timeout(PATIENCE_S):
+        while True:
+            if await read() == expected:
+                return
+            await asyncio.sleep(0.05)
+
+
+async def test_webhook_is_added_changed_paused_and_deleted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    make_authority(tmp_path, "crm", "DNS:crm.shop.example")
+    tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    tls.load_cert_chain(tmp_path / "crm.pem", tmp_path / "crm.key")
+    trusting = functools.partial(HTTPRequest, ca_certs=str(tmp_path / "crm.pem"))
+    monkeypatch.setattr(webhooks, "HTTPRequest", trusting)
+    monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 600_000)
+    hook, card = Hook(tmp_path), "settings/webhook/crm"
+    hook.response_body = b"thanks"
+    url = hook.url.replace("http://127.0.0.1", "https://crm.shop.example")
+    async with hook.serving(tls), world(tmp_path) as here:
+        store, outbound = here.node.services.store, here.node.services.outbound
+
+        async def log() -> list[tuple[str, int, str]]:
+            rows = data_of(await ask(f"{here.url}/api/webhooks/crm/deliveries", here["root"]))
+            return [(row["kind"], row["status"], row["response"]) for row in rows[:2]]
+
+        await post(here, card, changes={"url": url, "events": ["message"]})
+        assert (await post(here, "webhooks/crm/test"))["reason"] == "incomplete"
+        secret = (await post(here, f"{card}/secret"))["secret"]
+        assert (await post(here, "webhooks/crm/test"))["reason"] == "not_public"
+        monkeypatch.setattr(addresses, "is_public", lambda _: True)
+        assert (await post(here, "webhooks/crm/test"))["ok"]
+        (sample,) = hook.posts
+        assert sample.event["test"]
+        assert documented_verifier()(sample.headers, sample.body, secret.encode())
+
+        hook.answer = lambda _: 404
+        await store_draft(store, draft("zoe", "1"))
+        await eventually(log, [("message", 404, "Not Found"), ("test", 200, "thanks")])
+        hook.answer = lambda _: 200
+        await post(here, card, changes={"url": f"{url}2"})
+        await until("the retry", lambda: hook.texts("zoe") == ["1"], lambda: hook.posts)
+        assert hook.posts[-1].path == "/hook2"
+
+        await post(here, card, changes={"paused": True})
+        for text in "23":
+            await store_draft(store, draft("zoe", text))
+        await until("a queue", lambda: outbound.senders[0].waiting == 2, lambda: hook.taken)
+        assert (await post(here, "webhooks/crm/test"))["ok"]
+        assert hook.texts("zoe") == ["1"]
+        await post(here, card, changes={"paused": False})
+        await until("the rest", lambda: hook.texts("zoe") == list("123"), lambda: hook.posts)
+
+        await post(here, card, changes={"paused": True})
+        await store_draft(store, draft("zoe", "4"))
+        await post(here, f"{card}/delete")
+        receiver = deliveries.stored_receiver("crm")
+        await eventually(lambda: store.read(deliveries.latest, receiver), [])
+        await store_draft(store, draft("zoe", "5"))
+        assert await store.read(event_queue.receivers) == set()
+        assert outbound.senders == []
+
+
+async def test_mail_server_is_entered_tested_and_held_after_a_restore(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    with SmtpServer(tmp_path) as server:
+        monkeypatch.setenv("SSL_CERT_FILE", str(server.certificate))
+        async with world(tmp_path) as here:
+            store, outbound = here.node.services.store, here.node.services.outbound
+            send_test = functools.partial(post, here, "mail/test", to="root@shop.example")
+
+            def send_reset() -> None:
+                outbound.send_password_reset(
+                    to="anna@shop.example", user="anna", path="/reset", language="de", minutes=30
+                )
+
+            assert (await send_test())["reason"] == "incomplete"
+            assert (await ask(f"{here.url}/api/mail/test", admin(here), {"to": "x"})).code == 400
+
+            await store.write(restore_hold.begin)
+            look = {"look.name": "Tent Shop", "look.logo": "https://shop.example/logo.png"}
+            await post(here, "settings/site/shop", changes=look)
+            address = server.address.replace("127.0.0.1", "smtp.shop.example")
+            mail = {"server": address, "user": USER, "sender": "chat@shop.example", "after_s": 1}
+            await post(here, "settings/mail/-", changes=mail)
+            await post(here, "settings/mail/-/secret", value="wrong")
+            assert (await send_test())["reason"] == "restore_hold"
+            send_reset()
+            await until("a warning", lambda: "not confirmed" in caplog.text, lambda: caplog.text)
+            await store.write(restore_hold.confirm, "root")
+
+            assert (await send_test())["reason"] == "not_public"
+            monkeypatch.setattr(addresses, "is_public", lambda _: True)
+            assert (await send_test())["status"] == 535
+            await post(here, "settings/mail/-/secret", value=PASSWORD)
+            result = await send_test()
+            assert (result["ok"], result["status"], result["response"]) == (True, 250, "taken")
+            send_reset()
+            await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
+            await store_draft(store, draft("zoe", "It ships today", agent="anna"))
+            await until("all mails", lambda: len(server.mails) == 3, lambda: server.mails)
+    texts = {str(one["To"]): text_of(one) for one in server.mails}
+    assert f"{here.url}/reset" in texts["anna@shop.example"]
+    assert "It ships today" in texts["zoe@example.com"]
+    for one in server.mails:
+        assert one["From"].addresses[0].display_name == "Tent Shop"
+        assert look["look.logo"] in text_of(one, "html")
