@@ -274,7 +274,7 @@ class Dialect(Protocol):
         """Create a database object, which connects in each thread that uses it.
 
         By default, long queries are cancelled, and the connection is considered lost if the server
-        does not respond within a few seconds. ``patient`` lifts these limits, for example to alter
+        does not respond within seconds. ``patient`` lifts these limits, for example to alter
         a large table, as long as the server still responds on other connections. ``begin`` requires
         ``for_writing``, and waits briefly for the write lock.
         """

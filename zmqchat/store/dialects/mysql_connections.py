@@ -28,7 +28,7 @@ class ServerDatabase(peewee.MySQLDatabase):
     """A database with the same settings and timeouts for all its connections.
 
     A connection is considered lost if the server does not respond within ``response_timeout_s``. If
-    ``patient`` is set, that applies only while connecting, and statements can run for hours as long
+    ``patient`` is set, that applies only on connect, and statements can run for hours as long
     as the server responds to probes. The server cancels queries after ``query_timeout_s``.
     """
 
