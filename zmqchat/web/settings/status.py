@@ -18,7 +18,7 @@ _Days = Annotated[int, msgspec.Meta(ge=1)] | None
 
 
 class RetentionPeriods(msgspec.Struct, rename="camel"):
-    """Retention periods in days; null retains the data for ever."""
+    """Retention periods in days; null retains the data indefinitely."""
 
     conversations_days: _Days = None
     files_days: _Days = None
