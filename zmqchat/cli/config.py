@@ -43,7 +43,10 @@ def _pluralize(count: int, noun: str) -> str:
 @with_config
 @click.option("--json", "json", is_flag=True, help="Write JSON instead of YAML.")
 def config_show(settings: config.Config, json: bool) -> None:
-    """Print the effective configuration: the file, defaults and environment variables."""
+    """Print the effective configuration: the file, defaults and environment variables.
+
+    zmqchat settings export prints the settings made in the browser.
+    """
     click.echo(config.as_json(settings) if json else config.as_yaml(settings), nl=False)
 
 

@@ -16,7 +16,7 @@ from zmqchat.config.key_specs import KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.secrets import fingerprint
-from zmqchat.config.shop import Site
+from zmqchat.config.shop import Files, Site
 
 _WIDTH = 96  # columns of a comment
 _DEFAULTS_HEADER = """\
@@ -24,8 +24,9 @@ _DEFAULTS_HEADER = """\
 # keys that you do not change. Keys behind a # are an example."""
 _STARTER_HEADER = """\
 # A chat with one node. `zmqchat up` runs it, `zmqchat config check` validates this file.
-# `zmqchat config default` prints all keys. Keys behind a # are an example."""
-_STARTER_KEYS = ("nodes", "database", "support", "auth")
+# `zmqchat config default` prints all keys.
+# Set the appearance, texts, opening hours and e-mail in the browser, under Settings."""
+_STARTER_KEYS = ("nodes", "database")
 
 
 def as_yaml(config: Config) -> str:
@@ -51,7 +52,7 @@ def default_yaml() -> str:
 
 
 def starter_yaml() -> str:
-    """Return the initial nodes.yaml, with the keys that are changed most often."""
+    """Return the initial nodes.yaml, with only the keys that machines need."""
     return _file(_STARTER_HEADER, _STARTER_KEYS)
 
 
@@ -68,18 +69,23 @@ _NEW_KEYS: dict[type, set[str]] = {
     Config: {"retention"},
     Site: {"language", "away_message", "contact"},
     Webhook: {"paused"},
-    Mail: {"internal"},
+    Mail: {"name", "colour", "internal"},
 }
+# Fixed at the value of the previous release, since the default grows with each new file type.
+_DEFAULT_FILES_HASH = "e7123912"
 
 
 def shared_hashes(config: Config) -> dict[str, str]:
     """Return a short hash of each section that must be the same on all nodes."""
     shared = _comparable(_without_secrets(config))
-    return {
+    hashes = {
         name: hashlib.sha256(msgspec.json.encode(section, order="sorted")).hexdigest()[:8]
         for name, section in shared.items()
         if name not in _PER_NODE_SECTIONS
     }
+    if config.files == Files():
+        hashes["files"] = _DEFAULT_FILES_HASH
+    return hashes
 
 
 def _comparable(value: Any) -> Any:

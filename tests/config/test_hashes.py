@@ -1,0 +1,38 @@
+"""Nodes of different releases must compute the same hashes for the same nodes.yaml."""
+
+from tests.config.test_config import load_text
+from zmqchat.config import shared_hashes
+
+FILE = """\
+nodes: [{name: n1, http: "127.0.0.1:8001"}]
+support: {hours: {weekdays: "9:00-17:00"}}
+auth:
+  sites:
+    - {name: shop, look: {colour: "#2f6b3a", greeting: {en: Hello, zh: ""}}}
+    - {name: blog}
+webhooks: [{url: "https://shop.example/hook", secret_file: secret}]
+mail: {server: "mail.example:587", sender: chat@shop.example}
+"""
+RELEASED = {
+    "cluster": "52ccd853",
+    "support": "29c1031f",
+    "auth": "1b7aa0a1",
+    "sessions": "c05dda47",
+    "mesh": "221c246d",
+    "forwarders": "4f53cda1",
+    "allowed_origins": "4f53cda1",
+    "webhooks": "6653759f",
+    "mail": "9aa6f3f6",
+    "files": "e7123912",
+    "limits": "9ffac953",
+}
+
+
+def test_hashes_equal_those_of_the_previous_release(tmp_path):
+    assert shared_hashes(load_text(tmp_path, FILE)) == RELEASED
+
+
+def test_new_keys_count_when_they_are_set(tmp_path):
+    text = FILE.replace("blog", "blog, language: de") + "retention: {files_days: 30}"
+    hashes = shared_hashes(load_text(tmp_path, text))
+    assert {name for name in hashes if hashes[name] != RELEASED.get(name)} == {"auth", "retention"}
