@@ -10,7 +10,7 @@ from typing import Any, Literal, get_args, get_origin
 
 from zmqchat.config import formats
 from zmqchat.config.formats import ValueFormat
-from zmqchat.config.key_specs import KeySpec, keys
+from zmqchat.config.key_specs import SHOP, KeySpec, keys
 from zmqchat.config.schema import Config
 
 FILE = Path(__file__).parents[2] / "docs" / "configuration.md"
@@ -48,6 +48,9 @@ One file, `nodes.yaml`, configures all nodes of a cluster. Only `nodes` is requi
 
 Nodes read the file when they start: restart them after a change. Environment variables can override
 some keys, see [operating.md](operating.md#configuration). Keys with an empty default are not set.
+
+Admins can also set the keys marked *browser*, without a restart. A value in the file wins unless it
+equals the default; see [settings.md](settings.md).
 """
 
 VALUES_HEADER = """\
@@ -132,27 +135,42 @@ def _section(key: KeySpec) -> Any:
 
 
 def _table(rows: Iterator[str] | list[str]) -> str:
-    return "| Key | Value | Default | Meaning |\n|---|---|---|---|\n" + "".join(rows)
+    return "| Key | Value | Default | Set in | Meaning |\n|---|---|---|---|---|\n" + "".join(rows)
 
 
-def _rows(section: Any, seen: dict[Any, str], path: str, prefix: str = "") -> Iterator[str]:
+def _rows(
+    section: Any, seen: dict[Any, str], path: str, prefix: str = "", *, in_browser: bool = False
+) -> Iterator[str]:
     """Yield a row per key of a section and of those in it, each kind of section once."""
     seen[section] = path
-    for name, key in keys(section).items():
+    for name, declared in keys(section).items():
+        key = declared._replace(scope=SHOP) if in_browser else declared
         inner = _section(key)
         if not (key.item or key).is_section:
             yield _row(prefix + name, key)
         elif inner in seen:
-            yield f"| `{prefix}{name}` | as `{seen[inner]}` | | {_description(key)} |\n"
+            yield f"| `{prefix}{name}` | as `{seen[inner]}` | | {_place(key)} | {_description(key)} |\n"
         else:
             kind = "section" if key.item is None else "list of sections"
-            yield f"| `{prefix}{name}` | {kind} | | {_description(key)} |\n"
+            yield f"| `{prefix}{name}` | {kind} | | | {_description(key)} |\n"
             mark = "" if key.item is None else "[]"
-            yield from _rows(inner, seen, f"{path}.{name}", f"{prefix}{name}{mark}.")
+            yield from _rows(
+                inner,
+                seen,
+                f"{path}.{name}",
+                f"{prefix}{name}{mark}.",
+                in_browser=key.scope is SHOP,
+            )
 
 
 def _row(name: str, key: KeySpec) -> str:
-    return f"| `{name}` | {_expected(key)} | {_default(key)} | {_description(key)} |\n"
+    return (
+        f"| `{name}` | {_expected(key)} | {_default(key)} | {_place(key)} | {_description(key)} |\n"
+    )
+
+
+def _place(key: KeySpec) -> str:
+    return "file, browser" if key.scope is SHOP else "file"
 
 
 def _expected(key: KeySpec) -> str:
@@ -168,7 +186,7 @@ def _expected(key: KeySpec) -> str:
 def _default(key: KeySpec) -> str:
     if key.required:
         return "required"
-    if key.default in (None, "", []):
+    if key.default in (None, "", [], {}):
         return ""
     if key.item is not None and key.item.expected == f"one of {', '.join(key.default)}":
         return "all"
