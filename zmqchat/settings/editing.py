@@ -212,12 +212,11 @@ def _locked_values(card: Card, values: Values) -> Iterator[SettingProblem]:
 
 def _is_internal(url: str) -> bool:
     """Recognize obvious cases early; `outbound` checks the resolved address on every connect."""
-    host = ""
+    host = urlsplit(url).hostname or ""
     try:
-        host = urlsplit(url).hostname or ""
         return not ipaddress.ip_address(host).is_global
     except ValueError:
-        return host.rpartition(".")[2] in ("", "localhost")
+        return host.rpartition(".")[2] == "localhost"
 
 
 def _redact(card_id: CardId, values: Values) -> Values:

@@ -6,9 +6,9 @@ A form accepts more than nodes.yaml does, since it shows at once how it understo
 from __future__ import annotations
 
 import re
-import unicodedata
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
+from urllib.parse import quote, urlsplit
 
 import msgspec
 
@@ -22,9 +22,10 @@ from zmqchat.errors import ErrorCode, Refused
 MAX_ITEMS = 400  # of a list, or languages of a text
 _MAX_CHARS = {formats.TITLE: 60, formats.ORIGIN: 255, formats.HOST_PORT: 255}
 _DEFAULT_MAX_CHARS = 1000
+_ADDRESSES = (formats.ORIGIN, formats.HTTP_URL, formats.IMAGE_URL, formats.HOST_PORT)
 _DAY_MINUTES = 24 * 60
 _WEBHOOK_ID = re.compile(r"[a-z0-9]{1,32}")
-_URL = re.compile(r"(?:(?P<scheme>[A-Za-z]+)://)?(?P<host>[^/?#\s]+)(?P<rest>\S*)")
+_URL = re.compile(r"(?:(?P<scheme>[A-Za-z]+)://)?(?P<host>[^/?#\s]+)(?P<rest>(?:[/?#].*)?)")
 
 
 class SettingProblem(msgspec.Struct, frozen=True):
@@ -86,8 +87,22 @@ def check_value(card: CardId, path: str, value: object) -> SettingProblem | None
     limit = _MAX_CHARS.get((key.item or key).value_format or formats.TEXT, _DEFAULT_MAX_CHARS)
     if any(isinstance(item, str) and len(item) > limit for item in items):
         return problem(card, path, "too_long", f"expected at most {limit} characters")
-    error = next(find_errors(value, key, path), None)
-    return None if error is None else SettingProblem(path, "invalid", f"{card}: {error}")
+    if (error := next(find_errors(value, key, path), None)) is not None:
+        return SettingProblem(path, "invalid", f"{card}: {error}")
+    if (key.item or key).value_format in _ADDRESSES and not all(
+        map(_has_valid_host, filter(None, items))
+    ):
+        return problem(card, path, "invalid", "invalid host name")
+    return None
+
+
+def _has_valid_host(address: str) -> bool:
+    """Detect hosts such as ``shop..example``, which resolvers and URL parsers raise errors for."""
+    try:
+        (urlsplit(address if "/" in address else f"//{address}").hostname or "").encode("idna")
+    except ValueError:
+        return False
+    return re.search(r"^(\w+://)?\[[\d.]+\]", address) is None  # IPv4 in brackets
 
 
 def _items(value: object) -> list[Any]:
@@ -116,7 +131,7 @@ def _parse(value: Any, key: KeySpec) -> Any:
 
 def _split_url(text: str) -> tuple[str, str]:
     """Return the origin of an address and the rest; without a scheme it is HTTPS, unless local."""
-    match = _URL.fullmatch(unicodedata.normalize("NFKC", text))
+    match = _URL.fullmatch(text)
     if match is None:
         return text, ""
     is_local = re.fullmatch(r"(?i)(localhost|127\.0\.0\.1|\[::1\])(:\d+)?", match["host"])
@@ -127,7 +142,8 @@ def _split_url(text: str) -> tuple[str, str]:
 
 
 def _parse_url(text: str) -> str:
-    return "".join(_split_url(text))
+    origin, rest = _split_url(text)
+    return origin + quote(rest, safe="%/?#[]@!$&*+,;=:")
 
 
 def _parse_mail_server(text: str) -> str:

@@ -238,7 +238,8 @@ def test_public_operations_are_intended() -> None:
     public = {one.path for one in OPERATIONS if one.right in (Right.ANYBODY, Right.KNOWN_OR_NEW)}
     assert public == {
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
-        *("/api/visitor-cookie", "/api/mail/stop"),
+        *("/api/visitor-cookie", "/api/mail/stop", "/api/pictures/{id}"),
+        *("/api/password-reset", "/api/password-reset/check", "/api/password-reset/complete"),
     }
 
 
@@ -556,6 +557,7 @@ async def test_sign_in_and_out(tmp_path: Path) -> None:
         anna = here["anna"]
         me = data_of(await ask(f"{here.url}/api/me", anna))
         assert me == {
+            "picture": None,
             "user": "anna",
             "role": "agent",
             "displayName": "anna",
