@@ -12,7 +12,7 @@ import zmqchat.web
 PAGES = Path(zmqchat.web.__file__).parent / "pages"
 
 _texts = {path.name: path.read_text(encoding="utf-8") for path in sorted(PAGES.glob("*.html"))}
-_partials = re.findall(r'\{% (?:extends|include) "(.+?)"', "".join(_texts.values()))
+_partials = {"base.html", *re.findall(r'\{% include "(.+?)"', "".join(_texts.values()))}
 _names = re.findall(r"\{\{ (\w+) \}\}", "".join(_texts.values()))
 _values = {**dict.fromkeys(_names, "any"), "language": "en", "sites": []}
 _loader = Loader(str(PAGES))

@@ -31,6 +31,7 @@ TECHNICAL = {
     "(prefers-color-scheme: dark)",
     "(pointer: coarse)",
     "(pointer: fine) and (min-width: 641px)",
+    ".app-header a",
     "not all",
     "noopener noreferrer nofollow",
     "<script async ${written}></script>",

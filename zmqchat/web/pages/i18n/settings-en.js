@@ -42,8 +42,8 @@ export const phrases = Object.freeze({
   "conflict.save_mine": "Save mine",
 
   "invalid.origins": "Enter a website address, such as www.shop.example.",
-  "invalid.look.name": "Use at most 60 characters.",
-  "invalid.name": "Use at most 60 characters.",
+  "invalid.too_long.look.name": "Use at most 60 characters.",
+  "invalid.too_long.name": "Use at most 60 characters.",
   "invalid.look.colour": "Pick a colour, or enter a code such as #2f6b45.",
   "invalid.colour": "Pick a colour, or enter a code such as #2f6b45.",
   "invalid.look.logo": "Enter a picture's address, such as https://shop.example/logo.png.",

@@ -45,8 +45,8 @@ export const phrases = Object.freeze({
   "conflict.save_mine": "保存我的",
 
   "invalid.origins": "请输入网站地址，例如 www.shop.example。",
-  "invalid.look.name": "最多 60 个字符。",
-  "invalid.name": "最多 60 个字符。",
+  "invalid.too_long.look.name": "最多 60 个字符。",
+  "invalid.too_long.name": "最多 60 个字符。",
   "invalid.look.colour": "请选择颜色，或输入色值，例如 #2f6b45。",
   "invalid.colour": "请选择颜色，或输入色值，例如 #2f6b45。",
   "invalid.look.logo": "请输入图片地址，例如 https://shop.example/logo.png。",

@@ -62,7 +62,6 @@ export class Card {
    * @returns {Promise<string>} the generated secret
    */
   async setSecret(value) {
-    if (this.version === 0) await this.save({});
     const { secret, card } = await request(`${this.url}/secret`, { value });
     this.update(card);
     return secret;

@@ -23,7 +23,6 @@ import {
   hasHours,
   inheritedHours,
   initialZone,
-  isDayLocked,
   WEEKDAYS,
   WORKDAYS,
   ZONE,
@@ -94,10 +93,7 @@ function forecastEntry(when, text) {
 function weekCard(card) {
   const days = DAYS.map((day, index) => {
     const control = dayControl(dayName(index), inheritedHours(card, day));
-    return new Setting(card, day, dayName(index), control, {
-      isLocked: isDayLocked(card, day),
-      implied: () => initialZone(card),
-    });
+    return new Setting(card, day, dayName(index), control, { implied: () => initialZone(card) });
   });
   const [monday, ...others] = days.slice(0, WORKDAYS.length);
   const editable = others.filter((day) => !day.isLocked);
@@ -135,7 +131,7 @@ function commonHoursNote(site) {
   const note = hint(t("hours.uses_common"));
   site.watch(() => {
     note.hidden = hasHours(site);
-    reset.hidden = !hasHours(site) || DAYS.some((day) => isDayLocked(site, day));
+    reset.hidden = !hasHours(site) || DAYS.some((day) => site.locked.includes(day));
   });
   return row(note, reset, problem);
 }

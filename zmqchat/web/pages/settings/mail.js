@@ -18,6 +18,7 @@ import { duration } from "./formats.js";
 import { deliveryResult, describeProblem } from "./problems.js";
 import { saveAll, settingField } from "./setting.js";
 
+const DEFAULT_PORT = 587;
 const DELAYS_S = [60, 300, 600, 1800, 3600];
 /** @type {Record<string, string>} */
 const SECURITY_BY_PORT = { 465: "tls", 587: "starttls" };
@@ -50,7 +51,7 @@ function serverCard(card) {
   ]);
   /** @param {string | null} address */
   const implied = (address) => {
-    const usual = SECURITY_BY_PORT[address?.split(":").pop() ?? ""];
+    const usual = SECURITY_BY_PORT[address?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
     return usual && !card.locked.includes("security") ? { security: usual } : {};
   };
   const help = t("email.server_hint");

@@ -12,7 +12,6 @@ import {
   hasHours,
   inheritedHours,
   initialZone,
-  isDayLocked,
   shiftControl,
   USUAL_SHIFT,
   WORKDAYS,
@@ -29,7 +28,7 @@ export function quickHours(card) {
   shift.set(open.length > 0 ? stored(open[0]).split(",")[0] : USUAL_SHIFT);
   const controls = make("div", "form-stack", days.element, shift.element);
   const field = new Field(t("pages.hours"), controls, t("welcome.hours_hint"));
-  if (DAYS.some((day) => isDayLocked(card, day))) field.lock(t("form.locked"));
+  if (DAYS.some((day) => card.locked.includes(day))) field.lock(t("form.locked"));
   let isEdited = false;
   controls.addEventListener("input", () => {
     isEdited = true;

@@ -9,7 +9,6 @@
  * @typedef {object} Options
  * @property {string | Node} [help]
  * @property {boolean} [isManual] save only when `save` is called
- * @property {boolean} [isLocked] another key of nodes.yaml determines this value
  * @property {(value: any) => Promise<boolean>} [confirm] false discards the change
  * @property {(value: any) => Values} [implied] other changes to save with this one
  * @property {(value: any) => any} [suggest] returns a correction of a rejected value
@@ -62,7 +61,7 @@ export class Setting {
   #draftKey;
   /** @type {unknown} the stored value that the user's edit is based on */
   #base;
-  #isRejected = false; // sending the same input again would not help
+  #isRejected = false; // leaving the field does not send the same input again
   /** @type {number | undefined} */
   #retry;
 
@@ -81,7 +80,7 @@ export class Setting {
     this.#draftKey = `zmqchat-setting:${account.user}:${card.section}:${card.item}:${path}`;
     this.#field = new Field(label, control.element, options.help);
     this.element = this.#field.element;
-    this.isLocked = options.isLocked || card.locked.includes(path);
+    this.isLocked = card.locked.includes(path);
     this.#showStored();
     if (this.isLocked) {
       this.#field.lock(t("form.locked"));
@@ -131,7 +130,9 @@ export class Setting {
       if (!element.contains(/** @type {Node | null} */ (relatedTarget))) this.save();
     });
     element.addEventListener("keydown", ({ key, target, isComposing }) => {
-      if (key === "Enter" && !isComposing && target instanceof HTMLInputElement) this.save();
+      if (key !== "Enter" || isComposing || !(target instanceof HTMLInputElement)) return;
+      this.#isRejected = false;
+      this.save();
     });
   }
 
@@ -176,17 +177,14 @@ export class Setting {
       throw error;
     }
     this.#base = this.#card.values[path];
-    if (unsaved.has(this) && isOutdated()) this.#onInput();
-    else this.#showSaved();
-  }
-
-  #showSaved() {
+    if (unsaved.has(this) && isOutdated()) return this.#onInput();
     this.revert();
     this.#field.showSaved();
   }
 
   /** @param {unknown} error */
   #showFailure(error) {
+    this.#isRejected = error instanceof Refused;
     if (error instanceof Unreachable) {
       this.#field.showPending(t("form.offline"));
       this.#retry = setTimeout(() => this.save(), RETRY_MS);
@@ -210,8 +208,6 @@ export class Setting {
   #showConflict(card) {
     this.#card.update(card);
     const theirs = card.values[this.#path];
-    if (isEqual(theirs, this.#control.get())) return this.#showSaved(); // as after a lost response
-    this.#isRejected = true;
     const overwrite = () => {
       this.#base = theirs;
       this.#onInput();

@@ -26,14 +26,6 @@ export function hasHours({ values }) {
 /**
  * @param {Card} card
  * @param {string} day
- */
-export function isDayLocked({ locked }, day) {
-  return locked.includes(day) || (WORKDAYS.includes(day) && locked.includes(WEEKDAYS));
-}
-
-/**
- * @param {Card} card
- * @param {string} day
  * @returns {string} the hours of a day that has none of its own
  */
 export function inheritedHours({ values }, day) {
