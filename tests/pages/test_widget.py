@@ -664,7 +664,7 @@ def test_unlisted_origin(context: BrowserContext, shop: Shop) -> None:
     widget = Widget(page)
     (error,) = widget.wait_for("error")
     assert error["code"] == "not_listed"
-    expect(widget.cover).to_contain_text(f"has {shop.foreign_origin} among its origins")
+    expect(widget.cover).to_contain_text(f"add {shop.foreign_origin} to “shop”")
     assert widget.said("status") == []
     assert all("/chat?" not in frame.url for frame in page.frames)
     widget.cover.get_by_role("button", name="Close chat").click()

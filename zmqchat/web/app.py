@@ -6,7 +6,8 @@ from tornado.web import Application
 
 from zmqchat.web.bundle import FOLDER
 from zmqchat.web.chat_socket import ChatSocketHandler
-from zmqchat.web.html_pages import NotFoundHandler, PageHandler, SitePageHandler, site_themes
+from zmqchat.web.embedding import SiteHosts, SitePageHandler, WidgetHandler
+from zmqchat.web.html_pages import NotFoundHandler, PageHandler, PreviewHandler
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.routes import PREFIX, ROUTES
@@ -19,7 +20,6 @@ from zmqchat.web.static import (
     OtherVersionHandler,
     PageFileHandler,
     PageScriptHandler,
-    WidgetHandler,
 )
 
 # Only names that page files have: other paths, such as one with a null byte, get no file.
@@ -45,6 +45,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
     has_accounts = services.access.sign_ins is not None
     pages = PAGES | AUTH_PAGES if has_accounts else PAGES
     versions = OtherVersions(services.cluster, services.config.tls)
+    preview = ("/preview", PreviewHandler, {"services": services, "page": "preview.html"})
     app = Application(
         [
             (
@@ -60,11 +61,8 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             *((path, PageHandler, {"services": services, "page": pages[path]}) for path in pages),
             (r"/", PageHandler, {"services": services, "page": "customer.html", "framed": True}),
             (r"/chat", SitePageHandler, {"services": services, "page": "framed.html"}),
-            (
-                r"/widget\.js",
-                WidgetHandler,
-                {"urls": services.cluster.peers.all_urls, "looks": site_themes(services.config)},
-            ),
+            (r"/widget\.js", WidgetHandler, {"services": services}),
+            *([preview] if has_accounts else []),
             (r"/favicon\.ico", IconHandler),
             (OtherVersion(), OtherVersionHandler, {"versions": versions}),
             (PAGE_SCRIPT, PageScriptHandler),
@@ -75,6 +73,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
         limiter=services.limiter,
         origins=services.access.origins,
         versions=versions,
+        site_hosts=SiteHosts(services),
         log_function=count_refusals,  # instead of an access log
     )
     app.add_transform(Compression)

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 from tornado.template import Loader
 
-from zmqchat.config import Config, Look
+from zmqchat.config import Config, Look, Site
 from zmqchat.config.opening_hours import openings
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.web.auth.origins import NO_SITE, origin_of
@@ -21,9 +21,10 @@ from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.services import Services
 from zmqchat.web.static import LimitedHandler, version
 
-_LANGUAGES = frozenset(path.stem for path in (FOLDER / "i18n").glob("*.js"))
+_LANGUAGES = frozenset(path.stem for path in (FOLDER / "i18n").glob("??.js"))
 _DEFAULT_LANGUAGE = "en"
 _MAX_LANGUAGES = 20  # of Accept-Language
+_LOGO_EDITORS = ("settings.html", "welcome.html", "preview.html")  # these show unsaved logos
 
 _templates = Loader(str(FOLDER))
 
@@ -42,28 +43,20 @@ class PageHandler(LimitedHandler):
     async def get(self) -> None:
         if self._framed:
             sites = self.services.access.frame_ancestors.for_all_sites()
-            await _render(self, self._page, framed_by=["'self'", *sites])
+            await render_page(self, self._page, framed_by=["'self'", *sites])
         else:  # no clickjacking of agents
-            await _render(self, self._page, framed_by=["'none'"])
+            await render_page(self, self._page, framed_by=["'none'"])
 
 
-class SitePageHandler(PageHandler):
-    """``/chat?site=NAME``: the customer's page, embedded in a site.
-
-    The widget sends the origin of its page as ``host``, so that an error page can explain a missing
-    permission: a browser would only leave the frame empty.
-    """
+class PreviewHandler(PageHandler):
+    """``/preview``: the chat without a connection, which the settings pages show in a frame."""
 
     async def get(self) -> None:
-        hosts = self.services.access.frame_ancestors.for_site(
-            self.get_query_argument("site", NO_SITE)
-        )
-        host = self.get_query_argument("host", None)
-        if hosts is None or (host is not None and host not in hosts):
-            self.set_status(404)
-            await _render(self, "no-site.html", framed_by=["'self'" if host is None else "*"])
-        else:
-            await _render(self, self._page, framed_by=["'self'", *hosts], hosts=hosts)
+        await render_page(self, self._page, framed_by=["'self'"])
+
+
+def find_site(config: Config, name: str) -> Site | None:
+    return next((site for site in config.auth.sites if site.name == name), None)
 
 
 def site_themes(config: Config) -> dict[str, dict[str, Any]]:
@@ -90,10 +83,10 @@ class NotFoundHandler(ApiHandler):
         await self.services.limiter.requests.check_page(self.request)
         self.set_status(404)
         self.set_header("Content-Type", "text/html; charset=utf-8")
-        await _render(self, "not-found.html", framed_by=["'none'"])
+        await render_page(self, "not-found.html", framed_by=["'none'"])
 
 
-async def _render(
+async def render_page(
     handler: PageHandler | NotFoundHandler,
     page: str,
     *,
@@ -107,12 +100,11 @@ async def _render(
     services = handler.services
     site = handler.get_query_argument("site", NO_SITE)
     look = site_themes(services.config).get(site, {})
-    logo = [origin_of(look["logo"])] if "logo" in look else []
     asset_origin = await _asset_origin(handler)
     policy = page_policy(
         connect_to=" ".join(services.access.origins.connect_sources()),
         framed_by=" ".join(framed_by),
-        images=[*hosts, *logo],
+        images=[*hosts, *_logo_sources(page, look.get("logo", ""))],
         asset_origin=asset_origin,
     )
     handler.set_header("Content-Security-Policy", policy)
@@ -129,13 +121,30 @@ async def _render(
         file_types=" ".join(sorted(services.config.files.types)),
         hosts=" ".join(hosts),
         look=json.dumps(look),
+        site_settings=_site_settings(find_site(services.config, site)),
         sites=[site.name for site in services.config.auth.sites],
         looks=site_themes(services.config),
         sends_mail="yes" if services.config.mail.server else "no",
         visits="yes" if services.config.support.visits else "no",
-        openings=json.dumps(_openings(services.config, site)),
+        openings=json.dumps(site_openings(services.config, site)),
     )
     handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
+
+
+def _logo_sources(page: str, logo: str) -> list[str]:
+    """Return the ``img-src`` sources for a logo; an uploaded one needs none."""
+    if page in _LOGO_EDITORS:
+        return ["https:", "http:"]
+    return [origin_of(logo)] if "://" in logo else []
+
+
+def _site_settings(site: Site | None) -> str:
+    """Return the JSON for ``customer/site-settings.js``."""
+    if site is None:
+        return "{}"
+    return msgspec.json.encode(
+        {"awayMessage": site.away_message, "contact": site.contact, "language": site.language}
+    ).decode()
 
 
 async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
@@ -160,7 +169,7 @@ def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
     )
 
 
-def _openings(config: Config, site: str) -> list[tuple[int, int]]:
+def site_openings(config: Config, site: str) -> list[tuple[int, int]]:
     """Return the next opening hours of a site."""
     common = config.support.hours
     own = next((one.hours for one in config.auth.sites if one.name == site), common)

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import functools
 import hashlib
-import json
 import math
 from asyncio import Future
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Generator
 from pathlib import Path
 from time import monotonic
 from typing import Any
@@ -23,7 +22,7 @@ from tornado.web import HTTPError, StaticFileHandler
 import zmqchat.web.bundle
 from zmqchat.errors import Limited
 from zmqchat.web.auth.origins import Origins
-from zmqchat.web.bundle import FOLDER, KINDS, minified, page_script, widget_script
+from zmqchat.web.bundle import FOLDER, KINDS, minified, page_script
 from zmqchat.web.handler import ReadHandler, set_asset_headers, set_security_headers
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.other_versions import FROM_NODE, OtherVersions
@@ -37,9 +36,6 @@ setTimeout(() => location.reload(), navigation?.type === "reload" ? 1000 : 0);
 """
 
 SCRIPT = "text/javascript; charset=utf-8"  # a site without a charset would guess the widget's
-# Sites load the widget with each of their pages: from the cache for an hour, and for a week while
-# the browser checks for a newer one.
-WIDGET_CACHING = "public, max-age=3600, stale-while-revalidate=604800"
 
 
 class LimitedHandler(ReadHandler):
@@ -63,7 +59,9 @@ class IconHandler(LimitedHandler):
         self.redirect(f"/pages/{version()}/icon.svg")
 
 
-class _FileHandler(LimitedHandler):
+class FileHandler(LimitedHandler):
+    """Serves a file that is not a document."""
+
     def set_default_headers(self) -> None:
         set_asset_headers(self)
 
@@ -72,7 +70,7 @@ class _FileHandler(LimitedHandler):
         super().write_error(status_code, **kwargs)
 
 
-class _AssetHandler(_FileHandler):
+class _AssetHandler(FileHandler):
     """Serves page files, also to pages of the other allowed origins."""
 
     def set_default_headers(self) -> None:
@@ -160,21 +158,6 @@ class PageScriptHandler(_AssetHandler):
         self.set_header("Content-Type", SCRIPT)
         self.set_header("Cache-Control", _caching(self.request.path))
         self.finish(page_script(entry, version()))
-
-
-class WidgetHandler(_FileHandler):
-    """Serves the widget script for sites, with their appearance settings and all node URLs."""
-
-    def initialize(self, urls: Callable[[], Sequence[str]], looks: dict[str, Any]) -> None:
-        self._urls = urls
-        self._looks = looks
-
-    async def get(self) -> None:
-        self.set_header("Cross-Origin-Resource-Policy", "cross-origin")
-        self.set_header("Content-Type", SCRIPT)
-        self.set_header("Cache-Control", WIDGET_CACHING)
-        script = widget_script(version()).replace('["{{nodes}}"]', json.dumps(sorted(self._urls())))
-        self.finish(script.replace("LOOKS={}", f"LOOKS={json.dumps(self._looks)}"))
 
 
 def _caching(path: str) -> str:

@@ -23,6 +23,7 @@ import { downloadTranscript } from "./customer/transcript.js";
 import { RatingForm, resetRatingDismissal } from "./customer/rating.js";
 import { Unread } from "./customer/unread.js";
 import { SITE_SEPARATOR } from "./customer/site-identity.js";
+import { greeting } from "./customer/site-settings.js";
 import { VisitReporter, hostPage } from "./customer/visit.js";
 import { VisitorSignIn } from "./customer/visitor.js";
 import { TypingTracker, TypingReporter } from "./chat/typing.js";
@@ -30,15 +31,6 @@ import { deskTypingText } from "./chat/typing-text.js";
 import { t, watchLanguage } from "./i18n.js";
 
 const IS_GONE = "zmqchat-gone"; // set to report a deleted conversation after a reload
-
-/** @type {() => import("./chat/timeline.js").Aside} the first row of a conversation */
-const greeting = () => ({
-  key: "greeting",
-  kind: "greeting",
-  title: "",
-  text: t("composer.greeting"),
-  moment: new Date(0),
-});
 
 const goneNotice = () => ({
   ...greeting(),

@@ -18,20 +18,17 @@ const LANGUAGE = "zmqchat-language"; // storage key of the chosen language
 const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the chat
 const OVERLAYS = "dialog[open], [aria-expanded='true']"; // Escape closes these before the chat
 
-const siteAppearance = () => JSON.parse(metaContent("zmqchat-look")); // from nodes.yaml
-
 if (isHosted()) {
   await runHosted(await Host.connect());
 } else {
-  const { applyAppearance } = await import("./customer/appearance.js");
-  applyAppearance(siteAppearance());
+  await applySiteSettings({}, navigator.languages);
   await import("./customer.js");
 }
 
 /** @param {Host} host */
 async function runHosted(host) {
   // The 0.1 widget, which browsers may have cached, sends neither "look" nor "hasFocus".
-  const { lang, kept, who, isOpen, hasFocus = true, look } = await host.start();
+  const { lang, languages, kept, who, isOpen, hasFocus = true, look } = await host.start();
   useHostStorage(host, { ...kept, browser: { [LANGUAGE]: lang, ...kept.browser } });
   const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
@@ -46,10 +43,9 @@ async function runHosted(host) {
     hostPage.changed();
   });
   host.on("close", () => setFrameVisible(false));
-  // Imported late, because these modules read storage when they load.
-  const { applyAppearance } = await import("./customer/appearance.js");
-  applyAppearance(look ?? siteAppearance());
+  await applySiteSettings(look ?? {}, languages ?? [lang]);
   host.post("filled");
+  // Imported late, because these modules read storage when they load.
   const { accounts, api, desk, observers } = await import("./chat/session.js");
   const { HostEvents } = await import("./customer/host-events.js");
   const { hasSiteIdentity, identifyWithSite } = await import("./customer/site-identity.js");
@@ -91,6 +87,18 @@ async function runHosted(host) {
 }
 
 /**
+ * @param {import("./customer/appearance.js").Appearance} look from the widget; overrides the site's
+ * @param {readonly string[]} visitorLanguages
+ */
+async function applySiteSettings(look, visitorLanguages) {
+  const { applyAppearance } = await import("./customer/appearance.js");
+  const { site } = await import("./customer/site-settings.js");
+  Object.assign(site, JSON.parse(metaContent("zmqchat-site")), { visitorLanguages });
+  const overrides = Object.fromEntries(Object.entries(look).filter(([, value]) => value));
+  applyAppearance({ ...JSON.parse(metaContent("zmqchat-look")), ...overrides });
+}
+
+/**
  * @param {Host} host
  * @param {import("./customer/host.js").Start["kept"]} kept
  */
@@ -128,7 +136,7 @@ function addCloseButton(host) {
 
 /** @param {HTMLElement} fallback */
 function focusInput(fallback) {
-  const fields = [byId("text", HTMLTextAreaElement), byId("name", HTMLInputElement)];
+  const fields = ["text", "name", "reach-name", "reach-email"].map((id) => byId(id, HTMLElement));
   const field = fields.find((one) => one.getClientRects().length > 0);
   const target = field === undefined || matchMedia(TOUCH).matches ? fallback : field;
   // Hide the focus ring, which appears for programmatic focus in a new page even after a tap.

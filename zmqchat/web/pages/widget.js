@@ -66,16 +66,16 @@
     const head = make("header");
     head.append(heading, closer);
     closer.textContent = "×";
-    closer.addEventListener("click", () => methods.close());
+    closer.onclick = methods.close;
     line.setAttribute("role", "status");
     again.className = "again";
-    again.addEventListener("click", () => {
+    again.onclick = () => {
       if (frame) node += 1; // the current node has not responded
       tries = 0;
       closer.focus();
       unload();
       load();
-    });
+    };
     cover.append(head, line, again);
     panel.append(cover);
   }
@@ -85,7 +85,7 @@
     badge.setAttribute("aria-hidden", "true");
     launcher.className = "launcher";
     launcher.append(make("i"), badge);
-    launcher.addEventListener("click", () => methods.toggle());
+    launcher.onclick = methods.toggle;
     root.addEventListener("keydown", ({ key }) => key === "Escape" && methods.close());
     addStyle(shadow, STYLE);
     shadow.append(panel, launcher);
@@ -96,39 +96,29 @@
   }
 
   /** Append to <html>: sites may replace <body>, or transform it, which moves the launcher. */
-  function mount() {
-    document.documentElement.append(root);
-  }
+  const mount = () => document.documentElement.append(root);
 
   /** Mount again if the site replaced the document, but not if it removed only the widget. */
   function remount() {
     if (root.parentNode && !root.isConnected) mount();
   }
 
-  function language() {
-    const codes = [settings.lang, document.documentElement.lang, ...navigator.languages];
-    return codes.map((code) => code.slice(0, 2).toLowerCase()).find((code) => code in WORDS) || "en";
-  }
+  const look = () => mergeLook(LOOKS[settings.site], settings);
+  const languages = () => [settings.lang, document.documentElement.lang, ...navigator.languages];
+  const language = () =>
+    languages().map((tag) => tag.slice(0, 2).toLowerCase()).find((code) => code in WORDS) || "en";
 
   /** @param {Record<string, any>} args from the script tag or a `boot` call */
   function configure(args) {
-    Object.assign(settings, parseSettings(args));
+    Object.assign(settings, parseSettings({ ...args }));
     const name = settings.site.toLowerCase();
     settings.site = Object.keys(LOOKS).find((site) => site.toLowerCase() === name) || settings.site;
   }
 
-  /** Merge the page's settings over the site's defaults from nodes.yaml. */
-  function look() {
-    const chosen = Object.entries(settings).filter(([, value]) => value);
-    const { greeting, ...rest } = Object.assign({}, LOOKS[settings.site], Object.fromEntries(chosen));
-    const texts = typeof greeting === "string" ? { en: greeting, zh: greeting } : greeting;
-    return Object.assign(rest, { greeting: texts });
-  }
-
   function render() {
     applyTheme(root, look());
-    const texts = Object.assign({}, WORDS[language()]);
-    texts.title = look().name || texts.title;
+    const texts = WORDS[language()];
+    const title = look().name || texts.title;
     const count = unread > 99 ? "99+" : `${unread}`;
     const label = texts.open + (unread ? texts.unread.replace("#", count) : "");
     launcher.setAttribute("aria-expanded", `${isOpen}`);
@@ -137,15 +127,15 @@
     badge.hidden = !unread || isOpen;
     panel.hidden = !isOpen;
     cover.hidden = ready && !isBlank;
-    heading.textContent = texts.title;
-    cover.setAttribute("aria-label", texts.title); // makes it a landmark
+    heading.textContent = title;
+    cover.setAttribute("aria-label", title); // makes it a landmark
     closer.setAttribute("aria-label", texts.close);
     const text = texts[error || "connecting"].replace("#", location.origin);
     line.textContent = text.replace("@", settings.site);
     again.textContent = texts.again;
     again.hidden = !error;
     panel.lang = launcher.lang = language();
-    if (frame) frame.title = texts.title;
+    if (frame) frame.title = title;
     fit();
   }
 
@@ -179,9 +169,8 @@
     return !userId || (who && who.id === userId);
   }
 
-  function origin() {
-    return ORIGINS[node % ORIGINS.length];
-  }
+  const origin = () => ORIGINS[node % ORIGINS.length];
+  const hasFocus = () => document.activeElement === root;
 
   /** Load the frame if the chat is open or a known user may have unread messages. */
   function load() {
@@ -193,7 +182,7 @@
     const query = new URLSearchParams({ site: settings.site });
     if (location.origin !== origin()) query.set("host", location.origin);
     frame.src = `${origin()}/chat?${query}#widget`;
-    frame.addEventListener("load", greet);
+    frame.onload = greet;
     panel.prepend(frame);
     later(6000, retry);
     render();
@@ -244,29 +233,36 @@
   /** @param {string} type @param {object} [fields] */
   function post(type, fields) {
     const target = frame && (ready || type === "hello") && frame.contentWindow;
-    if (target) target.postMessage(Object.assign({ zmqchat: 1, type }, fields), origin());
+    if (target) target.postMessage({ zmqchat: 1, type, ...fields }, origin());
   }
 
   /** @type {Record<string, (data: any) => void>} */
   const handlers = {
-    here({ isBlank: blank }) {
-      isBlank = blank;
+    here(data) {
+      isBlank = data.isBlank;
       clearTimeout(timer);
-      if (isOpen && document.activeElement === root && frame) frame.focus();
+      if (isOpen && hasFocus() && frame) frame.focus();
       ready = true;
       tries = 0;
       error = "";
       render();
       setUnread(0);
       const kept = { browser: browser.all(), tab: tab.all() };
-      const hasFocus = document.activeElement === root;
-      post("start", { lang: language(), kept, who, isOpen, hasFocus, look: look() });
+      post("start", {
+        lang: language(), languages: languages(), look: look(),
+        kept, who, isOpen, hasFocus: hasFocus(),
+      });
     },
     filled() {
       isBlank = false;
       render();
     },
-    not_listed: () => fail("not_listed", `no site "${settings.site}" lists ${location.origin}`),
+    not_listed({ isFinal }) {
+      unload();
+      // Older nodes know only the sites in nodes.yaml: try the others.
+      if (!isFinal && ++node % ORIGINS.length) load();
+      else fail("not_listed", `no site "${settings.site}" lists ${location.origin}`);
+    },
     keep: ({ area, key, text }) => (area === "tab" ? tab : browser).put(key, text),
     unread: ({ count }) => setUnread(count),
     close: () => methods.close(),
@@ -310,13 +306,18 @@
   /** @type {Record<string, (...args: any[]) => void>} */
   const methods = {
     boot(args) {
-      configure(args || {});
+      configure(args);
       methods.close();
       unload();
       mount();
       render();
       emit("ready");
       load();
+      loadLook(script, settings.site, (looks) => {
+        Object.assign(LOOKS, looks);
+        configure({});
+        render();
+      });
     },
 
     identify(user) {
@@ -349,7 +350,7 @@
 
     close() {
       if (!isOpen) return;
-      const hadFocus = document.activeElement === root;
+      const hadFocus = hasFocus();
       isOpen = false;
       back.leave();
       render();

@@ -1,1 +1,51 @@
-"""REST handlers that report the status of sites."""
+"""REST handler that reports the status of a site."""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store import sightings
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.html_pages import find_site, site_openings
+from zmqchat.web.operations import operation
+
+
+class Sighting(msgspec.Struct, frozen=True, rename="camel"):
+    """When a page of an origin last loaded the widget, accurate to a minute."""
+
+    origin: str
+    seen_at: str
+
+
+class SiteStatus(msgspec.Struct, frozen=True, rename="camel"):
+    """Where the chat of a site was seen, and whether customers can expect a reply."""
+
+    sightings: list[Sighting]
+    openings: list[tuple[int, int]]
+    agent_available: bool
+
+
+class SiteStatusHandler(ApiHandler):
+    """The status lines on the settings pages."""
+
+    @operation(
+        "/api/sites/{name}/status",
+        Right.ADMIN,
+        "Get the sightings and the next opening hours of a site",
+        response=SiteStatus,
+        accounts_only=True,
+    )
+    async def get(self, name: str) -> None:
+        """`openings` has the start and end of each period, in milliseconds since 1970.
+
+        The name `-`, like that of a site that does not exist yet, returns the common hours.
+        """
+        services = self.services
+        found = []
+        if (site := find_site(services.config, name)) is not None:
+            seen = await services.store.read(sightings.read, name)
+            found = [Sighting(url, iso_time(seen[url])) for url in site.origins if url in seen]
+        is_available = bool(services.chat.availability.here)
+        self.respond(SiteStatus(found, site_openings(services.config, name), is_available))

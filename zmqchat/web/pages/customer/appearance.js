@@ -16,50 +16,54 @@
 
 import { setDefaultTheme } from "../ui/theme.js";
 import { overridePhrases } from "../i18n.js";
+import { site } from "./site-settings.js";
 
 const MIN_CONTRAST = 4.5;
 const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];
 const BACKGROUNDS = Object.freeze({ light: [241, 242, 245], dark: [27, 29, 35] }); // see tokens.css
 
-/** @param {Appearance} appearance */
+/** @type {Map<string, CSSRule>} the site's rule in each style sheet */
+const rules = new Map();
+
+/** @param {Appearance} appearance replaces the previous one */
 export function applyAppearance({ colour, name, logo, greeting, theme }) {
-  if (colour) applyColour(rgbOf(colour));
+  const colours = (/** @type {Rgb} */ ground) => (colour ? palette(rgbOf(colour), ground) : "");
+  setRule("tokens", `${logo ? `--logo:${cssUrl(logo)};` : ""}${colours(BACKGROUNDS.light)}`);
+  setRule("dark", colours(BACKGROUNDS.dark));
   if (theme) setDefaultTheme(theme);
-  // Avoid encoding the URL twice.
-  if (logo) applyLogo(`url("${encodeURI(logo).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`);
-  /** @type {Record<string, string>} */
-  const names = name ? { en: name, zh: name } : {};
-  overridePhrases({ "service.name": names, "composer.greeting": greeting ?? {} });
+  site.greeting = greeting;
+  overridePhrases({ "service.name": name ? { en: name, zh: name } : {} });
+  document.documentElement.classList.toggle("own-logo", Boolean(logo));
   for (const element of document.querySelectorAll(".logo")) {
     const { style } = /** @type {HTMLElement} */ (element);
-    if (colour && !logo) style.display = "none"; // the default logo would clash with the colour
+    style.display = colour && !logo ? "none" : ""; // the default logo would clash with the colour
   }
 }
 
-/** @param {string} picture CSS image for the header and the desk's avatar */
-function applyLogo(picture) {
-  document.documentElement.classList.add("own-logo");
-  addRule("tokens", `:root{--logo:${picture}}`);
-}
-
-/** @param {Rgb} colour */
-function applyColour(colour) {
-  addRule("tokens", `:root{${palette(colour, BACKGROUNDS.light)}}`);
-  addRule("dark", `:root{${palette(colour, BACKGROUNDS.dark)}}`);
+/** @param {string} url may be percent-encoded already */
+function cssUrl(url) {
+  return `url("${encodeURI(url).replace(/%25([0-9a-f]{2})/gi, "%$1")}")`;
 }
 
 /**
- * Add a rule to an existing style sheet: iOS before 16.4 cannot construct sheets, and the
- * Content-Security-Policy forbids inline styles.
+ * Set properties of `:root` in an existing style sheet: iOS before 16.4 cannot construct sheets,
+ * and the Content-Security-Policy forbids inline styles.
  * @param {string} id of the sheet's link
- * @param {string} rule
+ * @param {string} declarations
  */
-function addRule(id, rule) {
+function setRule(id, declarations) {
+  if (!declarations && !rules.has(id)) return;
   const link = /** @type {HTMLLinkElement} */ (document.getElementById(id));
-  const add = () => link.sheet?.insertRule(rule, link.sheet.cssRules.length);
-  if (link.sheet) add();
-  else link.addEventListener("load", add, { once: true }); // an inactive dark sheet loads late
+  const { sheet } = link;
+  if (!sheet) {
+    // An inactive dark sheet loads late.
+    link.addEventListener("load", () => setRule(id, declarations), { once: true });
+    return;
+  }
+  if (rules.get(id)?.parentStyleSheet === sheet) sheet.deleteRule(sheet.cssRules.length - 1);
+  const index = sheet.insertRule(`:root{${declarations}}`, sheet.cssRules.length);
+  rules.set(id, sheet.cssRules[index]);
 }
 
 /**

@@ -7,6 +7,7 @@
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { dayOf } from "../chat/days.js";
 import { dateFormatter, t, watchLanguage } from "../i18n.js";
+import { site, siteText } from "./site-settings.js";
 
 const OPENINGS = /name="zmqchat-openings" content="(.*?)"/;
 const WEEK_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unambiguous
@@ -23,6 +24,7 @@ export class Availability {
   #openings = JSON.parse(metaContent("zmqchat-openings"));
   /** @type {boolean | null} null until a node reports it */
   #isAvailable = null;
+  #since = new Date(); // when the availability last changed
   #isOutdated = false; // whether the opening hours may have changed
   /** @type {Date | null} time of the customer's last unanswered message */
   #wroteAt = null;
@@ -46,6 +48,7 @@ export class Availability {
     if (!isAvailable && this.#isOutdated) this.#reloadOpenings();
     if (isAvailable === this.#isAvailable) return;
     this.#isAvailable = isAvailable;
+    this.#since = new Date();
     this.#show();
     this.#changed();
   }
@@ -62,11 +65,20 @@ export class Availability {
     this.#changed();
   }
 
-  /** @returns {Aside[]} a notice of when to expect a reply, if no agent is available */
+  /** @returns {Aside[]} if no agent is available: the away message, and when to expect a reply */
   get asides() {
-    if (this.#isAvailable !== false || this.#wroteAt === null) return [];
-    const text = t("here.promise", { back: nextOpeningText(this.#openings) });
-    return [{ key: "promise", kind: "act", title: "", text, moment: this.#wroteAt }];
+    if (this.#isAvailable !== false) return [];
+    /** @type {Aside[]} */
+    const asides = [];
+    const away = siteText(site.awayMessage);
+    if (away) {
+      asides.push({ key: "away", kind: "greeting", title: "", text: away, moment: this.#since });
+    }
+    if (this.#wroteAt !== null) {
+      const text = t("here.promise", { back: nextOpeningText(this.#openings) });
+      asides.push({ key: "promise", kind: "act", title: "", text, moment: this.#wroteAt });
+    }
+    return asides;
   }
 
   /** Fetch the page again to get the current opening hours. */
@@ -93,8 +105,7 @@ export class Availability {
 }
 
 /** @param {[number, number][]} openings */
-function nextOpeningText(openings) {
-  const now = Date.now();
+export function nextOpeningText(openings, now = Date.now()) {
   const next = openings.find(([, end]) => end > now)?.[0];
   if (next === undefined || next <= now) return t("here.soon");
   const moment = new Date(next);

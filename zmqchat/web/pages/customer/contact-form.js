@@ -1,23 +1,33 @@
 /**
  * Asks for the customer's name after their first message, and for an e-mail address if no agent is
- * available. Both are optional and can be changed later in the settings.
+ * available. Both can be changed later in the settings. A site can ask before the first message,
+ * turn the question off, or require an answer: the form then replaces the message field.
  */
 
 import { byId, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { browserStorage } from "../ui/storage.js";
 import { t, watchLanguage } from "../i18n.js";
+import { site, siteText } from "./site-settings.js";
 
-const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the next three values
+const STATE_KEY = "zmqchat-asked"; // storage key; holds "" or one of the next four values
 const OPEN = "open"; // the form is showing
 const ASKED_NAME = "name"; // submitted or dismissed
 const ASKED_EMAIL = "email"; // submitted or dismissed while no agent was available
+const COMPLETED = "completed"; // a required question was answered
 const EXPANDED = "opened"; // CSS class; without it, small screens show a single line
 const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the conversation
 
 /** Reset the form's state for the next user of this browser. */
 export function resetContactForm() {
   browserStorage.set(STATE_KEY, "");
+}
+
+/** @param {boolean} isAway whether no agent is available */
+export function contactQuestion(isAway) {
+  const optional = isAway ? "reach.away" : "reach.here";
+  const { ask, question } = site.contact;
+  return siteText(question) || t(ask === "required" ? "reach.required" : optional);
 }
 
 export class ContactForm {
@@ -29,6 +39,7 @@ export class ContactForm {
   #currentName;
   #canRename;
   #hasName; // whether the customer or the site has already given a name
+  #isRequired = site.contact.ask === "required";
   #isAway = false;
   #isForced = false; // opened from the settings
   #knownEmail = "";
@@ -46,6 +57,8 @@ export class ContactForm {
     this.#canRename = canRename;
     this.#name.value = name;
     this.#name.hidden = !canRename;
+    this.#name.required = this.#isRequired && canRename;
+    this.#email.required = this.#isRequired;
     this.#hasName = name !== "";
     // In a frame, the browser may drop the identity within days, leaving only e-mail as a contact.
     const isEnough = this.#hasName && !browserStorage.isDelegated;
@@ -68,16 +81,18 @@ export class ContactForm {
 
   /** Show the form after a customer message, if it is still unanswered. */
   onCustomerMessage() {
-    if (this.#isAnswered || !(this.#isAway || this.#canRename)) return;
+    if (this.#isAnswered) return;
     browserStorage.set(STATE_KEY, OPEN);
     this.#show();
+    if (this.#isRequired) this.#expand();
   }
 
   /** @param {string} email the address on record */
   setEmail(email) {
     if (!this.#email.value) this.#email.value = email;
     this.#knownEmail = email;
-    if (email && this.#hasName) browserStorage.set(STATE_KEY, ASKED_EMAIL);
+    if (email && this.#isRequired) browserStorage.set(STATE_KEY, COMPLETED);
+    else if (email && this.#hasName) browserStorage.set(STATE_KEY, ASKED_EMAIL);
     this.#show();
   }
 
@@ -91,14 +106,20 @@ export class ContactForm {
 
   get #isAnswered() {
     const asked = browserStorage.get(STATE_KEY);
+    if (site.contact.ask === "off" || asked === COMPLETED) return true;
+    if (this.#isRequired) return false;
     if (this.#isAway && !this.#knownEmail) return asked === ASKED_EMAIL;
     return asked === ASKED_NAME || asked === ASKED_EMAIL || !this.#canRename;
   }
 
   #show() {
-    const isAsked = browserStorage.get(STATE_KEY) === OPEN && !this.#isAnswered;
+    const isDue = site.contact.when === "before" || browserStorage.get(STATE_KEY) === OPEN;
+    const isAsked = isDue && !this.#isAnswered;
+    if (this.#form.classList.toggle("required", isAsked && this.#isRequired)) {
+      this.#form.classList.add(EXPANDED);
+    }
     this.#form.hidden = !(this.#isForced || isAsked);
-    setText(byId("reach-words", HTMLElement), t(this.#isAway ? "reach.away" : "reach.here"));
+    setText(byId("reach-words", HTMLElement), contactQuestion(this.#isAway));
   }
 
   #expand() {
@@ -108,7 +129,8 @@ export class ContactForm {
 
   #close() {
     this.#form.classList.remove(EXPANDED);
-    browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
+    if (!this.#isRequired) browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
+    else if (this.#knownEmail) browserStorage.set(STATE_KEY, COMPLETED);
     this.#isForced = false;
     this.#show();
     if (!matchMedia(TOUCH).matches) byId("text", HTMLTextAreaElement).focus();
@@ -116,6 +138,8 @@ export class ContactForm {
 
   async #submit() {
     const [name, email] = [this.#name, this.#email].map(({ value }) => value.trim());
+    this.#name.value = name; // spaces alone do not fill a required field
+    if (!this.#form.reportValidity()) return;
     this.#problem.textContent = "";
     this.#form.toggleAttribute("aria-busy", true);
     try {

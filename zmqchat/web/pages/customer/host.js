@@ -7,6 +7,7 @@
  *
  * @typedef {object} Start
  * @property {string} lang "en" or "zh"
+ * @property {string[]} [languages] of the tag, the page and the browser, for the site's own texts
  * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept
  * @property {HostUser | null} who
  * @property {boolean} isOpen whether the frame is shown

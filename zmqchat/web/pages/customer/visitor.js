@@ -81,8 +81,15 @@ export class VisitorSignIn {
   async register(displayName) {
     const site = new URLSearchParams(location.search).get("site") || undefined;
     const isFramed = location.pathname === FRAMED_PATH;
-    const identity = await this.#api.newIdentity(displayName, isFramed ? site : undefined);
-    return this.#storeWithCookie(identity);
+    if (isFramed && site) {
+      try {
+        return this.#storeWithCookie(await this.#api.newIdentity(displayName, site));
+      } catch (error) {
+        // During an upgrade, the request may reach a node that knows only the sites in nodes.yaml.
+        if (!(error instanceof Refused && error.code === "bad_argument")) throw error;
+      }
+    }
+    return this.#storeWithCookie(await this.#api.newIdentity(displayName));
   }
 
   /**

@@ -18,10 +18,9 @@ class BackButton {
   /** Push a history entry. Copy the site's state, or its router would not recognise the entry. */
   enter() {
     try {
-      const state = Object.assign({}, history.state, { zmqchat: true });
-      if (!this.isOnTop()) history.pushState(state, "");
+      if (!this.isOnTop()) history.pushState({ ...history.state, zmqchat: true }, "");
       this.pushed = true;
-    } catch (_) {
+    } catch {
       // Browsers rate-limit pushState, and some pages cannot use it at all.
     }
   }

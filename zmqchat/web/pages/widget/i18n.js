@@ -11,8 +11,7 @@ const WORDS = {
     unreachable: "The chat can't be reached right now.",
     again: "Try again",
     not_listed:
-      "The chat is not available on this site yet.\n" +
-      "Site owner: in nodes.yaml, no site “@” has # among its origins.",
+      "The chat is not available on this site yet.\nSite owner: add # to “@” in the chat's Settings.",
     file: "Site owner: the chat needs a page from a web server, not a file.",
   },
   zh: {
@@ -23,7 +22,7 @@ const WORDS = {
     connecting: "正在连接…",
     unreachable: "暂时无法连接客服。",
     again: "重试",
-    not_listed: "本网站尚未开通在线客服。\n网站所有者：nodes.yaml 中没有名为“@”且 origins 含 # 的网站。",
+    not_listed: "本网站尚未开通在线客服。\n网站所有者：请在客服设置中为“@”添加 #。",
     file: "网站所有者：网页须由网站服务器提供，不能直接打开文件。",
   },
 };

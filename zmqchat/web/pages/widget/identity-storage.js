@@ -19,7 +19,7 @@ class HostStorage {
         if (key.startsWith(this.prefix)) items[key.slice(this.prefix.length)] = storage[key];
       }
     });
-    return Object.assign(items, this.memory);
+    return { ...items, ...this.memory };
   }
 
   /** @param {string} key @param {string} text "" deletes the key */
@@ -39,7 +39,7 @@ class HostStorage {
     try {
       action(this.open());
       return true;
-    } catch (_) {
+    } catch {
       return false;
     }
   }

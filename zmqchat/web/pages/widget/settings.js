@@ -1,16 +1,13 @@
 /**
  * Leniently parses the settings from the script tag or a `boot` call.
  *
- * Invalid values are logged to the console and ignored, so the site's settings in nodes.yaml apply.
+ * Invalid values are logged to the console and ignored, so the site's settings apply.
  */
-
-const DARK = "(prefers-color-scheme: dark)";
 
 /** @type {Record<string, string[]>} */
 const CHOICES = {
   position: ["left", "right"],
   theme: ["light", "dark", "system"],
-  lang: ["en", "zh"],
 };
 
 /**
@@ -35,6 +32,41 @@ function parseSettings(raw) {
   return settings;
 }
 
+/**
+ * Load the site's current appearance, which also reports the page's origin. It is a script because
+ * the documented Content-Security-Policy allows no connections.
+ * @param {HTMLScriptElement} script the widget's tag
+ * @param {string} site
+ * @param {(looks?: object) => void} done
+ */
+function loadLook({ src, nonce }, site, done) {
+  /** @type {HTMLScriptElement & {looks?: object}} */
+  const tag = make("script");
+  tag.nonce = nonce;
+  tag.dataset.boot = "manual"; // older nodes respond with the widget itself
+  tag.onload = () => done(tag.looks);
+  try {
+    tag.src = `${new URL(`?look=${site}&host=${location.origin}`, src)}`;
+    document.head.appendChild(tag).remove();
+  } catch {
+    // The page requires Trusted Types: keep the cached appearance.
+  }
+}
+
+/**
+ * Merge the page's settings over the site's appearance.
+ * @param {object | undefined} defaults
+ * @param {Record<string, any>} settings
+ */
+function mergeLook(defaults, settings) {
+  /** @type {Record<string, any>} */
+  const look = { ...defaults };
+  for (const key in settings) if (settings[key]) look[key] = settings[key];
+  const text = look.greeting;
+  if (typeof text === "string") look.greeting = { en: text, zh: text };
+  return look;
+}
+
 /** @param {string} text @returns {string} "#rrggbb" */
 function toHex(text) {
   const digits = /^#?([0-9a-f]{3}|[0-9a-f]{6})$/.exec(text);
@@ -48,13 +80,12 @@ function toHex(text) {
 }
 
 /** @param {HTMLElement} root @param {Record<string, any>} look */
-function applyTheme(root, { colour, position, theme }) {
-  const accent = colour || "#5b3cc4";
-  root.style.setProperty("--colour", accent);
-  root.style.setProperty("--on", isLight(accent) ? "#000" : "#fff");
-  root.setAttribute("position", position || "right");
-  const isDark = theme === "dark" || (theme !== "light" && matchMedia(DARK).matches);
-  root.toggleAttribute("dark", isDark);
+function applyTheme(root, { colour = "#5b3cc4", position = "right", theme }) {
+  root.style.setProperty("--colour", colour);
+  root.style.setProperty("--on", isLight(colour) ? "#000" : "#fff");
+  root.setAttribute("position", position);
+  const { matches } = matchMedia("(prefers-color-scheme: dark)");
+  root.toggleAttribute("dark", theme === "dark" || (theme !== "light" && matches));
 }
 
 /** @param {ShadowRoot} shadow @param {string} text */
@@ -63,28 +94,26 @@ function addStyle(shadow, text) {
     const sheet = new CSSStyleSheet(); // allowed by any Content-Security-Policy
     sheet.replaceSync(text);
     shadow.adoptedStyleSheets = [sheet];
-  } catch (_) {
-    const style = make("style");
-    style.textContent = text;
-    shadow.append(style);
+  } catch {
+    shadow.appendChild(make("style")).append(text);
   }
 }
 
 /** @param {string} colour @returns {boolean} whether white would be hard to read on it */
 function isLight(colour) {
-  const [red, green, blue] = [1, 3, 5].map((at) => parseInt(colour.slice(at, at + 2), 16) / 255);
-  return 0.2126 * red ** 2.2 + 0.7152 * green ** 2.2 + 0.0722 * blue ** 2.2 > 0.183;
+  const [r, g, b] = [1, 3, 5].map((at) => parseInt(colour.slice(at, at + 2), 16) / 255);
+  return 0.2126 * r ** 2.2 + 0.7152 * g ** 2.2 + 0.0722 * b ** 2.2 > 0.183;
 }
 
 /** @param {Record<string, any>} user the argument of `identify` */
 function toUser({ id, name, token, email, fields }) {
-  const copy = JSON.parse(JSON.stringify(fields || {})); // make it safe for postMessage
-  return { id: toText(id), name: toText(name), token: toText(token), email: toText(email), fields: copy };
+  fields = JSON.parse(JSON.stringify(fields || {})); // make it safe for postMessage
+  return { id: toText(id), name: toText(name), token: toText(token), email: toText(email), fields };
 }
 
 /** @param {any} value @returns {string} "" for null, which sites pass for unknown values */
 function toText(value) {
-  return value === null || value === undefined ? "" : `${value}`.trim();
+  return value == null ? "" : `${value}`.trim();
 }
 
 /**

@@ -1,0 +1,24 @@
+"""When the widget of each site was last loaded on each of its origins."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import SiteSightingTable, fetch_rows
+from zmqchat.store.transactions import Transactions
+
+
+def read(database: Database, site: str) -> dict[str, int]:
+    """Return the time of the last sighting in milliseconds, by origin."""
+    table = SiteSightingTable
+    query = table.select(table.origin, table.seen_at).where(table.site == site)
+    return dict(fetch_rows(database, query))
+
+
+def record(transactions: Transactions, site: str, origin: str, listed: Sequence[str]) -> None:
+    """Store a sighting, and delete those of origins that are no longer ``listed``."""
+    table, database = SiteSightingTable, transactions.database
+    with transactions.write():
+        table.replace(site=site, origin=origin, seen_at=transactions.now_ms()).execute(database)
+        table.delete().where(table.site == site, table.origin.not_in(listed)).execute(database)

@@ -1,0 +1,133 @@
+"""Serves the widget script and the chat frame to sites, and records where they are loaded."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import time
+
+from zmqchat.errors import StoreUnavailable
+from zmqchat.store import sightings
+from zmqchat.web.auth.origins import NO_SITE
+from zmqchat.web.bundle import widget_script
+from zmqchat.web.html_pages import PageHandler, render_page, site_themes
+from zmqchat.web.services import Services
+from zmqchat.web.static import SCRIPT, FileHandler, version
+
+# Sites load the widget with each of their pages: from the cache for an hour, and for a week while
+# the browser checks for a newer one.
+WIDGET_CACHING = "public, max-age=3600, stale-while-revalidate=604800"
+SIGHTING_INTERVAL_S = 60.0
+
+_DOMAIN = re.compile(r"(https?://)(www\.)?((?:[\w-]+\.)+[a-z][\w-]*(?::\d+)?)")
+
+
+def www_alias(origin: str) -> str:
+    """Add or remove the "www." of a domain name.
+
+    >>> [www_alias(f"http://{host}") for host in ("a.example", "www.a.example:81", "10.0.0.1")]
+    ['http://www.a.example', 'http://a.example:81', 'http://10.0.0.1']
+    """
+    if (match := _DOMAIN.fullmatch(origin)) is None:
+        return origin
+    scheme, www, domain = match.groups()
+    return f"{scheme}{'' if www else 'www.'}{domain}"
+
+
+class SiteHosts:
+    """The origins that may embed each site's chat, and when they last did."""
+
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._listed: dict[str, dict[str, str]] = {}  # site -> allowed origin -> listed origin
+        self._next_write: dict[tuple[str, str], float] = {}
+        services.settings.on_change(self._reload)
+        self._reload()
+
+    def allowed(self, site: str) -> list[str] | None:
+        """Return the origins that may embed a site's chat, None if there is no such site."""
+        origins = self._listed.get(site) or self._services.access.frame_ancestors.for_site(site)
+        return None if origins is None else list(origins)
+
+    def record_sighting(self, site: str, host: str) -> None:
+        """Store a sighting in the background: for listed origins only, and once per minute."""
+        listed = self._listed.get(site, {})
+        origin = listed.get(host)
+        now = time.monotonic()
+        if origin is None or now < self._next_write.get((site, origin), now):
+            return
+        self._next_write[site, origin] = now + SIGHTING_INTERVAL_S
+        self._services.tasks.spawn(self._write(site, origin, list(listed.values())))
+
+    async def _write(self, site: str, origin: str, listed: list[str]) -> None:
+        with contextlib.suppress(StoreUnavailable):  # a later page view repeats it
+            await self._services.store.write(sightings.record, site, origin, listed)
+
+    def _reload(self) -> None:
+        """An origin entered in the browser includes its www alias; nodes.yaml is exact."""
+        self._listed.clear()
+        self._next_write.clear()
+        auth = self._services.config.auth
+        for site in auth.sites if auth.mode == "accounts" else ():
+            listed = self._listed[site.name] = {origin: origin for origin in site.origins}
+            if not self._services.settings.is_locked("site", site.name, "origins"):
+                for origin in site.origins:
+                    listed.setdefault(www_alias(origin), origin)
+
+
+class WidgetHandler(FileHandler):
+    """``/widget.js``: the widget, with the appearance of all sites and the URLs of all nodes.
+
+    Browsers cache it, so it requests ``/widget.js?look=SITE&host=ORIGIN`` at every page view: a
+    one-line script with the current appearance. Sharing the path avoids errors from older nodes.
+    """
+
+    def initialize(self, services: Services) -> None:
+        self._services = services
+
+    async def get(self) -> None:
+        self.set_header("Cross-Origin-Resource-Policy", "cross-origin")
+        self.set_header("Content-Type", SCRIPT)
+        site = self.get_query_argument("look", None)
+        if site is None:
+            self._send_widget()
+        else:
+            self._send_look(site)
+
+    def _send_widget(self) -> None:
+        urls = json.dumps(sorted(self._services.cluster.peers.all_urls()))
+        looks = json.dumps(site_themes(self._services.config))
+        script = widget_script(version()).replace('["{{nodes}}"]', urls)
+        self.set_header("Cache-Control", WIDGET_CACHING)
+        self.finish(script.replace("LOOKS={}", f"LOOKS={looks}"))
+
+    def _send_look(self, site: str) -> None:
+        themes = site_themes(self._services.config)
+        looks = {name: look for name, look in themes.items() if name.lower() == site.lower()}
+        site_hosts: SiteHosts = self.settings["site_hosts"]
+        for name in looks:
+            site_hosts.record_sighting(name, self.get_query_argument("host", ""))
+        self.set_header("Cache-Control", "no-store")
+        self.finish(f"document.currentScript.looks={json.dumps(looks)}")
+
+
+class SitePageHandler(PageHandler):
+    """``/chat?site=NAME``: the customer's page, embedded in a site.
+
+    The widget sends the origin of its page as ``host``, so that an error page can explain a missing
+    permission: a browser would only leave the frame empty.
+    """
+
+    async def get(self) -> None:
+        site_hosts: SiteHosts = self.settings["site_hosts"]
+        site = self.get_query_argument("site", NO_SITE)
+        host = self.get_query_argument("host", None)
+        hosts = site_hosts.allowed(site)
+        if hosts is None or (host is not None and host not in hosts):
+            self.set_status(404)
+            await render_page(self, "no-site.html", framed_by=["'self'" if host is None else "*"])
+            return
+        if host is not None:  # older widgets do not request the appearance
+            site_hosts.record_sighting(site, host)
+        await render_page(self, self._page, framed_by=["'self'", *hosts], hosts=hosts)

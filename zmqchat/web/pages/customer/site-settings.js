@@ -1,0 +1,59 @@
+/**
+ * A site's own texts and its contact question. Texts can be in any language, including those that
+ * the pages are not translated into.
+ *
+ * @typedef {Record<string, string>} Texts by language tag
+ *
+ * @typedef {object} SiteSettings
+ * @property {Texts} [greeting]
+ * @property {Texts} [awayMessage]
+ * @property {{ask?: string, when?: string, question?: Texts}} contact
+ * @property {string} language used if there is no text in the visitor's languages
+ * @property {readonly string[]} visitorLanguages in order of preference
+ */
+
+import { currentLanguage, languages, t } from "../i18n.js";
+
+/** @type {SiteSettings} the defaults apply to the chat without a site */
+export const site = { contact: {}, language: "en", visitorLanguages: navigator.languages };
+
+/** @type {() => import("../chat/timeline.js").Aside} the first row of a conversation */
+export const greeting = () => ({
+  key: "greeting",
+  kind: "greeting",
+  title: "",
+  text: siteText(site.greeting) || t("composer.greeting"),
+  moment: new Date(0),
+});
+
+/**
+ * @param {Texts} [texts]
+ * @returns {string} the best text for this visitor, "" if the site has none
+ */
+export function siteText(texts) {
+  if (!texts) return "";
+  const supported = languages();
+  const automatic = site.visitorLanguages.map(baseOf).find((code) => code in supported) ?? "en";
+  const fromMenu = currentLanguage() === automatic ? [] : [currentLanguage()];
+  return chooseText(texts, [...fromMenu, ...site.visitorLanguages, site.language]);
+}
+
+/**
+ * Try each tag exactly, then its base language, then other regions. Fall back to any text.
+ * @param {Texts} texts
+ * @param {string[]} tags
+ */
+export function chooseText(texts, tags) {
+  const available = Object.keys(texts).filter((tag) => texts[tag]);
+  for (const tag of tags) {
+    const related = available.filter((other) => baseOf(other) === baseOf(tag));
+    const exact = related.find((other) => other.toLowerCase() === tag.toLowerCase());
+    if (related.length) return texts[exact ?? baseOf(tag)] || texts[related[0]];
+  }
+  return texts[available[0]] ?? "";
+}
+
+/** @param {string} tag */
+function baseOf(tag) {
+  return tag.split(/[-_]/)[0].toLowerCase();
+}

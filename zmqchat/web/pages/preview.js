@@ -1,0 +1,139 @@
+/**
+ * The live preview in the settings: the customer page and the launcher, without a connection.
+ *
+ * @typedef {object} Preview The message from the parent page.
+ * @property {Record<string, any>} values the site's settings by path, as typed
+ * @property {boolean} [open]
+ * @property {string} [language] of the imagined visitor
+ * @property {boolean} [away] show the chat as if no agent were available
+ * @property {boolean} [contact] show the contact question even if it follows the first message
+ */
+
+import { byId, make, setText } from "./ui/dom.js";
+import { browserStorage } from "./ui/storage.js";
+
+// Neither use nor change the admin's language and theme. The next modules read them as they load.
+browserStorage.delegateTo({}, () => {});
+const { chooseLanguage, languages, t } = await import("./i18n.js");
+const { Thread } = await import("./chat/thread.js");
+const { applyAppearance } = await import("./customer/appearance.js");
+const { Availability } = await import("./customer/availability.js");
+const { contactQuestion } = await import("./customer/contact-form.js");
+const { greeting, site } = await import("./customer/site-settings.js");
+
+const LOGO = /^(https?:\/\/[\w.:-]+|\/api\/pictures)\/\S+$/i;
+
+const ignore = () => {};
+const card = /** @type {HTMLElement} */ (document.querySelector(".card"));
+const corner = make("div");
+const launcher = addLauncher();
+const availability = new Availability(ignore);
+const thread = new Thread({
+  log: byId("log", HTMLElement),
+  newest: byId("newest", HTMLButtonElement),
+  onRead: ignore,
+  onOlder: ignore,
+  actions: {},
+});
+let colour = ""; // the last valid one
+let rendered = Promise.resolve(); // keeps updates in order while a language loads
+
+addCloseButton();
+document.documentElement.classList.add("hosted");
+byId("chat", HTMLElement).hidden = false;
+byId("status", HTMLElement).hidden = true;
+for (const id of ["composer", "reach", "settings-button"]) byId(id, HTMLElement).inert = true;
+await show({ values: {} });
+
+addEventListener("message", ({ source, origin, data }) => {
+  if (source !== parent || origin !== location.origin || data?.type !== "zmqchat-preview") return;
+  rendered = rendered.then(() => show(data)).catch(console.error);
+});
+parent.postMessage({ type: "zmqchat-preview-ready" }, location.origin);
+
+/** @param {Preview} preview */
+async function show({ values, open = true, language, away = false, contact = false }) {
+  site.language = values["language"] || "en";
+  site.visitorLanguages = [language || site.language];
+  site.awayMessage = values["away_message"];
+  site.contact = {
+    ask: values["contact.ask"],
+    when: values["contact.when"],
+    question: values["contact.question"],
+  };
+  const [code] = site.visitorLanguages[0].toLowerCase().split("-");
+  await chooseLanguage(code in languages() ? code : "en");
+  showAppearance(values);
+  showContactForm(contact, away);
+  setOpen(open);
+  availability.update(!away);
+  thread.show(
+    [greeting(), ...availability.asides].map((aside) => ({ kind: "aside", key: aside.key, aside })),
+    { hasOlder: false, loaded: true },
+    0,
+  );
+}
+
+/** @param {Record<string, any>} values */
+function showAppearance(values) {
+  const typed = (/** @type {string} */ name) => `${values[`look.${name}`] ?? ""}`.trim();
+  colour = typed("colour") && (parseColour(typed("colour")) ?? colour);
+  applyAppearance({
+    colour,
+    name: typed("name"),
+    logo: LOGO.test(typed("logo")) ? typed("logo") : "",
+    greeting: values["look.greeting"],
+    theme: values["look.theme"] || "system",
+  });
+  for (const element of [card, corner]) element.setAttribute("position", typed("position"));
+}
+
+/**
+ * @param {boolean} isRequested
+ * @param {boolean} isAway
+ */
+function showContactForm(isRequested, isAway) {
+  const { ask, when } = site.contact;
+  const form = byId("reach", HTMLElement);
+  form.hidden = ask === "off" || !(isRequested || when === "before");
+  form.classList.toggle("required", ask === "required");
+  setText(byId("reach-words", HTMLElement), contactQuestion(isAway));
+}
+
+/** @param {boolean} isOpen */
+function setOpen(isOpen) {
+  card.hidden = !isOpen;
+  launcher.setAttribute("aria-expanded", `${isOpen}`);
+  launcher.setAttribute("aria-label", t("service.name"));
+}
+
+function addLauncher() {
+  const shadow = corner.attachShadow({ mode: "open" });
+  shadow.append(byId("launcher", HTMLTemplateElement).content);
+  document.body.append(corner);
+  const button = /** @type {HTMLElement} */ (shadow.querySelector("button"));
+  button.addEventListener("click", () => setOpen(card.hidden));
+  return button;
+}
+
+function addCloseButton() {
+  const button = make("button", "close", "×");
+  button.setAttribute("data-i18n-label", "chat.close");
+  button.addEventListener("click", () => {
+    setOpen(false);
+    launcher.focus();
+  });
+  card.querySelector(".head")?.append(button);
+}
+
+/**
+ * @param {string} text
+ * @returns {string | null} "#rrggbb", or null if the text is not an opaque colour
+ */
+function parseColour(text) {
+  const valid = [text, `#${text}`].find((value) => CSS.supports("color", value));
+  const context = make("canvas").getContext("2d");
+  if (!valid || !context) return null;
+  context.fillStyle = valid;
+  return context.fillStyle.startsWith("#") ? context.fillStyle : null;
+}
