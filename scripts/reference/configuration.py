@@ -149,7 +149,8 @@ def _rows(
         if not (key.item or key).is_section:
             yield _row(prefix + name, key)
         elif inner in seen:
-            yield f"| `{prefix}{name}` | as `{seen[inner]}` | | {_place(key)} | {_description(key)} |\n"
+            kind = f"as `{seen[inner]}`"
+            yield f"| `{prefix}{name}` | {kind} | | {_place(key)} | {_description(key)} |\n"
         else:
             kind = "section" if key.item is None else "list of sections"
             yield f"| `{prefix}{name}` | {kind} | | | {_description(key)} |\n"

@@ -176,7 +176,7 @@ _Days = Annotated[int, Meta(ge=1, le=36_500)] | None
 
 
 class Retention(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """How long data is retained; by default, for ever. One node deletes older data once a day."""
+    """How long data is retained; by default, forever. One node deletes older data once a day."""
 
     conversations_days: Annotated[
         _Days, SHOP, "Days until messages, notes and customer details are deleted."

@@ -87,10 +87,10 @@ def change_all(
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
     """Delete a site or webhook, or reset another card, with its secret; raise `Refused`."""
-    if card_id.section == "site":
-        with transactions.reading.connection_context():
-            if shop_settings.has_customers(transactions.reading, card_id.item):
-                raise InvalidSetting([problem(card_id, "name", "in_use", "the site has customers")])
+    if card_id.section == "site" and shop_settings.has_customers(
+        transactions.reading, card_id.item
+    ):
+        raise InvalidSetting([problem(card_id, "name", "in_use", "the site has customers")])
     with _editing(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.in_file and card_id.section in LIST_SECTIONS:
