@@ -23,7 +23,7 @@ FIRST_PAUSE_S = 0.02  # between the first two rounds of probes; doubles each tim
 MAX_PAUSE_S = 0.2
 
 
-class Reply(enum.Enum):
+class JoinReply(enum.Enum):
     """The frames that are required from each node, besides its session log."""
 
     BEAT = "beat"
@@ -37,8 +37,8 @@ class JoinState:
     def __init__(self, number: int, now: float) -> None:
         self.next = now  # when to probe again
         self._probes = {
-            Reply.CONTROL_ACK: Probe(number),
-            Reply.CHAT_ACK: Probe(number, with_chat=True),
+            JoinReply.CONTROL_ACK: Probe(number),
+            JoinReply.CHAT_ACK: Probe(number, with_chat=True),
         }
         self._replies = {
             ProbeAck(probe.number, probe.with_chat): reply for reply, probe in self._probes.items()
@@ -47,7 +47,7 @@ class JoinState:
         self._pause_s = FIRST_PAUSE_S
         self._expected: frozenset[int] = frozenset()
         self._out_of_sync: frozenset[int] = frozenset()
-        self._seen: dict[int, set[Reply]] = {}
+        self._seen: dict[int, set[JoinReply]] = {}
         self._incarnations: dict[int, int] = {}
 
     def expect(self, nodes: Iterable[int], out_of_sync: Iterable[int] = ()) -> None:
@@ -60,7 +60,7 @@ class JoinState:
 
     def on_control(self, header: Header, control: Control) -> bool:
         """Handle a frame of any node; return whether it was required and new."""
-        reply = Reply.BEAT if isinstance(control, Beat) else None
+        reply = JoinReply.BEAT if isinstance(control, Beat) else None
         if isinstance(control, ProbeAck):
             reply = self._replies.get(control)
         if reply is None or reply in (seen := self._replies_from(header)):
@@ -72,7 +72,7 @@ class JoinState:
         return sorted(
             node
             for node in self._expected
-            if node in self._out_of_sync or len(self._seen.get(node, ())) < len(Reply)
+            if node in self._out_of_sync or len(self._seen.get(node, ())) < len(JoinReply)
         )
 
     def is_done(self, now: float) -> bool:
@@ -91,7 +91,7 @@ class JoinState:
             if reply not in self._seen.get(node, ())
         ]
 
-    def _replies_from(self, header: Header) -> set[Reply]:
+    def _replies_from(self, header: Header) -> set[JoinReply]:
         """Return the frames seen from a node's newest incarnation; older ones do not count."""
         newest = self._incarnations.setdefault(header.node, header.incarnation)
         if header.incarnation < newest:
