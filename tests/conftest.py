@@ -1,10 +1,11 @@
-"""What holds for every test: it leaves no thread, child process or asyncio task behind.
+"""Rules for all tests: which ones run, in which order, and that none leaks a resource.
 
-Tests marked ``long`` run with ``--all`` only. None fails because the machine is slow: they wait for
-`PATIENCE_S`, and what is promised in seconds is measured by ``tests/tools``.
+Tests marked ``long`` need ``--long``, as in CI. Tests marked ``large`` repeat another test at full
+scale, and need ``--all``. No test fails on a slow machine: tests wait up to `PATIENCE_S`, and the
+programs in ``tests/tools`` measure the promised times.
 
-A test is skipped only where a part of the machine is missing. With ``ZMQCHAT_REQUIRE_ALL=1`` that
-is a failure; with ``ZMQCHAT_SKIPPED=FILE`` the reasons are written to that file.
+A test is skipped only if a program that it needs is missing. ``ZMQCHAT_REQUIRE_ALL=1`` turns that
+into a failure; ``ZMQCHAT_SKIPPED=FILE`` writes the reasons to a file.
 """
 
 from __future__ import annotations
@@ -32,6 +33,10 @@ from tests.support.processes import PATIENCE_S, read_thread_files, shared_pids
 
 T = TypeVar("T")
 
+# Packages whose threads call into the event loop. Their tests run in asyncio's debug mode, which
+# detects calls from the wrong thread but makes tests a third slower.
+THREADED = {"store", "mesh"}
+
 PATIENT = hypothesis.settings(
     deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
 )
@@ -41,28 +46,29 @@ hypothesis.settings.register_profile("fuzz", PATIENT, max_examples=2000)
 hypothesis.settings.load_profile("ci" if os.environ.get("CI") else "zmqchat")
 
 
-# Where each step of a coroutine came from would cost a third of what these tests cost.
+# In debug mode, recording a full stack for each callback would take a third of the test time.
 asyncio.constants.DEBUG_STACK_DEPTH = 1  # type: ignore[attr-defined]  # it is not documented
 
-# Started in the background or under nohup the tests' children would ignore what some tests send.
+# In the background or under nohup, child processes would ignore the signals that tests send.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
-# -- nothing is left behind ---------------------------------------------------------------------
+# -- leak checks --------------------------------------------------------------------------------
 
 
 @pytest.fixture(autouse=True)
-def _leave_nothing(
+def _check_leaks(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> Generator[None]:
     """Fail a test that leaves a thread, a child process or an asyncio task.
 
-    Commands that run in this process set up a log; it goes with the streams that they wrote to.
+    Also removes the log handlers that in-process commands install, since their streams are closed.
     """
     monkeypatch.setattr(asyncio, "run", _run_and_check)
     handlers = logging.root.handlers.copy()
     in_this_process = not any(map(request.node.get_closest_marker, ("cluster", "browser")))
-    if in_this_process and request.config.getoption("--all"):  # it costs a third
+    has_threads = request.path.parent.name in THREADED or request.config.getoption("--all")
+    if in_this_process and has_threads:
         monkeypatch.setenv("PYTHONASYNCIODEBUG", "1")
     threads, children = set(threading.enumerate()), _children()
     yield
@@ -108,7 +114,7 @@ def _run_and_check(main: Coroutine[Any, Any, T], **options: Any) -> T:
         return answer
 
     answer = _plain_run(checked(), **options)
-    gc.collect()  # what was not closed complains while this test runs, not during a later one
+    gc.collect()  # report unclosed resources in this test, not in a later one
     return answer
 
 
@@ -127,12 +133,12 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Let whoever has time ask for everything."""
-    parser.addoption("--all", action="store_true", help="run what is marked as long, too")
+    parser.addoption("--long", action="store_true", help="also run the long tests, as CI does")
+    parser.addoption("--all", action="store_true", help="also run the long and the large tests")
     parser.addoption(
         "--mysql",
         action="store_true",
-        help="run what needs a database server, on MySQL instead of MariaDB; it is fetched",
+        help="download MySQL, and run only the database server tests on it",
     )
 
 
@@ -147,15 +153,16 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Leave out what is long, and put the files, which are shuffled, in an order that is quick.
+    """Select the tests, and order the shuffled files so that both cores stay busy.
 
-    Those of the pages come first and together, since they share a browser. Those of whole clusters,
-    which wait much, take turns with all others, which compute.
+    Page tests come first and together, since they share a browser. Cluster tests, which mostly
+    wait, alternate with the CPU-bound rest.
     """
     if not config.getoption("--all"):
-        _leave_out(config, items, _is_long)
+        markers = ["large"] if config.getoption("--long") else ["large", "long"]
+        _deselect(config, items, lambda item: any(map(item.get_closest_marker, markers)))
     if config.getoption("--mysql"):
-        _leave_out(config, items, lambda item: not _needs_server(item))
+        _deselect(config, items, lambda item: not _needs_server(item))
     folders: dict[str, dict[Path, list[pytest.Item]]] = {"pages": {}, "system": {}, "other": {}}
     for item in items:
         name = item.path.parent.name
@@ -166,15 +173,11 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     items[:] = itertools.chain(*pages, *turns)
 
 
-def _leave_out(
+def _deselect(
     config: pytest.Config, items: list[pytest.Item], which: Callable[[pytest.Item], bool]
 ) -> None:
     config.hook.pytest_deselected(items=[item for item in items if which(item)])
     items[:] = [item for item in items if not which(item)]
-
-
-def _is_long(item: pytest.Item) -> bool:
-    return item.get_closest_marker("long") is not None
 
 
 def _needs_server(item: pytest.Item) -> bool:
@@ -185,12 +188,12 @@ def _needs_server(item: pytest.Item) -> bool:
 
 
 def pytest_collection_finish() -> None:
-    """Let the garbage collector, which every test calls, pass over what is there before them."""
+    """Exclude existing objects from the garbage collection that follows each async test."""
     gc.collect()
     gc.freeze()
 
 
-# -- parts of the machine -----------------------------------------------------------------------
+# -- external programs -- -----------------------------------------------------------------------
 
 
 @pytest.fixture(scope="session")
@@ -205,7 +208,7 @@ def server_type(request: pytest.FixtureRequest) -> type[Server]:
 
 @pytest.fixture(scope="session")
 def server(server_type: type[Server], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
-    """Start a database server that all tests share which do no harm to it."""
+    """Start a database server for all tests that do not stop or break it."""
     with server_type(tmp_path_factory.mktemp("server")) as running:
         yield running
 
@@ -218,7 +221,7 @@ def pytest_runtest_makereport(
     item: pytest.Item,  # noqa: ARG001 - the hook's signature
     call: pytest.CallInfo[None],  # noqa: ARG001
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Note why a test is skipped, and fail it where nothing may be."""
+    """Record why a test was skipped, and fail it if skipping is not allowed."""
     report = yield
     if report.skipped and not hasattr(report, "wasxfail"):
         reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else str(report.longrepr)
@@ -230,7 +233,7 @@ def pytest_runtest_makereport(
 
 
 def pytest_sessionfinish() -> None:
-    """Tell whoever asked what was skipped."""
+    """Record the reasons for skipped tests."""
     if file := os.environ.get("ZMQCHAT_SKIPPED"):
-        with Path(file).open("a") as notes:  # each of the processes that run tests has its own
+        with Path(file).open("a") as notes:  # every worker appends its reasons
             notes.writelines(f"{reason}\n" for reason in sorted(_skipped))
