@@ -860,9 +860,9 @@ def test_every_colour_is_readable(windows: Windows, nodes: list[str]) -> None:
     assert page.evaluate(MIN_CONTRAST, colours) >= 4.5
 
 
-def test_appearance_preview(windows: Windows, nodes: list[str]) -> None:
+def test_appearance_preview(windows: Windows, urls: list[str]) -> None:
     """The preview chat and the generated tag both follow the form."""
-    page = windows.page(f"{nodes[0]}/look")
+    page = windows.page(f"{urls[0]}/look")
     widget = Widget(page)
     expect(widget.frame.get_by_role("heading", name="Chat with us")).to_be_visible()
     page.get_by_label("Title").fill("Alpine Shop")

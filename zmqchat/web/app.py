@@ -7,7 +7,7 @@ from tornado.web import Application
 from zmqchat.web.bundle import FOLDER
 from zmqchat.web.chat_socket import ChatSocketHandler
 from zmqchat.web.embedding import SiteHosts, SitePageHandler, WidgetHandler
-from zmqchat.web.html_pages import NotFoundHandler, PageHandler, PreviewHandler
+from zmqchat.web.html_pages import MovedHandler, NotFoundHandler, PageHandler, PreviewHandler
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.routes import PREFIX, ROUTES
@@ -28,24 +28,26 @@ PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
 
 PAGE_SCRIPT = _PAGES + r"page-([a-z-]+\.js)"
 
-PAGES = {"/desk": "desk.html", "/look": "look.html"}
+OPEN_PAGES = {"/desk": "desk.html", "/look": "look.html"}
 AUTH_PAGES = {
+    "/desk": "desk.html",
     "/sign-in": "sign-in.html",
     "/team": "team.html",
     "/numbers": "statistics.html",
     "/ops": "ops.html",
     "/mail": "mail.html",
     "/settings(?:/(?:website|texts|hours|mail|webhooks|data))?": "settings.html",
-    "/welcome": "settings.html",
+    "/welcome": "welcome.html",
     "/profile": "profile.html",
 }
 
 
 def make_app(services: Services, sockets: OpenSockets) -> Application:
     has_accounts = services.access.sign_ins is not None
-    pages = PAGES | AUTH_PAGES if has_accounts else PAGES
+    pages = AUTH_PAGES if has_accounts else OPEN_PAGES
     versions = OtherVersions(services.cluster, services.config.tls)
     preview = ("/preview", PreviewHandler, {"services": services, "page": "preview.html"})
+    look = ("/look", MovedHandler, {"path": "/settings/website"})
     app = Application(
         [
             (
@@ -62,7 +64,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             (r"/", PageHandler, {"services": services, "page": "customer.html", "framed": True}),
             (r"/chat", SitePageHandler, {"services": services, "page": "framed.html"}),
             (r"/widget\.js", WidgetHandler, {"services": services}),
-            *([preview] if has_accounts else []),
+            *([preview, look] if has_accounts else []),
             (r"/favicon\.ico", IconHandler),
             (OtherVersion(), OtherVersionHandler, {"versions": versions}),
             (PAGE_SCRIPT, PageScriptHandler),

@@ -55,6 +55,19 @@ class PreviewHandler(PageHandler):
         await render_page(self, self._page, framed_by=["'self'"])
 
 
+class MovedHandler(LimitedHandler):
+    """Redirects to the page that replaces this one."""
+
+    def initialize(self, path: str) -> None:
+        self._path = path
+
+    def set_default_headers(self) -> None:
+        set_security_headers(self)
+
+    def get(self) -> None:
+        self.redirect(self._path)
+
+
 def find_site(config: Config, name: str) -> Site | None:
     return next((site for site in config.auth.sites if site.name == name), None)
 
