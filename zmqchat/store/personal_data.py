@@ -40,7 +40,6 @@ from zmqchat.store.models import (
     WebhookDeliveryTable,
     fetch_rows,
 )
-from zmqchat.store.name_columns import columns_with_names  # noqa: F401 - used by backup
 from zmqchat.store.paging import MAX_PARAMETERS, batched
 from zmqchat.store.rows import MessageRow
 
