@@ -189,7 +189,18 @@ GUARDS = """() => [...document.querySelectorAll(
     [
         ("/", ["name", "rating-line", "reach-name", "reach-email", "text"]),
         ("/desk", ["search-text", "text", "note-text"]),
-        ("/sign-in", ["name", "password", "reset-name", "reset-password", "display-name", "new-password", "email"]),
+        (
+            "/sign-in",
+            [
+                "name",
+                "password",
+                "reset-name",
+                "reset-password",
+                "display-name",
+                "new-password",
+                "email",
+            ],
+        ),
     ],
 )
 def test_every_field_is_guarded(

@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 from tests.pages.traffic import RequestLog
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import Windows
-from tests.support.browser.staff import Staff, fill_in
+from tests.support.browser.staff import Staff, click_sign_out, fill_in
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -100,7 +100,7 @@ def test_a_link_for_an_account_without_a_password(sign_in: SignIn, staff: Staff)
     page.get_by_role("button", name="Save and open the desk").click()
     page.wait_for_url("**/desk")
     expect(page.locator("#agent")).to_have_text("Rosa Lind")
-    page.get_by_role("button", name="Sign out").click()
+    click_sign_out(page)
     page.wait_for_url("**/sign-in**")
     fill_in(page, name, "long enough")
     page.wait_for_url("**/desk")

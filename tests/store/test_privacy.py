@@ -24,7 +24,7 @@ from zmqchat.store import (
 )
 from zmqchat.store.database import Store
 from zmqchat.store.models import tables
-from zmqchat.store.privacy import columns_with_names
+from zmqchat.store.name_columns import columns_with_names
 from zmqchat.store.records import AuditEntry, Outcome, Side, Stored
 from zmqchat.store.transactions import open_database
 
@@ -286,6 +286,10 @@ async def test_agent_erased_during_writes_leaves_no_name(db: TempDatabase) -> No
 
 # A minimal row for each place where a name can occur.
 PLANTED = {
+    "picture": "INSERT INTO picture (`key`, type, data, uploader, created_at)"
+    " VALUES ('k', 't', 'd', 'u1', 0)",
+    "shop_setting": "INSERT INTO shop_setting (section, item, value, version, changed_at,"
+    " changed_by) VALUES ('site', 'u1', '{}', 1, 0, 'u1')",
     "conversation": "INSERT INTO conversation (customer, last_seq, customer_read_seq, "
     "desk_read_seq, updated_at) VALUES ('u1', 0, 0, 0, 0)",
     "message": "INSERT INTO message (id, conversation_id, seq, author, kind, audience, sender,"

@@ -1,0 +1,60 @@
+"""Pictures and profiles in the store: clean-up, export, erasure and reset limits."""
+
+import pytest
+
+from zmqchat.protocol.client_events import Role
+from zmqchat.store import accounts, pictures, privacy, profiles
+from zmqchat.store.models import ShopSettingTable, WebhookDeliveryTable
+from zmqchat.store.records import AuditEntry
+from zmqchat.store.transactions import open_database
+
+PICTURE = pictures.Picture("image/png", b"\x00\xff")
+EMAIL = "anna@shop.example"
+
+
+@pytest.fixture
+def transactions(db):
+    with open_database(db.url, may_create=True) as opened:
+        accounts.add_user(opened, "anna", role=Role.ADMIN, password="long enough", email=EMAIL)
+        yield opened
+
+
+def test_pictures_are_cleaned_up_exported_and_erased(db, transactions):
+    database = transactions.database
+    face, logo, in_file, _ = urls = [pictures.add(transactions, PICTURE, "anna") for _ in range(4)]
+
+    def stored():
+        return [url for url in urls if pictures.find(database, pictures.key_of(url))]
+
+    profiles.update(transactions, "anna", by="anna", picture_url=face)
+    card = {"section": "site", "item": "shop", "value": f'{{"look.logo": "{logo}"}}'}
+    ShopSettingTable.insert(**card, version=1, changed_at=0, changed_by="anna").execute(database)
+    delivery = {"receiver": "r", "at": 0, "kind": "message", "duration_ms": 1}
+    WebhookDeliveryTable.insert(**delivery, response="got anna's reply").execute(database)
+    assert pictures.delete_unused(transactions) == 0
+    db.run("UPDATE picture SET created_at = 0")
+    assert pictures.delete_unused(transactions, [in_file, None]) == 1
+    assert stored() == [face, logo, in_file]
+
+    records = {record["kind"]: record for record in privacy.export(transactions, "anna")}
+    assert records["account"]["email"] == EMAIL
+    assert records["picture"]["base64"] == "AP8="
+    assert records["setting"]["item"] == "shop"
+
+    privacy.erase(transactions, "anna", desk="desk")
+    assert stored() == [logo]
+    assert not any(privacy.count_remaining(transactions, "anna").values())
+    assert WebhookDeliveryTable.select().bind(database).get().response == ""
+
+
+def test_resets_are_limited_and_only_for_active_accounts(db, transactions):
+    entry = AuditEntry("password_reset_requested", "?", "anna")
+    granted = [profiles.record_reset_request(transactions, entry) for _ in range(4)]
+    assert granted == [True, True, True, False]
+    db.run("UPDATE audit SET at = at - 3600000")
+    assert profiles.record_reset_request(transactions, entry)
+
+    accounts.add_user(transactions, "invited", role=Role.AGENT, password=None, email=EMAIL)
+    assert [one.name for one in profiles.find_to_reset(transactions.database, EMAIL)] == ["anna"]
+    accounts.disable_user(transactions, "anna")
+    assert profiles.find_to_reset(transactions.database, EMAIL) == []
