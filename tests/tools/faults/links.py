@@ -61,9 +61,11 @@ class Network(Resource):
 
     def held(self) -> Iterator[None]:
         with LoopThread("links", ANSWER_S) as self._thread:
-            yield
-            for link in self._links:
-                self.wait(link.shut())
+            try:
+                yield
+            finally:
+                for link in self._links:
+                    self.wait(link.shut())
 
 
 class Link:
@@ -232,8 +234,7 @@ class _End(asyncio.Protocol):
     def pause_for(self, reason: str) -> None:
         """Pause reading for the given reason."""
         self._stopped_for.add(reason)
-        if self.transport is not None:
-            self.transport.pause_reading()
+        self._apply_pause()
 
     def resume_for(self, reason: str) -> None:
         """Clear a reason for pausing, and resume reading if none remains."""
@@ -243,7 +244,11 @@ class _End(asyncio.Protocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast("asyncio.Transport", transport)
-        if self._stopped_for:
+        # Early Python 3.11 ignores a pause in this callback. The next one precedes any read.
+        asyncio.get_running_loop().call_soon(self._apply_pause)
+
+    def _apply_pause(self) -> None:
+        if self.transport is not None and self._stopped_for:
             self.transport.pause_reading()
 
     def data_received(self, data: bytes) -> None:
