@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import atexit
 import ctypes
+import gc
 import importlib
 import json
 import os
@@ -22,7 +23,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).parents[2]
-MODULES = ("zmqchat.cli.main", "zmqchat.node", "zmqchat.mesh.forwarder")
+MODULES = (
+    "zmqchat.cli.main",
+    "zmqchat.node",
+    "zmqchat.mesh.forwarder",
+    "zmqchat.store.dialects.sqlite",
+    "rich.console",
+    "rich.table",
+)
 POLL_S = 0.002
 REPARENTED_S = 10.0
 _PR_SET_CHILD_SUBREAPER = 36  # prctl(2)
@@ -119,9 +127,21 @@ def _set_subreaper(*, on: bool) -> None:
 # -- the server process ----------------------------------------------------------------------------
 
 
-def _serve() -> None:
+def _warm_up() -> None:
+    """Do the imports and fill the caches that every node needs."""
     for module in MODULES:
         importlib.import_module(module)
+    from zmqchat.config.loading import without_file  # noqa: PLC0415 - only the server needs them
+    from zmqchat.web import bundle, static  # noqa: PLC0415
+
+    without_file("127.0.0.1:0", {})
+    for entry in bundle.FOLDER.glob("page-*.js"):
+        bundle.page_script(entry.name, static.version())
+    gc.freeze()  # or each child's collector would copy all inherited memory pages
+
+
+def _serve() -> None:
+    _warm_up()
     for line in sys.stdin:
         request = Request(*json.loads(line))
         told, tells = os.pipe()

@@ -82,7 +82,7 @@ def wait_until(
 
 def unverified_tls() -> ssl.SSLContext:
     """A client TLS context that accepts any certificate, including test certificates."""
-    context = ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # loads no CA certificates, which is slow
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
     return context
