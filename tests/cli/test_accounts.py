@@ -339,8 +339,8 @@ def test_erase_counts_rows_and_verifies(run: Run) -> None:
     erased = run("erase", "--user", "u1", "--yes")
     assert erased.code == SUCCESS
     assert erased.out.splitlines() == [
-        "erased u1: audit 0, login 0, file 0, scheduled message 0, message 1, event 0, wait 0,"
-        " case entry 0, conversation 1, details 0, account 0",
+        "erased u1: audit 0, login 0, setting 0, picture 0, file 0, scheduled message 0,"
+        " message 1, event 0, wait 0, case entry 0, conversation 1, details 0, account 0",
         "no data of u1 remains",
     ]
     assert run("erase", "--user", "u1", "--verify") == CommandResult(
