@@ -14,15 +14,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.test_commands import CommandResult, Run, run
+from tests.cli.conftest import CommandResult, Run
 from tests.store.stores import draft, store_draft
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.errors import ErrorCode
 from zmqchat.store import accounts
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import verify_password
-
-__all__ = ["run"]  # a fixture
 
 NODES = """
 database: sqlite:///chat.db

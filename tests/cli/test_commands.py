@@ -1,70 +1,25 @@
-"""The command line: output, exit codes, and the processes that it starts."""
+"""The command line: usage, exit codes and the config commands."""
 
 from __future__ import annotations
 
-import contextlib
 import errno
 import json
 import logging
-import shutil
-import signal
-import sqlite3
 import sys
 import tarfile
-from collections.abc import Callable, Iterator
 from pathlib import Path
-from types import SimpleNamespace
-from typing import NamedTuple
 
 import click
 import pytest
 import yaml
 
-from tests.store.stores import TempSqlite
-from tests.support.databases import Server
+from tests.cli.conftest import NODES, TWO_NODES, CommandResult, Run
 from tests.support.processes import ANY_PORT, ZMQCHAT, Process
 from zmqchat import __version__, config
-from zmqchat.cli import main, privacy, progress
+from zmqchat.cli import main
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
-from zmqchat.store.dialects import mysql
 
-NODES = "nodes:\n  - {name: n1, http: '127.0.0.1:0'}\n"
-TWO_NODES = f"{NODES}  - {{name: n2, http: '127.0.0.1:0'}}\n"
 EXPOSED = "auth: {mode: open}\nnodes:\n  - {name: n1, http: '0.0.0.0:0', url: 'http://chat.example.com'}\n"
-
-
-class CommandResult(NamedTuple):
-    """The outcome of a command."""
-
-    code: object
-    out: str
-    err: list[str]  # lines
-
-
-Run = Callable[..., CommandResult]
-
-
-@pytest.fixture
-def run(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> Iterator[Run]:
-    """Run command lines in this process, in an empty folder."""
-    monkeypatch.chdir(tmp_path)
-    for variable in ("ZMQCHAT_NODE", "ZMQCHAT_DATABASE", "ZMQCHAT_DB_PASSWORD"):
-        monkeypatch.delenv(variable, raising=False)
-
-    def command(*args: str) -> CommandResult:
-        with pytest.raises(SystemExit) as ended:
-            main.main(args)
-        out, err = capsys.readouterr()
-        return CommandResult(ended.value.code, out, err.splitlines())
-
-    root = logging.getLogger()
-    handlers, level = list(root.handlers), root.level
-    yield command
-    root.handlers[:] = handlers  # a handler may hold this test's captured stderr
-    root.setLevel(level)
-
 
 # -- usage and configuration --------------------------------------------------------------------
 
@@ -218,6 +173,13 @@ def test_open_mode_requires_loopback(tmp_path: Path, command: str) -> None:
         ]
 
 
+def test_non_utf8_argument_is_rejected_without_traceback(run: Run, tmp_path: Path) -> None:
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    run("db", "migrate")
+    refused = run("announce", "--to", "all", "caf\udce9")
+    assert refused == CommandResult(USAGE, "", ["zmqchat: b'caf\\xe9' is not UTF-8 text"])
+
+
 # -- config -------------------------------------------------------------------------------------
 
 
@@ -315,248 +277,3 @@ def test_commands_use_node_log_format(run: Run, capsys: pytest.CaptureFixture[st
     run("config", "default")
     logging.getLogger("zmqchat").warning("\x1b[2J")
     assert capsys.readouterr().err.endswith("Z WARNING zmqchat: \\x1b[2J\n")
-
-
-# -- forwarder ----------------------------------------------------------------------------------
-
-FORWARDER = (*ZMQCHAT, "forwarder", "--xsub", ANY_PORT, "--xpub", ANY_PORT)
-READY = r"forwarder ready: xsub tcp://127\.0\.0\.1:(\d+) xpub tcp://127\.0\.0\.1:(\d+)"
-
-
-@pytest.fixture
-def forwarder(tmp_path: Path) -> Iterator[Process]:
-    """Start a forwarder without a file."""
-    with Process(tmp_path / "forwarder.log", FORWARDER) as process:
-        process.expect(READY)
-        yield process
-
-
-@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_forwarder_exits_cleanly_on_signal(forwarder: Process, number: signal.Signals) -> None:
-    forwarder.send(number)
-    assert forwarder.wait() == SUCCESS
-    assert len(forwarder.output.splitlines()) == 1
-
-
-@pytest.mark.parametrize("from_file", [False, True])
-def test_forwarder_reports_port_in_use(forwarder: Process, tmp_path: Path, from_file: bool) -> None:
-    port, other = forwarder.expect(READY).groups()
-    addresses = {"xsub": f"tcp://127.0.0.1:{port}", "xpub": f"tcp://127.0.0.1:{other}"}
-    file = {"forwarders": [{"name": "f1", **addresses}], "nodes": [{"name": "n1", "http": "a:1"}]}
-    (tmp_path / "nodes.yaml").write_text(yaml.safe_dump(file))
-    flags = [] if from_file else ["--xsub", addresses["xsub"], "--xpub", addresses["xpub"]]
-    with Process(tmp_path / "log", (*ZMQCHAT, "forwarder", *flags), cwd=tmp_path) as second:
-        assert second.wait() == ERROR
-        (line,) = second.output.splitlines()
-        assert line.startswith("zmqchat: ")
-        assert port in line
-
-
-# -- node ---------------------------------------------------------------------------------------
-
-NODE = (*ZMQCHAT, "node")
-NODE_READY = r"n1 ready: http://127\.0\.0\.1:(\d+) mesh tcp://127\.0\.0\.1:\d+"
-
-
-@pytest.mark.cluster
-@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_only_node_runs_without_options_until_stopped(
-    tmp_path: Path, number: signal.Signals
-) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    with Process(tmp_path / "log", NODE, cwd=tmp_path) as node:
-        node.expect(NODE_READY)
-        node.send(number)
-        assert node.wait() == SUCCESS
-        assert "Traceback" not in node.output
-        node.expect(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z INFO    zmqchat\.node: n1 is stopping")
-    assert (tmp_path / "zmqchat.db").exists()
-
-
-@pytest.mark.cluster
-def test_node_name_is_read_from_environment(tmp_path: Path) -> None:
-    (tmp_path / "nodes.yaml").write_text(TWO_NODES)
-    with Process(tmp_path / "log", NODE, cwd=tmp_path, env={"ZMQCHAT_NODE": "n2"}) as node:
-        node.expect(r"n2 ready: .*")
-
-
-@pytest.mark.cluster
-def test_node_reports_port_in_use(tmp_path: Path) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    with Process(tmp_path / "first.log", NODE, cwd=tmp_path) as first:
-        port = first.expect(NODE_READY)[1]
-        (tmp_path / "nodes.yaml").write_text(NODES.replace(":0", f":{port}"))
-        with Process(tmp_path / "second.log", NODE, cwd=tmp_path) as second:
-            assert second.wait() == ERROR
-            (line,) = second.output.splitlines()
-    assert line == f"zmqchat: n1: cannot listen on 127.0.0.1:{port}: Address already in use"
-
-
-@pytest.mark.cluster
-@pytest.mark.parametrize("database", ["no/such/folder/chat.db", "folder", "nodes.yaml"])
-def test_unusable_database_is_reported(tmp_path: Path, database: str) -> None:
-    (tmp_path / "folder").mkdir()
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    environ = {"ZMQCHAT_DATABASE": f"sqlite:///{database}"}
-    with Process(tmp_path / "log", NODE, cwd=tmp_path, env=environ) as node:
-        assert node.wait() == ERROR
-        (line,) = node.output.splitlines()
-    assert line.startswith("zmqchat: ")
-    assert str(tmp_path / database) in line
-
-
-# -- database -----------------------------------------------------------------------------------
-
-
-def test_db_status_fails_until_migrated(run: Run, tmp_path: Path) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    file = tmp_path / "zmqchat.db"
-    assert run("db", "status") == CommandResult(ERROR, f"{file}: schema pending\n", [])
-    assert not file.exists()
-    migrated = run("db", "migrate")
-    assert migrated.code == SUCCESS
-    assert migrated.out.startswith(f"{file}: ran 0001_chat, ")
-    assert run("db", "migrate") == CommandResult(SUCCESS, f"{file}: schema is current\n", [])
-    whole = f"{file}: schema current, 0 nodes, 0 conversations, 0 messages\n"
-    assert run("db", "status") == CommandResult(SUCCESS, whole, [])
-    assert json.loads(run("db", "status", "--json").out) == {
-        "database": str(file),
-        "schema": "current",
-        "rows": {"nodes": 0, "conversations": 0, "messages": 0},
-        "warnings": [],
-        "full_disk": "",
-    }
-
-
-def test_db_status_reports_full_disk(
-    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    run("db", "migrate")
-    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=200_000))
-    status = run("db", "status")
-    assert status.code == ERROR
-    assert status.out.splitlines()[-1] == "wrong: the disk is full: 0.2 MB are free"
-    assert "the disk is full" in run("doctor").out
-    (tmp_path / "zmqchat.db").write_text("no database" * 100)
-    assert run("db", "status").err[0].endswith("; the disk is full: 0.2 MB are free")
-
-
-def test_db_compact_shrinks_file_after_purge(
-    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """A purge alone leaves the space for new messages."""
-    monkeypatch.setattr(privacy, "COMPACT_HINT_BYTES", 1)
-    place = TempSqlite(tmp_path)
-    (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
-    assert "does not exist yet" in run("db", "compact").err[0]
-    run("db", "migrate")
-    place.fill(conversations=10, messages=10_000)
-    size = place.path.stat().st_size
-    purged = run("purge", "--older-than", "1d", "--yes")
-    assert purged.out.startswith("deleted messages 10,000, ")
-    assert "zmqchat db compact" in purged.out
-    with contextlib.closing(sqlite3.connect(place.path)) as connection:
-        connection.execute("SELECT * FROM node").fetchall()
-        assert "is in use" in run("db", "compact").err[0]
-    assert place.path.stat().st_size >= size
-    compacted = run("db", "compact")
-    assert (compacted.code, compacted.err) == (SUCCESS, [])
-    assert place.path.stat().st_size < size / 2
-    assert "10 conversations, 0 messages" in run("db", "status").out
-    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
-    assert "0 MB are free" in run("db", "compact").err[0]
-
-
-def test_long_command_reports_progress(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr(progress, "LOG_INTERVAL_S", 0)
-    monkeypatch.setattr(progress, "TERMINAL_INTERVAL_S", 0)
-    for is_terminal, expected in (
-        (False, "1 row\n2 rows\n"),
-        (True, "\r\x1b[K1 row\r\x1b[K2 rows\r\x1b[K"),
-    ):
-        monkeypatch.setattr(sys.stderr, "isatty", lambda is_terminal=is_terminal: is_terminal)
-        with progress.Progress() as report:
-            report("1 row")
-            report("2 rows")
-        assert capsys.readouterr().err == expected
-
-
-def test_newer_schema_is_reported_and_not_migrated(run: Run, tmp_path: Path) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    run("db", "migrate")
-    with contextlib.closing(sqlite3.connect(tmp_path / "zmqchat.db")) as connection:
-        connection.execute("INSERT INTO schema_migration VALUES (99, '9999_later', '2099-01-01')")
-        connection.commit()
-    assert run("db", "status") == CommandResult(ERROR, f"{tmp_path}/zmqchat.db: schema newer\n", [])
-    refused = run("db", "migrate")
-    assert refused.code == ERROR
-    assert "a newer zmqchat has changed its tables (9999_later)" in refused.err[0]
-
-
-def test_db_commands_on_database_server(
-    run: Run, tmp_path: Path, server: Server, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    url = server.fresh()
-    (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
-    assert run("db", "status") == CommandResult(ERROR, f"{url}: schema pending\n", [])
-    assert run("db", "migrate").out.startswith(f"{url}: ran 0001_chat, ")
-    whole = f"{url}: schema current, 0 nodes, 0 conversations, 0 messages\n"
-    assert run("db", "status") == CommandResult(SUCCESS, whole, [])
-    monkeypatch.setenv("ZMQCHAT_DB_PASSWORD", "geheim")
-    for command in ("status", "migrate"):
-        answer = run("db", command)
-        assert (answer.code, len(answer.err)) == (ERROR, 1)
-        assert "Access denied" in answer.err[0]
-        assert "geheim" not in answer.err[0]
-
-
-@pytest.mark.parametrize(
-    "command",
-    [
-        ("status",),
-        ("doctor",),
-        ("db", "status"),
-        ("db", "migrate"),
-        ("user", "list"),
-        ("backup", "copy.db"),
-    ],
-)
-def test_commands_time_out_when_database_server_hangs(
-    run: Run,
-    tmp_path: Path,
-    server: Server,
-    monkeypatch: pytest.MonkeyPatch,
-    command: tuple[str, ...],
-) -> None:
-    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.1)
-    url = server.fresh()
-    (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
-    server.send(signal.SIGSTOP)
-    try:
-        answer = run(*command)
-    finally:
-        server.send(signal.SIGCONT)
-    assert answer.code == ERROR
-    said = "\n".join((answer.out, *answer.err))
-    assert f"{url}: Lost connection to MySQL server" in said
-    assert not (tmp_path / "copy.db").exists()
-
-
-@pytest.mark.parametrize("content", ["no database", None])
-def test_db_status_reports_invalid_file(run: Run, tmp_path: Path, content: str | None) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    file = tmp_path / "zmqchat.db"
-    file.mkdir() if content is None else file.write_text(content * 100)
-    answer = run("db", "status")
-    assert (answer.code, answer.out, len(answer.err)) == (ERROR, "", 1)
-    assert str(file) in answer.err[0]
-
-
-def test_non_utf8_argument_is_rejected_without_traceback(run: Run, tmp_path: Path) -> None:
-    (tmp_path / "nodes.yaml").write_text(NODES)
-    run("db", "migrate")
-    refused = run("announce", "--to", "all", "caf\udce9")
-    assert refused == CommandResult(USAGE, "", ["zmqchat: b'caf\\xe9' is not UTF-8 text"])

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import signal
 import subprocess
@@ -13,8 +12,10 @@ from typing import Any
 
 import pytest
 
+from tests.cli.conftest import Run
 from tests.support.certificates import make_authority
 from tests.support.client import V1Client
+from tests.support.commands import run_command
 from tests.support.processes import ZMQCHAT, ClusterProcesses
 from zmqchat.config import new_key
 from zmqchat.protocol.client_events import Key
@@ -54,25 +55,19 @@ def cluster(tmp_path: Path) -> Iterator[ClusterProcesses]:
         yield cluster
 
 
-def run(cluster: ClusterProcesses, *args: str) -> subprocess.CompletedProcess[str]:
-    """Run a command as an operator does."""
-    argv = [*ZMQCHAT, *args, "--config", str(cluster.config_file)]
-    return subprocess.run(argv, capture_output=True, text=True, check=False)
-
-
-def findings(cluster: ClusterProcesses) -> tuple[int, dict[str, list[str]]]:
+def findings(run: Run, cluster: ClusterProcesses) -> tuple[int, dict[str, list[str]]]:
     """Return the exit code of `doctor`, and its findings by verdict."""
-    done = run(cluster, "doctor", "--json")
+    done = run("doctor", "--json", "--config", str(cluster.config_file))
     found: dict[str, list[str]] = {"fine": [], "doubtful": [], "wrong": []}
-    for one in json.loads(done.stdout):
+    for one in json.loads(done.out):
         found[one["verdict"]].append(f"{one['subject']}: {one['text']}")
         assert bool(one["advice"]) is (one["verdict"] != "fine")
-    return done.returncode, found
+    return done.code, found
 
 
-def test_doctor_finds_problems(cluster: ClusterProcesses, tmp_path: Path) -> None:
+def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Path) -> None:
     """An exposed secret, a different key, a frozen node and a dead one."""
-    code, found = findings(cluster)
+    code, found = findings(run, cluster)
     assert (code, found["wrong"]) == (0, [])
     assert "links: 2 of 2 links between nodes are up" in found["fine"]
     assert "clock: n1: synchronized with the database" in found["fine"]
@@ -80,7 +75,7 @@ def test_doctor_finds_problems(cluster: ClusterProcesses, tmp_path: Path) -> Non
     (tmp_path / "shop.secret").chmod(0o644)
     (tmp_path / "mesh.keys").write_text(new_key())
     cluster.send("n1", signal.SIGSTOP)
-    code, found = findings(cluster)
+    code, found = findings(run, cluster)
     assert code == 1
     open_file, silent = found["wrong"]
     assert open_file.startswith(f"secrets: {tmp_path}/shop.secret is accessible to all accounts")
@@ -89,25 +84,28 @@ def test_doctor_finds_problems(cluster: ClusterProcesses, tmp_path: Path) -> Non
     assert other in found["doubtful"]
 
     cluster.stop("n2")
-    assert "cluster: n2 is silent: not running" in findings(cluster)[1]["wrong"]
+    assert "cluster: n2 is silent: not running" in findings(run, cluster)[1]["wrong"]
 
 
-def test_doctor_queries_configured_nodes_without_database(cluster: ClusterProcesses) -> None:
+def test_doctor_queries_configured_nodes_without_database(
+    run: Run, cluster: ClusterProcesses
+) -> None:
     cluster.database.rename(cluster.folder / "gone")
-    code, found = findings(cluster)
+    code, found = findings(run, cluster)
     assert code == 1
     assert any(line.startswith(f"database: {cluster.database}") for line in found["wrong"])
 
 
-def test_bundle_omits_secrets_and_message_texts(cluster: ClusterProcesses, tmp_path: Path) -> None:
-    asyncio.run(write(cluster))
+async def test_bundle_omits_secrets_and_message_texts(
+    cluster: ClusterProcesses, tmp_path: Path
+) -> None:
+    await write(cluster)
     secrets = [TEXT, HOOK, *(file.read_text() for file in tmp_path.iterdir() if file.is_file())]
     log = tmp_path / "own.log"
     log.write_text(f"before {secrets[-1]} after http://127.0.0.1/sign-in#link=0nce")
     target = tmp_path / "bundle.tar.gz"
     logs = [f"--log={path}" for path in (log, *cluster.folder.glob("*.log"))]
-    done = run(cluster, "bundle", str(target), *logs)
-    assert done.returncode == 0, done.stderr
+    run_command(cluster, "bundle", str(target), *logs)
     assert target.stat().st_mode & 0o777 == 0o600
     with tarfile.open(target) as tar:
         packed = {one.name: content(tar, one) for one in tar}

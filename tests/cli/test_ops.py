@@ -16,14 +16,12 @@ from urllib.request import urlopen
 import pytest
 import yaml
 
-from tests.cli.test_commands import Run, run
+from tests.cli.conftest import Run
 from tests.support.client import V1Client
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Config, wait_until
 from zmqchat.cli.common import ERROR, SUCCESS
 from zmqchat.config import SECRET_VARIABLE
 from zmqchat.errors import CloseCode
-
-__all__ = ["run"]  # a fixture
 
 pytestmark = pytest.mark.cluster
 

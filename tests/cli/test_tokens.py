@@ -9,13 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.test_commands import CommandResult, Run, run
+from tests.cli.conftest import CommandResult, Run
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.protocol.tokens import BadToken, Purpose, Tokens, UserToken
 from zmqchat.store import nodes
 from zmqchat.store.transactions import open_database
-
-__all__ = ["run"]  # a fixture
 
 NODES = "database: sqlite:///chat.db\nnodes: [{name: n1, http: '127.0.0.1:0'}]\n"
 SECRET = "s" * 32

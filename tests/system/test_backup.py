@@ -55,7 +55,7 @@ async def _epoch(url: str) -> str:
     return str(welcome["data"]["databaseEpoch"])
 
 
-def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
+async def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
     cluster: ClusterProcesses,
 ) -> None:
     """The restore is complete, replaces later data, and is rejected while nodes are running."""
@@ -92,12 +92,12 @@ def test_a_backup_under_load_misses_nothing_that_was_acknowledged(
             assert history.items() >= acknowledged.items()
             assert sorted(history.values()) == list(range(1, len(history) + 1))
 
-    before, epoch = asyncio.run(write_and_save())
+    before, epoch = await write_and_save()
     cluster.stop(*cluster.nodes)
-    code, output = asyncio.run(_run(cluster, "restore", "chat.backup", "--yes"))
+    code, output = await _run(cluster, "restore", "chat.backup", "--yes")
     assert code == SUCCESS, output
     cluster.start(*cluster.nodes)
-    asyncio.run(compare(before, epoch))
+    await compare(before, epoch)
 
 
 async def _await_progress(writers: list[Writer]) -> None:

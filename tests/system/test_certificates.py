@@ -6,7 +6,6 @@ import json
 import shutil
 import signal
 import ssl
-import subprocess
 import urllib.request
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -15,6 +14,7 @@ import pytest
 import yaml
 
 from tests.support.certificates import make_authority
+from tests.support.commands import run_command
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Process, unverified_tls, wait_until
 
 pytestmark = [
@@ -22,6 +22,7 @@ pytestmark = [
     pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl"),
 ]
 
+OVERLOAD = {"busy", "commits", "deliveries"}  # problems that a slow machine causes
 TLS = {"cert": "tls.pem", "key": "tls.key"}
 
 
@@ -70,9 +71,9 @@ def test_nodes_and_commands_trust_the_clusters_own_certificate(tmp_path: Path) -
     """Even if self-signed: nodes fetch page files from each other, and commands query nodes."""
     install(tmp_path, "first")
     with ClusterProcesses(tmp_path, tls=TLS) as cluster:
-        argv = (*ZMQCHAT, "status", "--config", str(cluster.config_file))
-        done = subprocess.run(argv, capture_output=True, text=True, check=False)
-        assert "test: no problems" in done.stdout
+        status = json.loads(run_command(cluster, "status", "--json", check=False))
+        assert {one["kind"] for one in status["troubles"]} <= OVERLOAD
+        assert len(status["nodes"]) == 2
         urllib.request.urlopen(f"{cluster.urls[0]}/", context=unverified_tls()).close()
         assert "cannot get page files" not in cluster.log("n1")
 

@@ -99,7 +99,7 @@ async def _becomes(url: str, code: int) -> bytes:
     return response.body
 
 
-def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> None:
+async def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> None:
     """Names that differ in case or accent stay distinct, across nodes and after a restart."""
     names = ("Zoe", "zoe", "zoé")
 
@@ -127,10 +127,10 @@ def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> None:
         await again.close()
 
     with ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster:
-        asyncio.run(before(cluster.urls))
+        await before(cluster.urls)
         cluster.stop("n1")
         cluster.start("n1")
-        asyncio.run(after(cluster.url_of["n1"]))
+        await after(cluster.url_of["n1"])
 
 
 @pytest.mark.long

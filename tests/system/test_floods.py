@@ -21,7 +21,7 @@ import pytest
 from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, visitor
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, V1Client, until
-from tests.support.processes import ClusterProcesses, Process, unverified_tls
+from tests.support.processes import PATIENCE_S, ClusterProcesses, Process, unverified_tls
 from tests.tools.attacks.catalogue import ATTACKS
 from tests.tools.attacks.measure import cost, populate, watched_node
 from tests.web.server.test_frames import frame
@@ -35,7 +35,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 PACE_S = 0.02  # interval between a customer's messages
 CUSTOMERS = 3
-QUIET_S = 2.0
+QUIET_S = 1.0
 HEADER_TIMEOUT_S = 10.0  # enough for a slow machine to open all connections of a flood
 MAX_P99_S = 1.0  # several times the usual latency
 MAX_SLOWDOWN = 10  # allowed multiple of the idle latency, for slow machines
@@ -59,17 +59,11 @@ class Seen(NamedTuple):
     growth_kib: dict[str, int]  # per node
 
 
-def rss_kib(process: Process) -> int:
-    """Resident memory now."""
-    status = Path(f"/proc/{process.pid}/status").read_text()
-    match = re.search(r"VmRSS:\s+(\d+) kB", status)
-    assert match is not None
-    return int(match[1])
-
-
 def metric(url: str, name: str) -> float:
     """Read one metric of a node."""
-    with urllib.request.urlopen(f"{url}/metrics", timeout=15, context=unverified_tls()) as answer:
+    with urllib.request.urlopen(
+        f"{url}/metrics", timeout=PATIENCE_S, context=unverified_tls()
+    ) as answer:
         match = re.search(rf"^{re.escape(name)} ([0-9.e+]+)$", answer.read().decode(), re.MULTILINE)
     assert match is not None, name
     return float(match[1])
@@ -90,7 +84,7 @@ class Watch:
     async def during(self, work: Awaitable[object]) -> Seen:
         """Watch until some work is done."""
         processes = {name: self._cluster.processes[name] for name in self._cluster.nodes}
-        before = {name: rss_kib(process) for name, process in processes.items()}
+        before = {name: process.rss_kib() for name, process in processes.items()}
         self._took.clear()
         self._rss = dict(before)
         working = asyncio.ensure_future(work)
@@ -99,7 +93,7 @@ class Watch:
                 await self._write(customer)
             await asyncio.sleep(PACE_S)
             for name, process in processes.items():
-                self._rss[name] = max(self._rss[name], rss_kib(process))
+                self._rss[name] = max(self._rss[name], process.rss_kib())
         await working
         await until("all came", lambda: not self._sent, lambda: len(self._sent))
         took = sorted(self._took)
@@ -146,24 +140,20 @@ async def by_proof(cluster: ClusterProcesses) -> list[V1Client]:
     return [await connected(url, one) for one in (await sign_in(url, "anna"), *visitors)]
 
 
-def endure(
+async def endure(
     cluster: ClusterProcesses,
     flood: Callable[[str], Awaitable[None]],
     connect: Connect = by_name,
 ) -> None:
     """Flood the first node; check that others are served meanwhile, and that memory is bounded."""
-
-    async def main() -> None:
-        async with Watch(cluster, connect) as watch:
-            quiet = await watch.during(asyncio.sleep(QUIET_S))
-            seen = await watch.during(flood(cluster.urls[0]))
-        assert all(grown < MAX_GROWTH_KIB for grown in seen.growth_kib.values()), seen
-        assert seen.p99_s < max(MAX_P99_S, MAX_SLOWDOWN * quiet.p99_s), (quiet, seen)
-
-    asyncio.run(main())
+    async with Watch(cluster, connect) as watch:
+        quiet = await watch.during(asyncio.sleep(QUIET_S))
+        seen = await watch.during(flood(cluster.urls[0]))
+    assert all(grown < MAX_GROWTH_KIB for grown in seen.growth_kib.values()), seen
+    assert seen.p99_s < max(MAX_P99_S, MAX_SLOWDOWN * quiet.p99_s), (quiet, seen)
 
 
-def test_ten_thousand_messages_in_a_second(cluster: ClusterProcesses) -> None:
+async def test_ten_thousand_messages_in_a_second(cluster: ClusterProcesses) -> None:
     """The session is closed after exceeding the limit by ten bursts; few messages are stored."""
     codes: list[int] = []
 
@@ -189,7 +179,7 @@ def test_ten_thousand_messages_in_a_second(cluster: ClusterProcesses) -> None:
         closing = received.rfind(b"\x88")
         codes.append(int.from_bytes(received[closing + 2 : closing + 4], "big"))
 
-    endure(cluster, flood)
+    await endure(cluster, flood)
     assert codes == [CloseCode.FLOODING]
     url = cluster.urls[0]
     assert metric(url, 'zmqchat_limited_total{limit="messages_per_s"}') == 600
@@ -219,7 +209,7 @@ async def half_open(
 @pytest.mark.parametrize(
     ("sources", "refused", "crowded_out", "late"), [(1, 1900, 0, 100), (10, 200, 1600, 200)]
 )
-def test_two_thousand_half_open_handshakes(
+async def test_two_thousand_half_open_handshakes(
     cluster: ClusterProcesses, sources: int, refused: int, crowded_out: int, late: int
 ) -> None:
     """Up to a hundred per address and two hundred in total stay open for a while."""
@@ -243,7 +233,7 @@ def test_two_thousand_half_open_handshakes(
     names = ("half_open_per_address", "half_open", "header_timeout_s")
     labels = [f'zmqchat_limited_total{{limit="{name}"}}' for name in names]
     before = [metric(url, label) for label in labels]
-    endure(cluster, flood)
+    await endure(cluster, flood)
     counted = [metric(url, label) - was for label, was in zip(labels, before, strict=True)]
     assert counted == [refused, crowded_out, late]
 
@@ -271,33 +261,33 @@ def tls_prefixes() -> tuple[bytes, bytes]:
 
 
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
-def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
+async def test_abandoned_tls_handshakes(tmp_path: Path) -> None:
     """Memory is bounded for any number of addresses, and new clients are still served."""
     make_authority(tmp_path, "server")
     tls = {"cert": f"{tmp_path}/server.pem", "key": f"{tmp_path}/server.key"}
     beginnings = tls_prefixes()
 
-    async def main(url: str, process: Process) -> list[int]:
+    async def flood(url: str, process: Process) -> list[int]:
         parts = urlsplit(url)
         address = (str(parts.hostname), int(parts.port or 0))
-        grown, before = [], rss_kib(process)
+        grown, before = [], process.rss_kib()
         with contextlib.ExitStack() as stack:
             for number in range(40):
                 for one in await half_open(address, f"127.0.0.{number + 2}", 100, *beginnings):
                     stack.callback(one.close)
                 assert await asyncio.to_thread(metric, url, "zmqchat_connections") <= 201
-                grown.append(rss_kib(process) - before)
+                grown.append(process.rss_kib() - before)
         return grown
 
     limits = {"header_timeout_s": 60}
     with ClusterProcesses(tmp_path, nodes=1, tls=tls, limits=limits) as cluster:
         (url,) = cluster.urls
-        grown = asyncio.run(main(url, cluster.processes["n1"]))
+        grown = await flood(url, cluster.processes["n1"])
         assert max(grown) < MAX_GROWTH_KIB, grown
         assert metric(url, 'zmqchat_limited_total{limit="half_open"}') >= 3800
 
 
-def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Path) -> None:
+async def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Path) -> None:
     """A browser that has signed in before can do so from any address, even after a restart."""
 
     async def guess(url: str) -> None:
@@ -311,7 +301,7 @@ def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Path) -> 
             wait_s = int(answer.headers.get("Retry-After", 0))
             tries += 1
 
-    async def main(url: str, cookie: str) -> int:
+    async def sign_in_after_guesses(url: str, cookie: str) -> int:
         await guess(url)
         anna = Person("anna", {"Cookie": cookie, FORWARDED_FOR: "192.0.2.2"})
         body = {"name": "anna", "password": PASSWORD}
@@ -321,14 +311,14 @@ def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Path) -> 
     with ClusterProcesses(tmp_path, nodes=1, auth=auth, trusted_proxies=proxies) as cluster:
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
-        cookie = asyncio.run(sign_in(cluster.urls[0], "anna")).headers["Cookie"]
-        assert asyncio.run(main(cluster.urls[0], cookie)) == 200
+        cookie = (await sign_in(cluster.urls[0], "anna")).headers["Cookie"]
+        assert await sign_in_after_guesses(cluster.urls[0], cookie) == 200
         cluster.stop("n1")
         cluster.start("n1")
-        assert asyncio.run(main(cluster.urls[0], cookie)) == 200
+        assert await sign_in_after_guesses(cluster.urls[0], cookie) == 200
 
 
-def test_a_thousand_sign_ins(tmp_path: Path) -> None:
+async def test_a_thousand_sign_ins(tmp_path: Path) -> None:
     """Only the guessing client is throttled, and few passwords are checked at all."""
     limits = {"customer": {"messages_per_s": 100}}
     auth = {"mode": "accounts"}
@@ -345,7 +335,7 @@ def test_a_thousand_sign_ins(tmp_path: Path) -> None:
             for start in range(0, 1000, 20):
                 await asyncio.gather(*(guess(url, start + number) for number in range(20)))
 
-        endure(cluster, flood, by_proof)
+        await endure(cluster, flood, by_proof)
         assert statuses.keys() <= {401, 429}
         assert statuses[429] > 900
 

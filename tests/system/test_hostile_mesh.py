@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import functools
 import re
@@ -79,7 +78,7 @@ async def _still_talk(first: str, second: str) -> None:
     await desk.close()
 
 
-def test_hostile_frames_through_a_forwarder_are_counted_and_dropped(tmp_path: Path) -> None:
+async def test_hostile_frames_through_a_forwarder_are_counted_and_dropped(tmp_path: Path) -> None:
     """Every node counts each kind under its reason; a 10 MB frame is not even forwarded."""
     frames = _hostile_frames()
     with (
@@ -107,13 +106,13 @@ def test_hostile_frames_through_a_forwarder_are_counted_and_dropped(tmp_path: Pa
             assert dropped(reason) > before
         received = [_metric(url, "zmqchat_mesh_received_total") for url in cluster.urls]
         socket.send(b"m/" + bytes(10_000_000))
-        asyncio.run(_still_talk(*cluster.urls))
+        await _still_talk(*cluster.urls)
         assert dropped("too_large")[0] > 0
         for url, earlier in zip(cluster.urls, received, strict=True):
             assert _metric(url, "zmqchat_mesh_received_total") > earlier
 
 
-def test_a_frame_of_ten_megabytes_breaks_only_its_own_link(tmp_path: Path) -> None:
+async def test_a_frame_of_ten_megabytes_breaks_only_its_own_link(tmp_path: Path) -> None:
     """The node disconnects from the publisher, counts the event, and reconnects."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster, _stranger(zmq.PUB) as socket:
         endpoint = bind(socket, "tcp://127.0.0.1:0")
@@ -135,4 +134,4 @@ def test_a_frame_of_ten_megabytes_breaks_only_its_own_link(tmp_path: Path) -> No
 
         wait_until(broken, "a broken link on both nodes", state=lambda: cluster.log("n1"))
         wait_until(repaired, "a repaired link on both nodes", state=lambda: cluster.log("n1"))
-        asyncio.run(_still_talk(*cluster.urls))
+        await _still_talk(*cluster.urls)

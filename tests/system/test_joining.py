@@ -80,7 +80,7 @@ async def test_frames_of_a_ready_node_reach_all_peers(
         assert NO_ANSWER not in cluster.log("n3")
 
 
-def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
+async def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
     """Meanwhile the node reports live but not ready, and accepts no WebSockets."""
 
     async def while_starting(url: str) -> None:
@@ -99,7 +99,7 @@ def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
         found = await answer(f"{url}/chatMsg/getWebSocketAddress/u1")
         assert not found["data"].startswith(url.replace("http", "ws"))
 
-    async def main(cluster: ClusterProcesses) -> None:
+    async def started_without_it(cluster: ClusterProcesses) -> None:
         n1 = cluster.url_of["n1"]
         await asyncio.to_thread(cluster.stop, "n3")
         cluster.send("n2", signal.SIGSTOP)
@@ -125,12 +125,12 @@ def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
         assert "ready" not in cluster.processes["n3"].output
 
     with ClusterProcesses(tmp_path, nodes=3) as cluster:
-        asyncio.run(main(cluster))
-        asyncio.run(stopped_while_starting(cluster))
+        await started_without_it(cluster)
+        await stopped_while_starting(cluster)
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), MESHES)
-def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
+async def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
     tmp_path: Path, topology: str, forwarders: int
 ) -> None:
     """While it runs it is a full member: presence, messages, origins and addresses."""
@@ -165,7 +165,7 @@ def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
         await desk.close()
 
     with ClusterProcesses(tmp_path, nodes=2, topology=topology, forwarders=forwarders) as cluster:
-        asyncio.run(join_and_leave(cluster))
+        await join_and_leave(cluster)
         cluster.stop("n2")
         cluster.start("n2", "n9")
         for name in ("n2", "n9"):

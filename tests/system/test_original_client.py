@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
@@ -21,7 +20,7 @@ async def _shows(client: OriginalClient, texts: list[str]) -> None:
     await until(f"{client.user} shows {texts}", lambda: client.texts() == texts, client.texts)
 
 
-def test_two_customers_and_the_desk_on_two_nodes(tmp_path: Path) -> None:
+async def test_two_customers_and_the_desk_on_two_nodes(tmp_path: Path) -> None:
     """Lists, first selection, both directions, an unread dot, switching, and history."""
 
     async def chat(first: str, second: str) -> None:
@@ -65,6 +64,6 @@ def test_two_customers_and_the_desk_on_two_nodes(tmp_path: Path) -> None:
         await customer.close()
 
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(chat(*cluster.urls))
+        await chat(*cluster.urls)
     with ClusterProcesses(tmp_path, nodes=2) as cluster:
-        asyncio.run(look_again(cluster.urls[1]))
+        await look_again(cluster.urls[1])

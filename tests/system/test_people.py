@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 import json
 import signal
-import subprocess
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.support.client import DESK, V1Client, answer, fetch
-from tests.support.processes import PATIENCE_S, ROOT, ZMQCHAT, ClusterProcesses
+from tests.support.commands import run_command
+from tests.support.processes import ClusterProcesses
 
 pytestmark = pytest.mark.cluster
 
@@ -22,12 +22,7 @@ SETTINGS: dict[str, Any] = {"sessions": {"agent": "many"}, "auth": {"mode": "ope
 
 async def operate(cluster: ClusterProcesses, *command: str) -> str:
     """Run a command that must succeed; return its output."""
-    argv = [*ZMQCHAT, *command, "--config", str(cluster.config_file)]
-    done = await asyncio.to_thread(
-        subprocess.run, argv, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE_S
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    return await asyncio.to_thread(run_command, cluster, *command)
 
 
 async def banned(client: V1Client) -> None:

@@ -11,13 +11,12 @@ import contextlib
 import functools
 import re
 import sqlite3
-import subprocess
 from collections.abc import Iterator
 
 import pytest
 
 from tests.support.client import Event, answer, until
-from tests.support.processes import ZMQCHAT
+from tests.support.commands import run_command
 from tests.tools.faults.databases import SqliteFile
 from tests.tools.faults.promises import (
     Measure,
@@ -55,22 +54,21 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         (without_forwarders, 4.0),
     ],
 )
-def test_lost_messages_are_read_from_the_database(
+async def test_lost_messages_are_read_from_the_database(
     site: Site, measure: Measure, most_s: float
 ) -> None:
     """They arrive in order, whether one frame, a node's whole queue or every frame is lost."""
-    assert asyncio.run(measure(site)) < most_s
+    assert await measure(site) < most_s
 
 
-def test_trace_shows_a_lost_frame(site: Site) -> None:
+async def test_trace_shows_a_lost_frame(site: Site) -> None:
     """Node n1 accepted the message, and n2 read it from the database."""
-    asyncio.run(lost_in_the_middle(site))
+    await lost_in_the_middle(site)
     with contextlib.closing(sqlite3.connect(site.database.url[len("sqlite:///") :])) as database:
         query = "SELECT id FROM message WHERE msg LIKE '% lost' ORDER BY id DESC LIMIT 1"
         ((message,),) = database.execute(query)
-    argv = [*ZMQCHAT, "trace", f"{message:016x}", "--config", str(site.cluster.config_file)]
-    done = subprocess.run(argv, capture_output=True, text=True, check=True)
-    found = [re.split("  +", line.strip(), maxsplit=2) for line in done.stdout.splitlines()]
+    trace = run_command(site.cluster, "trace", f"{message:016x}")
+    found = [re.split("  +", line.strip(), maxsplit=2) for line in trace.splitlines()]
     steps = [(node, text) for _, node, text in (row for row in found if len(row) == 3)]
     assert [text for node, text in steps if node == "n1"][:2] == [
         "received from its sender",
@@ -81,9 +79,9 @@ def test_trace_shows_a_lost_frame(site: Site) -> None:
 
 
 @pytest.mark.parametrize("victim", ["f1", "f2"])
-def test_one_forwarder_dies(site: Site, victim: str) -> None:
+async def test_one_forwarder_dies(site: Site, victim: str) -> None:
     """All messages in flight arrive through the other forwarder, in order."""
-    asyncio.run(one_forwarder_dies(site, victim))
+    await one_forwarder_dies(site, victim)
 
 
 async def test_the_same_client_id_from_two_nodes_at_once(site: Site) -> None:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import signal
-import subprocess
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
 import yaml
 
 from tests.support.client import DESK, V1Client
+from tests.support.commands import run_command
 from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
 from zmqchat.process import EXIT_REPLACED
 
@@ -23,18 +24,14 @@ def _second(cluster: ClusterProcesses) -> Process:
     return Process(cluster.folder / "second.log", argv)
 
 
-def _run(cluster: ClusterProcesses, *command: str) -> str:
-    argv = (*ZMQCHAT, *command, "--config", str(cluster.config_file))
-    return subprocess.run(argv, capture_output=True, text=True, check=False).stdout
-
-
 async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> None:
     """Its exit code keeps a supervisor from starting it again; `status` reports it for a while."""
-    with ClusterProcesses(tmp_path) as cluster, _second(cluster) as second:
+    with ClusterProcesses(tmp_path) as cluster, ExitStack() as stack:
         old = await V1Client("u1").start(cluster.url_of["n1"])
         await old.wait_for(0)
         for number in range(3):
             await old.say(f"old {number}")
+        second = stack.enter_context(_second(cluster))
         url = (await asyncio.to_thread(second.expect, r"n1 ready: (http://\S+) mesh .+"))[1]
         new = await V1Client("u2").start(url)
         await new.wait_for(0)
@@ -49,8 +46,10 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
         log = cluster.log("n1")
         assert "another instance of node n1 was started at 127.0.0.1:" in log
         assert "Traceback" not in log
-        assert "n1 runs twice: another instance was at 127.0.0.1:" in _run(cluster, "status")
-        assert "give every node a unique name" in _run(cluster, "doctor")
+        assert "n1 runs twice: another instance was at 127.0.0.1:" in run_command(
+            cluster, "status", check=False
+        )
+        assert "give every node a unique name" in run_command(cluster, "doctor", check=False)
 
         # If a supervisor restarts it anyway, the newer instance survives.
         config = yaml.safe_load(cluster.config_file.read_text())
@@ -64,7 +63,7 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
         assert second.stop() == 0
         with Process(tmp_path / "again.log", argv) as again:
             again.expect(r"n1 ready: .*")
-            assert "runs twice" not in _run(cluster, "status")
+            assert "runs twice" not in run_command(cluster, "status", check=False)
 
 
 def test_an_instance_that_was_frozen_stops_when_it_wakes_up(tmp_path: Path) -> None:

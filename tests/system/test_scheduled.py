@@ -31,7 +31,7 @@ def stored(cluster: ClusterProcesses) -> int:
         return int(connection.execute("SELECT COUNT(*) FROM message").fetchone()[0])
 
 
-def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
+async def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
     """None is early, duplicated or lost: other nodes take over from the dead one."""
 
     async def schedule(cluster: ClusterProcesses, due_ms: int) -> None:
@@ -60,12 +60,12 @@ def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
 
     with ClusterProcesses(tmp_path, nodes=3) as cluster:
         due_ms = time.time_ns() // 1_000_000 + 10_000
-        asyncio.run(schedule(cluster, due_ms))
+        await schedule(cluster, due_ms)
         wait_until(lambda: stored(cluster) >= 300, "some", state=lambda: stored(cluster))
         cluster.kill("n1")
         whole = CUSTOMERS * EACH
         wait_until(lambda: stored(cluster) == whole, "all", state=lambda: stored(cluster))
-        times = asyncio.run(delivered(cluster.urls[1]))
+        times = await delivered(cluster.urls[1])
         late_ms = [times[f"c{number}"] - due_ms - number for number in range(whole)]
         assert min(late_ms) >= 0
         assert max(late_ms) < MAX_DELAY_S * 1000

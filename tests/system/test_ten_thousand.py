@@ -113,10 +113,10 @@ async def _exchange(urls: list[str]) -> tuple[Desk, list[Talker], int]:
 
 
 @pytest.mark.parametrize(("topology", "forwarders"), [("direct", 0), ("forwarder", 2)])
-def test_ten_thousand_messages(tmp_path: Path, topology: str, forwarders: int) -> None:
+async def test_ten_thousand_messages(tmp_path: Path, topology: str, forwarders: int) -> None:
     """What the clients saw is what the database has: every seq from 1, once, in order."""
     with ClusterProcesses(tmp_path, nodes=4, topology=topology, forwarders=forwarders) as cluster:
-        desk, customers, total = asyncio.run(_exchange(cluster.urls))
+        desk, customers, total = await _exchange(cluster.urls)
         database = cluster.database
     assert total >= 10_000
     stored = _stored(database)

@@ -1,0 +1,168 @@
+"""`zmqchat db`, and commands whose database fails."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shutil
+import signal
+import sqlite3
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from tests.cli.conftest import NODES, CommandResult, Run
+from tests.store.stores import TempSqlite
+from tests.support.databases import Server
+from zmqchat.cli import privacy, progress
+from zmqchat.cli.common import ERROR, SUCCESS
+from zmqchat.store.dialects import mysql
+
+
+def test_db_status_fails_until_migrated(run: Run, tmp_path: Path) -> None:
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    file = tmp_path / "zmqchat.db"
+    assert run("db", "status") == CommandResult(ERROR, f"{file}: schema pending\n", [])
+    assert not file.exists()
+    migrated = run("db", "migrate")
+    assert migrated.code == SUCCESS
+    assert migrated.out.startswith(f"{file}: ran 0001_chat, ")
+    assert run("db", "migrate") == CommandResult(SUCCESS, f"{file}: schema is current\n", [])
+    whole = f"{file}: schema current, 0 nodes, 0 conversations, 0 messages\n"
+    assert run("db", "status") == CommandResult(SUCCESS, whole, [])
+    assert json.loads(run("db", "status", "--json").out) == {
+        "database": str(file),
+        "schema": "current",
+        "rows": {"nodes": 0, "conversations": 0, "messages": 0},
+        "warnings": [],
+        "full_disk": "",
+    }
+
+
+def test_db_status_reports_full_disk(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    run("db", "migrate")
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=200_000))
+    status = run("db", "status")
+    assert status.code == ERROR
+    assert status.out.splitlines()[-1] == "wrong: the disk is full: 0.2 MB are free"
+    assert "the disk is full" in run("doctor").out
+    (tmp_path / "zmqchat.db").write_text("no database" * 100)
+    assert run("db", "status").err[0].endswith("; the disk is full: 0.2 MB are free")
+
+
+def test_db_compact_shrinks_file_after_purge(
+    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A purge alone leaves the space for new messages."""
+    monkeypatch.setattr(privacy, "COMPACT_HINT_BYTES", 1)
+    place = TempSqlite(tmp_path)
+    (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
+    assert "does not exist yet" in run("db", "compact").err[0]
+    run("db", "migrate")
+    place.fill(conversations=10, messages=10_000)
+    size = place.path.stat().st_size
+    purged = run("purge", "--older-than", "1d", "--yes")
+    assert purged.out.startswith("deleted messages 10,000, ")
+    assert "zmqchat db compact" in purged.out
+    with contextlib.closing(sqlite3.connect(place.path)) as connection:
+        connection.execute("SELECT * FROM node").fetchall()
+        assert "is in use" in run("db", "compact").err[0]
+    assert place.path.stat().st_size >= size
+    compacted = run("db", "compact")
+    assert (compacted.code, compacted.err) == (SUCCESS, [])
+    assert place.path.stat().st_size < size / 2
+    assert "10 conversations, 0 messages" in run("db", "status").out
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
+    assert "0 MB are free" in run("db", "compact").err[0]
+
+
+def test_long_command_reports_progress(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(progress, "LOG_INTERVAL_S", 0)
+    monkeypatch.setattr(progress, "TERMINAL_INTERVAL_S", 0)
+    for is_terminal, expected in (
+        (False, "1 row\n2 rows\n"),
+        (True, "\r\x1b[K1 row\r\x1b[K2 rows\r\x1b[K"),
+    ):
+        monkeypatch.setattr(sys.stderr, "isatty", lambda is_terminal=is_terminal: is_terminal)
+        with progress.Progress() as report:
+            report("1 row")
+            report("2 rows")
+        assert capsys.readouterr().err == expected
+
+
+def test_newer_schema_is_reported_and_not_migrated(run: Run, tmp_path: Path) -> None:
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    run("db", "migrate")
+    with contextlib.closing(sqlite3.connect(tmp_path / "zmqchat.db")) as connection:
+        connection.execute("INSERT INTO schema_migration VALUES (99, '9999_later', '2099-01-01')")
+        connection.commit()
+    assert run("db", "status") == CommandResult(ERROR, f"{tmp_path}/zmqchat.db: schema newer\n", [])
+    refused = run("db", "migrate")
+    assert refused.code == ERROR
+    assert "a newer zmqchat has changed its tables (9999_later)" in refused.err[0]
+
+
+def test_db_commands_on_database_server(
+    run: Run, tmp_path: Path, server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    url = server.fresh()
+    (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
+    assert run("db", "status") == CommandResult(ERROR, f"{url}: schema pending\n", [])
+    assert run("db", "migrate").out.startswith(f"{url}: ran 0001_chat, ")
+    whole = f"{url}: schema current, 0 nodes, 0 conversations, 0 messages\n"
+    assert run("db", "status") == CommandResult(SUCCESS, whole, [])
+    monkeypatch.setenv("ZMQCHAT_DB_PASSWORD", "geheim")
+    for command in ("status", "migrate"):
+        answer = run("db", command)
+        assert (answer.code, len(answer.err)) == (ERROR, 1)
+        assert "Access denied" in answer.err[0]
+        assert "geheim" not in answer.err[0]
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        ("status",),
+        ("doctor",),
+        ("db", "status"),
+        ("db", "migrate"),
+        ("user", "list"),
+        ("backup", "copy.db"),
+    ],
+)
+def test_commands_time_out_when_database_server_hangs(
+    run: Run,
+    tmp_path: Path,
+    server: Server,
+    monkeypatch: pytest.MonkeyPatch,
+    command: tuple[str, ...],
+) -> None:
+    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.1)
+    url = server.fresh()
+    (tmp_path / "nodes.yaml").write_text(f"database: {url}\n{NODES}")
+    server.send(signal.SIGSTOP)
+    try:
+        answer = run(*command)
+    finally:
+        server.send(signal.SIGCONT)
+    assert answer.code == ERROR
+    said = "\n".join((answer.out, *answer.err))
+    assert f"{url}: Lost connection to MySQL server" in said
+    assert not (tmp_path / "copy.db").exists()
+
+
+@pytest.mark.parametrize("content", ["no database", None])
+def test_db_status_reports_invalid_file(run: Run, tmp_path: Path, content: str | None) -> None:
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    file = tmp_path / "zmqchat.db"
+    file.mkdir() if content is None else file.write_text(content * 100)
+    answer = run("db", "status")
+    assert (answer.code, answer.out, len(answer.err)) == (ERROR, "", 1)
+    assert str(file) in answer.err[0]

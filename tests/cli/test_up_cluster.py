@@ -1,0 +1,78 @@
+"""`zmqchat up` with real nodes."""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.cli.supervised import is_alive, lines_from
+from tests.support.processes import (
+    ZMQCHAT,
+    Process,
+    read_thread_files,
+    wait_until,
+)
+
+NODES = """
+nodes:
+  - {name: n1, http: "127.0.0.1:0"}
+  - {name: n2, http: "127.0.0.1:0"}
+"""
+
+
+@pytest.fixture
+def real_up(tmp_path: Path) -> Iterator[Process]:
+    """Run `zmqchat up` with two nodes that find each other through their database."""
+    (tmp_path / "nodes.yaml").write_text(NODES)
+    with Process(tmp_path / "log", (*ZMQCHAT, "up"), cwd=tmp_path) as process:
+        for name in ("n1", "n2"):
+            process.expect(rf"up \| customer http://\S+:\d+/  desk http://\S+/desk  \({name}\)")
+        children = children_of(process.pid)
+        assert len(children) == 2
+        yield process
+    wait_until(
+        lambda: not any(map(is_alive, children)),
+        "the end of the nodes",
+        state=lambda: process.output_tail,
+    )
+
+
+def children_of(pid: int) -> list[int]:
+    """Return the ids of a process's children."""
+    return [int(child) for text in read_thread_files(pid, "children") for child in text.split()]
+
+
+@pytest.mark.cluster
+def test_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
+    os.kill(children_of(real_up.pid)[0], signal.SIGKILL)
+    real_up.expect(r"up \| \S+Z n\d ended, killed by SIGKILL; restarting in 1 s")
+    wait_until(
+        lambda: real_up.output.count(" ready: http://") == 3,
+        "the node to be back",
+        state=lambda: real_up.output_tail,
+    )
+    os.killpg(real_up.pid, signal.SIGINT)
+    assert real_up.wait() == 0
+    assert "Traceback" not in real_up.output
+
+
+@pytest.mark.cluster
+def test_real_nodes_die_with_a_killed_parent(real_up: Process) -> None:
+    """A kill -9 of `zmqchat up` leaves no node behind."""
+    real_up.kill()
+
+
+@pytest.mark.cluster
+def test_real_node_with_port_in_use_stops_everything(real_up: Process, tmp_path: Path) -> None:
+    port = real_up.expect(r"n2 \| n2 ready: http://127\.0\.0\.1:(\d+) mesh .*")[1]
+    folder = tmp_path / "second"
+    folder.mkdir()
+    (folder / "nodes.yaml").write_text(NODES.replace(":0", f":{port}", 1))
+    with Process(folder / "log", (*ZMQCHAT, "up"), cwd=folder) as second:
+        assert second.wait() == 1
+        assert f"zmqchat: n1: cannot listen on 127.0.0.1:{port}" in lines_from(second, "n1")[0]
+        assert lines_from(second)[-1] == "n1 did not start, exit code 1; stopping"
