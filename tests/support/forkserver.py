@@ -135,8 +135,8 @@ def _warm_up() -> None:
     from zmqchat.web import bundle, static  # noqa: PLC0415
 
     without_file("127.0.0.1:0", {})
-    for entry in bundle.FOLDER.glob("page-*.js"):
-        bundle.page_script(entry.name, static.version())
+    for entry in ("customer.js", "desk.js", "framed.js", "sign-in.js"):
+        bundle.page_script(entry, static.version())
     gc.freeze()  # or each child's collector would copy all inherited memory pages
 
 
