@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import signal
 import subprocess
@@ -96,10 +97,8 @@ def test_doctor_queries_configured_nodes_without_database(
     assert any(line.startswith(f"database: {cluster.database}") for line in found["wrong"])
 
 
-async def test_bundle_omits_secrets_and_message_texts(
-    cluster: ClusterProcesses, tmp_path: Path
-) -> None:
-    await write(cluster)
+def test_bundle_omits_secrets_and_message_texts(cluster: ClusterProcesses, tmp_path: Path) -> None:
+    asyncio.run(write(cluster))
     secrets = [TEXT, HOOK, *(file.read_text() for file in tmp_path.iterdir() if file.is_file())]
     log = tmp_path / "own.log"
     log.write_text(f"before {secrets[-1]} after http://127.0.0.1/sign-in#link=0nce")

@@ -20,7 +20,7 @@ import pytest
 
 from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, visitor
 from tests.support.certificates import make_authority
-from tests.support.client import DESK, V1Client, until
+from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.processes import PATIENCE_S, ClusterProcesses, Process, unverified_tls
 from tests.tools.attacks.catalogue import ATTACKS
 from tests.tools.attacks.measure import cost, populate, watched_node
@@ -183,8 +183,7 @@ async def test_ten_thousand_messages_in_a_second(cluster: ClusterProcesses) -> N
     assert codes == [CloseCode.FLOODING]
     url = cluster.urls[0]
     assert metric(url, 'zmqchat_limited_total{limit="messages_per_s"}') == 600
-    with urllib.request.urlopen(f"{url}/chatMsg/getHistoryChat/flooder") as answer:
-        written = answer.read().count(b'"seq"')
+    written = (await fetch(f"{url}/chatMsg/getHistoryChat/flooder")).body.count(b'"seq"')
     assert 60 <= written < 2000
 
 

@@ -31,6 +31,7 @@ def stored(cluster: ClusterProcesses) -> int:
         return int(connection.execute("SELECT COUNT(*) FROM message").fetchone()[0])
 
 
+@pytest.mark.long
 async def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> None:
     """None is early, duplicated or lost: other nodes take over from the dead one."""
 
@@ -61,6 +62,7 @@ async def test_a_thousand_in_one_second_while_a_node_dies(tmp_path: Path) -> Non
     with ClusterProcesses(tmp_path, nodes=3) as cluster:
         due_ms = time.time_ns() // 1_000_000 + 10_000
         await schedule(cluster, due_ms)
+        await asyncio.sleep(due_ms / 1000 - time.time())
         wait_until(lambda: stored(cluster) >= 300, "some", state=lambda: stored(cluster))
         cluster.kill("n1")
         whole = CUSTOMERS * EACH

@@ -16,6 +16,8 @@ import pytest
 
 from tests.support.processes import PATIENCE_S
 
+pytestmark = pytest.mark.long
+
 ROOT = Path(__file__).parents[2]
 FAULTS = {"lost", "doubled", "out_of_order", "errors", "disconnects"}
 
@@ -48,7 +50,7 @@ def _measured(folder: Path, *options: str) -> dict[str, Any]:
 
 
 @pytest.mark.cluster
-@pytest.mark.parametrize("topology", [pytest.param("direct", marks=pytest.mark.long), "forwarder"])
+@pytest.mark.parametrize("topology", ["direct", "forwarder"])
 def test_windowed_and_wide_deliver_each_message_once(tmp_path: Path, topology: str) -> None:
     figures = _measured(tmp_path, "--only", "windowed,wide", "--topology", topology)
     for name in ("windowed", "wide"):
@@ -72,7 +74,6 @@ def test_latency_is_measured_at_a_fixed_rate(tmp_path: Path) -> None:
     assert ranks[0] > 0
 
 
-@pytest.mark.long
 @pytest.mark.cluster
 def test_idle_sessions_are_compared_with_bare_tornado(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "connects", "--connects", "100")

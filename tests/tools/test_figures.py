@@ -25,12 +25,16 @@ def test_changes_are_visible_everywhere_soon(nodes: int) -> None:
 
 
 @pytest.mark.long
-def test_a_thousand_nodes_for_twenty_seconds() -> None:
-    """Changes propagate within 400 ms, with no false deaths and under 65 kB/s per node."""
-    figures = quiet(make_world(1000, seed=1), 20.0)
+@pytest.mark.parametrize(
+    ("nodes", "seconds", "max_bytes_per_s"),
+    [(300, 12.0, 43_000), pytest.param(1000, 20.0, 65_000, marks=pytest.mark.large)],
+)
+def test_large_cluster(nodes: int, seconds: float, max_bytes_per_s: int) -> None:
+    """Changes propagate within 400 ms, with no false deaths; above 250 nodes, beats slow down."""
+    figures = quiet(make_world(nodes, seed=1), seconds)
     assert figures.visible.p99 <= 0.4
     assert figures.false_deaths == 0
-    assert figures.bytes_per_second < 65_000
+    assert figures.bytes_per_second < max_bytes_per_s
 
 
 @pytest.mark.parametrize(
@@ -55,7 +59,7 @@ def test_frame_loss_without_relays_causes_false_deaths() -> None:
 
 
 @pytest.mark.parametrize("direct", [True, False])
-@pytest.mark.parametrize("nodes", [3, 10, 30])
+@pytest.mark.parametrize("nodes", [3, 10, pytest.param(30, marks=pytest.mark.long)])
 def test_crash_is_detected_within_a_second_and_a_half(nodes: int, direct: bool) -> None:
     figures = crash(make_world(nodes, seed=3, direct=direct))
     assert figures.unknown.p99 <= 0.1
