@@ -88,7 +88,7 @@ def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> 
     row.get_by_role("button", name="New link").click()
     dialog.get_by_role("button", name="Create link").click()
     link = dialog.get_by_role("textbox").input_value()
-    his = windows.page(link)
+    his = windows.page(link.replace("#", "?next=/desk#"))  # skips the first start
     his.get_by_label("New password").fill("another password")
     his.get_by_role("button", name="Save and open the desk").click()
     click_sign_out(his)
