@@ -36,6 +36,7 @@ MEMBERS = 3
 ROUTER_PORTS = 5  # MySQL Router opens other ports besides the read-write one
 GALERA_PORTS = 4  # per member: clients, group communication and two kinds of state transfer
 HAPROXY = shutil.which("haproxy") or shutil.which("/usr/sbin/haproxy")
+POLL_S = 0.5  # each query opens a connection, which is expensive
 ANSWER_S = 5  # query timeout: the proxy may route to an unresponsive server
 
 # State transfer between members fails as root, but works under another user name.
@@ -90,7 +91,7 @@ class DatabaseCluster(Resource):
                 return False
             return True
 
-        wait_until(is_answered, "an answer by the proxy", state=lambda: errors[-1])
+        wait_until(is_answered, "an answer by the proxy", state=lambda: errors[-1], every_s=POLL_S)
         return rows
 
     def _ask(self, sql: str, database: str | None) -> list[tuple[Any, ...]]:
@@ -101,6 +102,7 @@ class DatabaseCluster(Resource):
             database=database,
             connect_timeout=ANSWER_S,
             read_timeout=ANSWER_S,
+            ssl_disabled=True,  # or PyMySQL loads all CA certificates for each connection
         )
         with closing(connection), connection.cursor() as cursor:
             cursor.execute(sql)
@@ -126,6 +128,7 @@ class DatabaseCluster(Resource):
             lambda: self._states() == [self.well] * MEMBERS,
             f"all members to be {self.well}",
             state=self._states,
+            every_s=POLL_S,
         )
 
     def _states(self) -> list[str]:

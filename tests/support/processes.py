@@ -70,13 +70,14 @@ def wait_until(
     *,
     state: Callable[[], object],
     within_s: float = PATIENCE_S,
+    every_s: float = POLL_S,
 ) -> T:
     """Return the first truthy result of ``attempt``, or fail with the last state."""
     deadline = time.monotonic() + within_s
     while not (answer := attempt()):
         if time.monotonic() > deadline:
             raise AssertionError(f"waited {within_s:g} s for {what}; last state:\n{state()}")
-        time.sleep(POLL_S)
+        time.sleep(every_s)
     return answer
 
 

@@ -22,8 +22,6 @@ from tests.support.accounts import PASSWORD, Person, ask, connected, sign_in, vi
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.processes import PATIENCE_S, ClusterProcesses, Process, unverified_tls
-from tests.tools.attacks.catalogue import ATTACKS
-from tests.tools.attacks.measure import cost, populate, watched_node
 from tests.web.server.test_frames import frame
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import Role
@@ -40,7 +38,6 @@ HEADER_TIMEOUT_S = 10.0  # enough for a slow machine to open all connections of 
 MAX_P99_S = 1.0  # several times the usual latency
 MAX_SLOWDOWN = 10  # allowed multiple of the idle latency, for slow machines
 MAX_GROWTH_KIB = 64 * 1024
-MAX_LOOP_MS = 50  # several times the slowest request
 
 
 @pytest.fixture(scope="module")
@@ -337,11 +334,3 @@ async def test_a_thousand_sign_ins(tmp_path: Path) -> None:
         await endure(cluster, flood, by_proof)
         assert statuses.keys() <= {401, 429}
         assert statuses[429] > 900
-
-
-async def test_no_request_blocks_the_event_loop(tmp_path: Path) -> None:
-    """The most expensive request of each kind yields within milliseconds."""
-    with watched_node(tmp_path) as (cluster, times):
-        world = await populate(cluster)
-        spent = {ask: await cost(world, ask, times) for ask in ATTACKS}
-        assert not {ask: one for ask, one in spent.items() if one.longest_ms > MAX_LOOP_MS}

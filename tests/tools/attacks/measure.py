@@ -112,12 +112,14 @@ def _fill(database: Path, user: str) -> None:
     connection.close()
 
 
-async def cost(target: Target, attack: Attack, times: LoopTimes) -> Cost:
+async def cost(
+    target: Target, attack: Attack, times: LoopTimes, repetitions: int = REPETITIONS
+) -> Cost:
     """Send the request several times in sequence, and return its median cost."""
     found: list[tuple[float, float]] = []
     sent = attack.make(target)
     address = next(_addresses)
-    while len(found) < REPETITIONS:
+    while len(found) < repetitions:
         async with RawConnection(target.url, address) as connection:
             if attack.answered_by:
                 await connection.upgrade(attack.person(target))

@@ -1,0 +1,26 @@
+"""A short run of the database server faults."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.support.databases import Server
+from tests.system.fault_runs import SEED, outcome_of
+from tests.tools.faults.databases import ServerDatabase
+from tests.tools.faults.faults import LINK_FAULTS, SERVER_FAULTS
+from tests.tools.faults.run import Plan
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+
+async def test_nothing_is_lost_when_the_database_server_breaks(
+    tmp_path: Path, server_type: type[Server]
+) -> None:
+    """It is killed, frozen, locked and cut off from a node, while nodes also die."""
+    faults = (*SERVER_FAULTS, *LINK_FAULTS, "lock-database", "silent-death")
+    plan = Plan(SEED, seconds=15, every_s=1.5, customers=20, faults=faults)
+    outcome = await outcome_of(plan, ServerDatabase(tmp_path, server_type), tmp_path)
+    assert len({broken.fault for broken in outcome.broken}) >= 3
+    assert len(outcome.history.acked_at) > 50

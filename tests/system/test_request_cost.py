@@ -1,0 +1,22 @@
+"""The event loop time that a single request can take."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.tools.attacks.catalogue import ATTACKS
+from tests.tools.attacks.measure import cost, populate, watched_node
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+MAX_LOOP_MS = 50  # several times the slowest request
+
+
+async def test_no_request_blocks_the_event_loop(tmp_path: Path) -> None:
+    """The most expensive request of each kind yields within milliseconds."""
+    with watched_node(tmp_path) as (cluster, times):
+        world = await populate(cluster)
+        spent = {ask: await cost(world, ask, times, repetitions=3) for ask in ATTACKS}
+        assert not {ask: one for ask, one in spent.items() if one.longest_ms > MAX_LOOP_MS}
