@@ -67,6 +67,7 @@ def test_real_nodes_die_with_a_killed_parent(real_up: Process) -> None:
 
 
 @pytest.mark.cluster
+@pytest.mark.long
 def test_real_node_with_port_in_use_stops_everything(real_up: Process, tmp_path: Path) -> None:
     port = real_up.expect(r"n2 \| n2 ready: http://127\.0\.0\.1:(\d+) mesh .*")[1]
     folder = tmp_path / "second"

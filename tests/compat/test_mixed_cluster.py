@@ -29,7 +29,7 @@ from tests.web.test_setup import as_admin
 from zmqchat.protocol.client_events import Key
 from zmqchat.store import leases, nodes, restore_hold
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
 @pytest.fixture(scope="module")

@@ -31,7 +31,7 @@ from tests.web.auth.test_rights import add_people
 from zmqchat.client import Client, Name
 from zmqchat.protocol.client_events import Key
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CUSTOMERS = 6
 WRITERS = ("u000", "u001")  # two of them

@@ -16,7 +16,7 @@ from tests.support.processes import ZMQCHAT, ClusterProcesses, Process
 from tests.system.writers import Writer
 from zmqchat.cli.common import ERROR, SUCCESS
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CUSTOMERS = ("u1", "u2", "u3", "u4")
 

@@ -63,6 +63,7 @@ async def test_a_rolling_restart_is_not_noticed(tmp_path: Path) -> None:
             reading.cancel()
 
 
+@pytest.mark.long
 async def test_a_node_that_falls_silent_is_not_asked_again(tmp_path: Path) -> None:
     """Another node stores the messages, whether sent by WebSocket or by REST."""
     with ClusterProcesses(tmp_path, nodes=2) as cluster:

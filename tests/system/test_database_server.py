@@ -16,7 +16,7 @@ from tests.support.processes import PATIENCE_S, ClusterProcesses
 from tests.system.writers import Writer
 from zmqchat.errors import CloseCode
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CUSTOMERS = ("u1", "u2", "u3", "u4")
 
@@ -133,7 +133,6 @@ async def test_messages_outlive_the_nodes(tmp_path: Path, server: Server) -> Non
         await after(cluster.url_of["n1"])
 
 
-@pytest.mark.long
 async def test_one_of_two_simultaneous_logins_survives(tmp_path: Path, server: Server) -> None:
     """The database decides which of the two logins is newer."""
     with ClusterProcesses(tmp_path, nodes=2, database=server.fresh()) as cluster:

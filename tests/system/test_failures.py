@@ -14,14 +14,14 @@ from tests.support.processes import ClusterProcesses, Process
 from tests.system.meshes import MESHES
 from tests.tools.restarts.scenario import SETTINGS, Scene
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 VICTIMS = ("n5", "n4", "n5")
 
 
 @pytest.mark.parametrize(
     ("topology", "forwarders", "most_s"),
-    [pytest.param("direct", 0, 10.0, marks=pytest.mark.long), ("forwarder", 2, 30.0)],
+    [("direct", 0, 10.0), ("forwarder", 2, 30.0)],
 )
 async def test_users_of_a_killed_node_are_soon_not_online(
     tmp_path: Path, topology: str, forwarders: int, most_s: float
@@ -55,7 +55,6 @@ async def test_users_of_a_frozen_node_are_unknown_until_it_resumes(
         await scene.close()
 
 
-@pytest.mark.long
 def test_a_crowd_that_loses_its_node_comes_back_unnoticed(tmp_path: Path) -> None:
     """All clients reconnect before an agent sees any of them offline."""
     program = (sys.executable, "-m", "tests.tools.restarts", "storm")

@@ -14,7 +14,7 @@ from tests.support.processes import ClusterProcesses
 from tests.tools.restarts.forwarder import all_connected, take_away
 from tests.tools.restarts.scenario import SETTINGS, Scene
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 AWAY_S = 7.0  # longer than the node timeout and the users' linger time
 

@@ -80,6 +80,7 @@ async def test_frames_of_a_ready_node_reach_all_peers(
         assert NO_ANSWER not in cluster.log("n3")
 
 
+@pytest.mark.long
 async def test_a_frozen_peer_is_waited_for_three_seconds(tmp_path: Path) -> None:
     """Meanwhile the node reports live but not ready, and accepts no WebSockets."""
 
@@ -172,6 +173,7 @@ async def test_a_node_that_is_not_listed_joins_and_leaves_nothing_behind(
             assert NO_ANSWER not in cluster.log(name)
 
 
+@pytest.mark.long
 def test_startup_skips_stopped_peers_and_waits_briefly_for_dead_ones(tmp_path: Path) -> None:
     """A lone node is ready at once after clean shutdowns, and after three seconds otherwise."""
     with ClusterProcesses(tmp_path, nodes=3) as cluster:

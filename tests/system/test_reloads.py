@@ -10,7 +10,7 @@ import pytest
 from tests.support.client import DESK, Connection, OriginalClient, V1Client, until
 from tests.support.processes import ClusterProcesses
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 RELOADS = 200
 OPEN, CLOSE = 1, 2

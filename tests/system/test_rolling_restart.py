@@ -14,7 +14,7 @@ from tests.system.meshes import MESHES
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 CUSTOMERS = 60
 BACK_WITHIN_S = 30.0

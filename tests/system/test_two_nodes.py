@@ -15,7 +15,7 @@ from tests.support.processes import ClusterProcesses, wait_until
 from tests.tools.restarts.scenario import SETTINGS, Desk, Scene
 from zmqchat.cluster.online import LINGER_S
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 MIN_DOWN_S = 5.0
 REFUSED_S = 2.0
