@@ -1,4 +1,4 @@
-"""A real Chromium, and real nodes for it to talk to: two that trust names, two that keep accounts.
+"""A real Chromium, and real nodes for it to talk to: two in open mode, two in accounts mode.
 
 Everything lives for this package only: while Playwright is started, its event loop counts as
 running, and the asyncio tests of other packages could not start theirs.
@@ -14,6 +14,7 @@ from playwright.sync_api import Browser
 
 from tests.network import steady_network
 from tests.support.browser import chromium
+from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff, staffed
 from tests.support.processes import ClusterProcesses
@@ -30,7 +31,7 @@ def browser() -> Iterator[Browser]:
 
 @pytest.fixture(scope="package")
 def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
-    """Start two nodes that all tests share which do no harm to them."""
+    """Start two nodes for all tests that do not stop or reconfigure them."""
     folder: Path = tmp_path_factory.mktemp("nodes")
     with ClusterProcesses(folder, nodes=2) as cluster:
         yield list(cluster.urls)
@@ -38,19 +39,25 @@ def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
 
 @pytest.fixture(scope="package")
 def staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
-    """Start two nodes that keep accounts, for all tests that do no harm to them."""
+    """Start two nodes in accounts mode, shared in the same way."""
     with staffed(tmp_path_factory.mktemp("staff")) as staff:
         yield staff
 
 
+@pytest.fixture(scope="package")
+def contexts(browser: Browser) -> ContextPool:
+    return ContextPool(browser)
+
+
 @pytest.fixture
-def windows(browser: Browser) -> Iterator[Windows]:
+def windows(browser: Browser, contexts: ContextPool) -> Iterator[Windows]:
     """Open windows, each with its own cookies and storage, and close them after the test.
 
     A script that failed or broke the Content-Security-Policy in one of them fails the test.
     """
     with steady_network():
-        opened = Windows(browser)
+        opened = Windows(browser, contexts)
         yield opened
         opened.close()
+    print(*opened.console, sep="\n")  # noqa: T201 - pytest shows it if the test failed
     assert opened.complaints == []

@@ -57,6 +57,11 @@ def open_page(windows: Windows, url: str, kind: str, wire: Wire) -> ChatPage:
     return page
 
 
+@pytest.fixture(autouse=True)
+def _empty_cache(windows):
+    windows.pool = None
+
+
 @pytest.mark.parametrize("kind", ["customer", "desk"])
 def test_a_page_is_light_and_loads_nothing_from_elsewhere(
     windows: Windows, urls: list[str], kind: str

@@ -7,7 +7,6 @@ import shutil
 import subprocess
 import sys
 import sysconfig
-import tarfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
@@ -50,8 +49,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Path:
     shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".git", *made))
     ours = files_of(source)
     run(sys.executable, "-c", SDIST, cwd=source)
-    with tarfile.open(source / "dist" / f"zmqchat-{__version__}.tar.gz") as archive:
-        archive.extractall(folder, filter="data")
+    run("tar", "-xzf", source / "dist" / f"zmqchat-{__version__}.tar.gz", cwd=folder)
     unpacked = folder / f"zmqchat-{__version__}"
     assert not ours - files_of(unpacked), "the sdist is not complete"
     build = (*PIP, "wheel", "--no-deps", "--no-index", "--no-build-isolation")

@@ -14,6 +14,10 @@ ARGUMENTS = (
     "--no-sandbox",
     "--disable-gpu",
     "--in-process-gpu",
+    "--process-per-site",  # new tabs use a running renderer, see `contexts`
+    "--renderer-process-limit=1",  # a soft limit: it only prevents spare renderers
+    "--disable-audio-output",
+    "--audio-buffer-size=8192",
     "--disable-quic",
     "--no-first-run",
     "--disable-background-networking",

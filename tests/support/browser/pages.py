@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Callable
 from typing import Any
+from urllib.parse import urlsplit
 
 from playwright.sync_api import (
     Browser,
@@ -18,6 +19,7 @@ from playwright.sync_api import (
     expect,
 )
 
+from tests.support.browser.contexts import ContextPool, ReusableContext
 from tests.support.processes import PATIENCE_S
 
 Prepare = Callable[[Page], None]
@@ -139,9 +141,15 @@ class DeskPage(ChatPage):
 
 
 class Windows:
-    """Opens pages and collects their console errors."""
+    """Opens pages and collects their console errors.
 
-    def __init__(self, browser: Browser) -> None:
+    Each page has its own cookies and storage. Set ``pool`` to None to get an empty HTTP cache too.
+    """
+
+    def __init__(self, browser: Browser, pool: ContextPool | None = None) -> None:
+        self.pool = pool
+        self.console: list[str] = []  # all errors and warnings, including expected ones
+        self._reused: dict[BrowserContext, ReusableContext] = {}
         self._browser = browser
         self._contexts: list[BrowserContext] = []
         self._outage_expected = False
@@ -174,10 +182,20 @@ class Windows:
             context = self._contexts.pop()
             for page in context.pages:
                 page.unroute_all(behavior="ignoreErrors")  # abandon requests in flight
-            context.close()
+            if self.pool is not None and context in self._reused:
+                self.pool.release(self._reused.pop(context))
+            else:
+                context.close()
+
+    def _new_context(self, address: str) -> BrowserContext:
+        if self.pool is None or self.context or urlsplit(address).hostname != "127.0.0.1":
+            return self._browser.new_context(**self.context)
+        reusable = self.pool.acquire()
+        self._reused[reusable.context] = reusable
+        return reusable.context
 
     def _open(self, address: str, node: str | None, prepare: Prepare | None) -> Page:
-        context = self._browser.new_context(**self.context)
+        context = self._new_context(address)
         self._contexts.append(context)
         context.set_default_timeout(PATIENCE_S * 1000)
         page = context.new_page()
@@ -193,6 +211,7 @@ class Windows:
     def _on_console(self, message: ConsoleMessage) -> None:
         if message.type not in {"error", "warning"}:
             return
+        self.console.append(f"{message.text} ({message.location['url']})")
         if not (self._outage_expected and OUTAGE.search(message.text)):
             self.complaints.append(message.text)
 

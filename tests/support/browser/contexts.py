@@ -1,0 +1,70 @@
+"""Reuses browser contexts between tests.
+
+Much of a short test's CPU time goes into starting renderer processes and compiling the same
+scripts again. A reused context keeps its HTTP cache, and an idle tab keeps its renderer running.
+"""
+
+from __future__ import annotations
+
+from urllib.parse import urlsplit
+
+from playwright.sync_api import Browser, Frame
+
+MAX_USES = 20  # a renderer's memory grows with each page
+IDLE_URL = "http://127.0.0.1/idle"  # the same site as all nodes; the request is intercepted
+
+
+class ReusableContext:
+    """A browser context with default options that can be reset."""
+
+    def __init__(self, browser: Browser) -> None:
+        self.context = browser.new_context()
+        self._uses = 0
+        self._origins: set[str] = set()
+        self._idle_tab = self.context.new_page()
+        self._idle_tab.route(IDLE_URL, lambda route: route.fulfill(content_type="text/html"))
+        self._idle_tab.goto(IDLE_URL)
+        self._devtools = self.context.new_cdp_session(self._idle_tab)
+        self.context.on("page", lambda page: page.on("framenavigated", self._record_origin))
+
+    def _record_origin(self, frame: Frame) -> None:
+        url = urlsplit(frame.url)
+        if url.scheme in ("http", "https"):
+            self._origins.add(f"{url.scheme}://{url.netloc}")
+
+    def reset(self) -> bool:
+        """Close the test's pages and clear their state; return False if it cannot be reused."""
+        self._uses += 1
+        if self._uses >= MAX_USES or self._idle_tab.is_closed() or self._has_fake_clock():
+            return False
+        for page in self.context.pages:
+            if page != self._idle_tab:
+                page.close()
+        while self._origins:
+            everything = {"origin": self._origins.pop(), "storageTypes": "all"}
+            self._devtools.send("Storage.clearDataForOrigin", everything)
+        self.context.clear_cookies()
+        self.context.clear_permissions()
+        self.context.set_offline(False)
+        return True
+
+    def _has_fake_clock(self) -> bool:
+        """Playwright installs its clock in the whole context, and cannot remove it."""
+        return bool(self._idle_tab.evaluate("!String(Date.now).includes('[native code]')"))
+
+
+class ContextPool:
+    """The contexts that no test is using; they close with the browser."""
+
+    def __init__(self, browser: Browser) -> None:
+        self._browser = browser
+        self._idle: list[ReusableContext] = []
+
+    def acquire(self) -> ReusableContext:
+        return self._idle.pop() if self._idle else ReusableContext(self._browser)
+
+    def release(self, used: ReusableContext) -> None:
+        if used.reset():
+            self._idle.append(used)
+        else:
+            used.context.close()
