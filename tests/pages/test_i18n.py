@@ -76,7 +76,7 @@ def test_the_widget_has_both_languages() -> None:
 
 
 def test_every_error_and_terminal_close_code_is_translated() -> None:
-    keys = entries(WORDS / "en.js").keys()
+    keys = entries(WORDS / "en.js").keys() | entries(WORDS / "settings-en.js").keys()
     assert {f"refused.{code}" for code in ErrorCode} <= keys
     assert {f"closed.{int(code)}" for code in CloseCode if not may_reconnect(code)} <= keys
 

@@ -7,14 +7,13 @@
  * @property {Node[]} [actions] shown beside the title
  */
 
-import { allowUnload } from "./compose/unload-guard.js";
 import { panel } from "./forms/parts.js";
 import { account, credentials } from "./settings/api.js";
 import { loadCards } from "./settings/cards.js";
 import { dataPage } from "./settings/data.js";
 import { hoursPage } from "./settings/hours.js";
 import { mailPage } from "./settings/mail.js";
-import { hasUnsaved, navigate } from "./settings/setting.js";
+import { hasUnsaved, navigate, reloadPage } from "./settings/setting.js";
 import { textsPage } from "./settings/texts.js";
 import { webhooksPage } from "./settings/webhooks.js";
 import { websitePage } from "./settings/website.js";
@@ -37,10 +36,7 @@ const menu = byId("settings-nav", HTMLElement);
 
 activateAppHeader(account);
 menu.hidden = account.role !== "admin";
-watchLanguage(() => {
-  allowUnload(); // unsaved values survive a reload
-  location.reload();
-});
+watchLanguage(reloadPage);
 if (await loadCards(byId("problem", HTMLElement))) {
   const name = location.pathname.split("/")[2];
   byId("frame", HTMLElement).classList.toggle("shows-menu", !name);

@@ -20,17 +20,19 @@ import { colourControl } from "./settings/colour.js";
 import { developerLink, embedCode, localAddressWarning } from "./settings/embed-code.js";
 import { Preview } from "./settings/preview.js";
 import { quickHours } from "./settings/quick-hours.js";
-import { Setting } from "./settings/setting.js";
+import { reloadPage, Setting } from "./settings/setting.js";
 import { currentSite } from "./settings/sites.js";
 import { byId, make, setText } from "./ui/dom.js";
-import "./ui/theme.js";
-import { t } from "./i18n.js";
+import { activatePreferencesMenu } from "./ui/preferences-menu.js";
+import { t, watchLanguage } from "./i18n.js";
 
 const form = byId("step", HTMLFormElement);
 const problem = byId("problem", HTMLElement);
 const skip = byId("skip", HTMLElement);
 const back = byId("back", HTMLElement);
 
+activatePreferencesMenu();
+watchLanguage(reloadPage);
 if (await loadCards(problem)) start(currentSite());
 
 /** @param {Card} site */

@@ -316,4 +316,6 @@ export const phrases = Object.freeze({
     "Your sign-in link is too old to set a password. Ask your administrator for a new one.",
 
   "refused.not_a_picture": "This file is not a picture that we can read. Try a PNG or JPEG.",
+  "refused.invalid_setting": "This value can't be saved.",
+  "refused.setting_conflict": "Another admin has just changed this. Please reload the page.",
 });

@@ -304,4 +304,6 @@ export const phrases = Object.freeze({
   "profile.needs_link": "登录链接已过期，无法设置密码。请向管理员索取新链接。",
 
   "refused.not_a_picture": "无法读取此图片。请尝试 PNG 或 JPEG 格式。",
+  "refused.invalid_setting": "无法保存此值。",
+  "refused.setting_conflict": "另一位管理员刚刚修改了此项，请刷新页面。",
 });

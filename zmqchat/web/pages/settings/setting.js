@@ -14,7 +14,7 @@
  * @property {(value: any) => any} [suggest] returns a correction of a rejected value
  */
 
-import { guardUnload } from "../compose/unload-guard.js";
+import { allowUnload, guardUnload } from "../compose/unload-guard.js";
 import { Field } from "../forms/field.js";
 import { button } from "../forms/parts.js";
 import { Refused, Unreachable } from "../net/rest.js";
@@ -45,6 +45,12 @@ export function saveAll() {
 export async function navigate(url) {
   await saveAll();
   location.assign(url);
+}
+
+/** Reload without asking for confirmation: unsaved input is restored afterwards. */
+export function reloadPage() {
+  allowUnload();
+  location.reload();
 }
 
 /** @param {ConstructorParameters<typeof Setting>} parameters */
