@@ -27,6 +27,7 @@ from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import Announced
 from zmqchat.protocol.tokens import Tokens
+from zmqchat.settings.editing import reencrypt_secrets
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import SettingsSources, read_file_secrets
@@ -150,7 +151,7 @@ async def running(
     ``stopping`` is set when an operator asks the node to stop.
     """
     stopping = stopping or asyncio.Event()
-    secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
+    external_secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
     async with contextlib.AsyncExitStack() as stack:
         # First, so that a second copy of a node fails before it changes anything. In a thread, like
         # the bus below, since resolving a host name may take long.
@@ -191,9 +192,10 @@ async def running(
             if config.auth.mode == "accounts":
                 desk = config.support.account
                 await store.write(accounts.make_desk, desk, desk)
-            if secret is None:
-                secret = await store.write(nodes.cluster_secret)
+            secret = external_secret or await store.write(nodes.cluster_secret)
             sources = SettingsSources(config, file_secrets, SecretCipher(secret))
+            if external_secret:
+                await store.write(reencrypt_secrets, sources)
             settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
             await settings.reload()
             epoch = await store.write(nodes.database_epoch)

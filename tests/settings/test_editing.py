@@ -136,6 +136,7 @@ async def test_node_starts_with_unusable_values_and_admins_can_fix_them(
             }.items():
                 shop_settings.save(transactions.database, card, CardRow(text, 5, now_ms))
 
+    monkeypatch.setenv(SECRET_VARIABLE, "the first secret" * 3)
     async with admin_node(tmp_path) as admin:
         await admin.secret(SHOP)
         await admin.store.write(damage)

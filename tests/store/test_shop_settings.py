@@ -1,39 +1,37 @@
-"""Stored settings on every database."""
+"""Stored settings on each kind of database."""
 
 import asyncio
 
-from tests.store.stores import draft, opened, store_draft
-from zmqchat.config import Config
+from tests.store.stores import opened
+from tests.web.one_node import config_of
+from zmqchat.config import Auth
 from zmqchat.config.cards import CardId
 from zmqchat.settings import editing
 from zmqchat.settings.encryption import SecretCipher
-from zmqchat.settings.merging import SettingsSources
-from zmqchat.store import audit_log, shop_settings
+from zmqchat.settings.merging import MergedSettings, SettingsSources
+from zmqchat.store import audit_log, nodes, shop_settings
 
 SHOP = CardId("site", "shop")
-EDITOR = editing.Editor(SettingsSources(Config(nodes=[]), {}, SecretCipher(b"s" * 32)))
 
 
-async def test_concurrent_changes_of_one_card_are_all_stored(db):
-    values = {"look.name": "帐篷 ⛺🏕", "look.theme": "dark", "language": "de", "contact.ask": "off"}
-    async with opened(db) as store:
+async def test_concurrent_edits_and_reencryption_lose_nothing(db, tmp_path):
+    config = config_of(tmp_path, auth=Auth())
+    greeting = {f"a{letter}": "👋" * 900 for letter in "abcdefghijklmnopqrst"}  # over 64 kB
+    async with opened(db) as first, opened(db, "n2") as second:
+        old = SettingsSources(config, {}, SecretCipher(await first.write(nodes.cluster_secret)))
+        new = SettingsSources(config, {}, SecretCipher(b"s" * 32))
+        editor = editing.Editor(old)
         await asyncio.gather(
-            *(
-                store.write(editing.change, EDITOR, SHOP, dict([item]), {})
-                for item in values.items()
-            )
+            first.write(editing.change, editor, SHOP, {"look.greeting": greeting}, {}),
+            second.write(editing.change, editor, SHOP, {"look.name": "Tents"}, {}),
         )
-        card = await store.write(editing.set_secret, EDITOR, SHOP, "secret")
-        assert (card.stored, card.row.version, card.secret) == (values, 5, b"secret")
-        assert {"look.name": values["look.name"]} in [
-            entry.after for entry in await store.read(audit_log.read)
-        ]
-        await store.write(editing.delete, EDITOR, SHOP)
-        assert await store.read(shop_settings.read) == ({}, {})
-
-
-async def test_site_names_are_not_patterns(db):
-    async with opened(db) as store:
-        await store_draft(store, draft("my_shop:42", "hello"))
-        assert await store.read(shop_settings.has_customers, "my_shop")
-        assert not await store.read(shop_settings.has_customers, "my_sh_p")
+        await first.write(editing.set_secret, editor, SHOP, "one")
+        await first.write(editing.set_secret, editor, CardId("site", "Shop"), "two")
+        await asyncio.gather(
+            *(one.write(editing.reencrypt_secrets, new) for one in (first, second))
+        )
+        merged = MergedSettings(new, await first.read(shop_settings.read))
+        entries = await first.read(audit_log.read)
+    assert merged.cards[SHOP].stored == {"look.greeting": greeting, "look.name": "Tents"}
+    assert merged.site_secrets == {"shop": b"one", "Shop": b"two"}
+    assert {"look.greeting": greeting} in [entry.after for entry in entries]

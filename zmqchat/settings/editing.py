@@ -15,6 +15,7 @@ import msgspec
 
 from zmqchat.config.cards import LIST_SECTIONS, CardId, Values, without_defaults
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.merging import (
     MAIL,
     Card,
@@ -26,12 +27,13 @@ from zmqchat.settings.merging import (
     new_card,
 )
 from zmqchat.settings.parsing import InvalidSetting, SettingProblem, parse_changes, problem
-from zmqchat.store import audit_log, shop_settings
+from zmqchat.store import audit_log, pictures, settings, shop_settings
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.shop_settings import CardRow
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_CARDS = 200
+_LOGO = "look.logo"
 _LOCKED = "is set in nodes.yaml"
 
 
@@ -74,13 +76,17 @@ def change(
 def change_all(
     transactions: Transactions, editor: Editor, typed: Mapping[CardId, Mapping[str, Any]]
 ) -> list[str]:
-    """Change all these cards or none; return a note for each value that nodes.yaml overrides."""
+    """Change all these cards or none; return a note for each value that was skipped."""
     parsed = {card_id: parse_changes(card_id, values) for card_id, values in typed.items()}
     skipped = []
     with _editing(transactions, editor) as edit:
         for card_id, values in parsed.items():
             card = edit.card(card_id)
             skipped += [one.message for one in _locked_values(card, values)]
+            logo = pictures.key_of(values.get(_LOGO))
+            if logo is not None and pictures.find(transactions.database, logo) is None:
+                skipped.append(f"{card_id}: {_LOGO}: the picture is not in this database")
+                del values[_LOGO]
             edit.change(card, {path: values[path] for path in values if path not in card.locked})
     return skipped
 
@@ -113,6 +119,20 @@ def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secr
         edit.save(card, {})
         edit.set_secret(card, secret)
     return edit.card(card_id)
+
+
+def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> None:
+    """Re-encrypt the secrets that were stored before ``ZMQCHAT_SECRET`` was set."""
+    previous = settings.get(transactions.reading, settings.CLUSTER_SECRET)
+    if previous is None or not shop_settings.read(transactions.reading).secrets:
+        return
+    cipher = SecretCipher(bytes.fromhex(previous))
+    with transactions.exclusive():
+        stored = shop_settings.read(transactions.database)
+        for card in MergedSettings(sources, stored).cards.values():
+            if secret := cipher.decrypt(stored.secrets.get(str(card.id), ""), card.secret_purpose):
+                renewed = sources.cipher.encrypt(secret.decode(), card.secret_purpose)
+                shop_settings.set_secret(transactions.database, card.id, renewed)
 
 
 @contextlib.contextmanager
