@@ -9,13 +9,18 @@ import time
 
 import jwt
 
+from tests.outbound.smtp_server import text_of
 from tests.settings.admin import admin_node
-from tests.support.accounts import ask, connected, visitor
+from tests.settings.receivers import MAIL, receivers, write_conversation
+from tests.store import test_retention
+from tests.store.stores import TempSqlite
+from tests.support.accounts import ask, connected, data_of, visitor
 from tests.support.client import until
 from zmqchat.config import Node
 from zmqchat.config.cards import DEFAULTS, CardId, shop_keys
 from zmqchat.protocol.client_events import Key
 from zmqchat.settings import editing, live
+from zmqchat.store import leases
 
 
 def hours(zone, shift, day_off):
@@ -50,28 +55,20 @@ VISIBLE = {
     "files/-": {"types": []},
     "auth/-": {"identity": "off"},
 }
-# Any node may do the work for these; the tests of outbound and retention check its results.
+RETENTION = {"conversations_days": 70, "files_days": 30, "audit_days": 40}
+# These have their own tests below.
 BACKGROUND = {
-    "mail/-": {
-        "server": "mail.invalid:465",
-        "security": "tls",
-        "sender": "chat@shop.example",
-        "user": "chat",
-        "name": "Tents",
-        "colour": "#112233",
-        "after_s": 60,
-        "url": "https://chat.example",
-    },
-    "webhook/crm": {"url": "https://crm.invalid/hook", "events": ["done"], "paused": True},
-    "retention/-": {"conversations_days": 90, "files_days": 30, "audit_days": 365},
+    "mail/-": ["server", "security", *MAIL],
+    "webhook/crm": ["url", "events", "paused"],
+    "retention/-": RETENTION,
 }
 
 
 @contextlib.asynccontextmanager
-async def two_nodes(folder):
+async def two_nodes(folder, **file):
     async with (
-        admin_node(folder) as first,
-        admin_node(folder, nodes=[Node("n2", "127.0.0.1:0")]) as second,
+        admin_node(folder, **file) as first,
+        admin_node(folder, nodes=[Node("n2", "127.0.0.1:0")], **file) as second,
     ):
         yield first, second
 
@@ -82,6 +79,16 @@ async def synchronized(first, second):
         lambda: first.settings.merged.cards == second.settings.merged.cards,
         lambda: second.settings.config,
     )
+
+
+def deny_leases(admin, monkeypatch):
+    """Leave all background work to the other node."""
+    write = admin.store.write
+
+    async def write_without_leases(function, *args, **options):
+        return function is not leases.acquire and await write(function, *args, **options)
+
+    monkeypatch.setattr(admin.store, "write", write_without_leases)
 
 
 def test_every_setting_has_an_example():
@@ -109,17 +116,6 @@ async def test_each_setting_reaches_the_other_node_over_the_mesh(tmp_path, monke
                 before, page = page, await page_after(card, {path: value})
                 assert page != before, (card, path)
 
-        for card, values in BACKGROUND.items():
-            await first.change(card, values)
-        await first.secret("mail/-", value="password")
-        await first.secret("webhook/crm")
-        await synchronized(first, second)
-        config, outbound = second.node.services.config, second.node.services.outbound
-        parts = (config.mail, *config.webhooks, config.retention)
-        for part, values in zip(parts, BACKGROUND.values(), strict=True):
-            assert {name: getattr(part, name) for name in values} == values
-        await until("two senders", lambda: len(outbound.senders) == 2, lambda: outbound.senders)
-
         await client.send({"key": Key.PING})
         await client.wait_for(Key.PING)
         await client.close()
@@ -145,3 +141,43 @@ async def test_site_secret_and_identity_policy_apply_on_the_other_node(tmp_path)
         await first.settings.reload()
         await synchronized(first, second)
         assert (await ask(url, body={"displayName": "Ann"})).code == 401
+
+
+async def test_other_node_sends_mail_and_webhooks_as_set(tmp_path, monkeypatch):
+    async with receivers(tmp_path, monkeypatch) as outside, two_nodes(tmp_path) as (first, second):
+        deny_leases(first, monkeypatch)
+        await outside.enter_settings(first)
+        await first.change("webhook/crm", {"paused": True})
+        await synchronized(first, second)
+        await write_conversation(second.store)
+
+        await until("a mail", lambda: outside.smtp.mails, lambda: outside.smtp.greetings)
+        (mail,) = outside.smtp.mails
+        assert mail["From"] == "Tents <chat@shop.example>"
+        assert MAIL["colour"] in text_of(mail, "html")
+        assert f"{MAIL['url']}/mail#" in text_of(mail)
+        assert outside.hook.posts == []
+
+        await first.change("webhook/crm", {"paused": False})
+        await outside.wait_for_both()
+        assert [event["kind"] for event in outside.hook.taken] == ["opened"]
+
+        await first.change("mail/-", {"security": "tls"})  # the server expects STARTTLS
+        await synchronized(first, second)
+        result = await ask(f"{second.url}/api/mail/test", second.person, {"to": "a@shop.example"})
+        assert "SSL" in data_of(result)["response"]
+
+
+async def test_other_node_deletes_by_the_retention_periods(tmp_path, monkeypatch):
+    db = TempSqlite(tmp_path)
+    monkeypatch.setattr(test_retention, "NOW_MS", time.time_ns() // 1_000_000)
+    await test_retention.fill(db)
+
+    def audited():
+        return db.run("SELECT detail FROM audit WHERE action = 'retention'")
+
+    async with two_nodes(tmp_path, database=db.url) as (first, _):
+        deny_leases(first, monkeypatch)
+        await first.change("retention/-", RETENTION)
+        await until("the deletion", audited, audited)
+    assert audited() == [("deleted files 2, messages 2, audit entries 2",)]
