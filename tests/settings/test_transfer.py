@@ -1,14 +1,16 @@
 """`zmqchat settings export` and `import`."""
 
+import contextlib
+import sqlite3
 from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.cli import test_commands
+from tests.cli import conftest
 from zmqchat.cli.common import SUCCESS, USAGE
 
-run = test_commands.run
+run = conftest.run
 
 SETTINGS = """\
 auth:
@@ -22,9 +24,9 @@ retention: {files_days: 30}
 """
 
 
-def import_text(run, text):
+def import_text(run, text, *options):
     Path("settings.yaml").write_text(text, encoding="utf-8")
-    return run("settings", "import", "settings.yaml")
+    return run("settings", "import", "settings.yaml", *options)
 
 
 def exported(run):
@@ -40,17 +42,52 @@ def test_round_trip_is_lossless_and_repeatable(run):
 
 
 def test_values_in_the_configuration_file_are_skipped(run):
-    Path("nodes.yaml").write_text(test_commands.NODES + "retention: {files_days: 7}")
+    Path("nodes.yaml").write_text(conftest.NODES + "retention: {files_days: 7}")
     result = import_text(run, "retention: {files_days: 30, audit_days: 90}")
     assert result.err == ["skipped retention: files_days: is set in nodes.yaml"]
     assert exported(run) == {"retention": {"audit_days": 90}}
 
 
 @pytest.mark.parametrize(
-    "invalid", ["limits: {}", "mail: 3", "auth: {sites: [{}]}", "auth: {identity: required}"]
+    "invalid",
+    [
+        "limits: {}",
+        "mail: 3",
+        "auth: {sites: [{}]}",
+        "auth: {identity: required}",
+        "mail:\n  colour: #2f6b3a",
+        "mail: {after_s: 060}",
+        "auth: {sites: [{name: shop}, {name: shop}]}",
+        "webhooks: [{url: crm.invalid/a}, {url: 'https://crm.invalid/a'}]",
+    ],
 )
 def test_invalid_import_stores_nothing(run, invalid):
     run("init")
+    import_text(run, "{}")  # creates the database
     result = import_text(run, f"retention: {{files_days: 30}}\n{invalid}")
     assert (result.code, len(result.err)) == (USAGE, 1)
     assert exported(run) == {}
+
+
+def test_logo_uploaded_to_another_cluster_does_not_replace_the_current_one(run):
+    run("init")
+    site = "auth: {sites: [{name: shop, look: {logo: '%s'}}]}"
+    import_text(run, site % "https://shop.example/logo.png")
+    before = exported(run)
+    result = import_text(run, site % f"/api/pictures/{'a' * 32}")
+    assert exported(run) == before
+    assert result.err == ["skipped site/shop: look.logo: the picture is not in this database"]
+
+
+def test_retention_that_deletes_data_needs_confirmation(run):
+    run("init")
+    import_text(run, "mail: {name: Tents}")
+    with contextlib.closing(sqlite3.connect("zmqchat.db", isolation_level=None)) as database:
+        database.execute("UPDATE audit SET at = 1")
+    text = "retention: {audit_days: 30}"
+    result = import_text(run, text)
+    assert "retention" not in exported(run)
+    assert result.code == USAGE
+    assert "audit entries 1" in result.out
+    assert import_text(run, text, "--yes").code == SUCCESS
+    assert import_text(run, text).code == SUCCESS  # the period has not changed

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
-from zmqchat.cli.common import open_database, with_config
-from zmqchat.config import Config
+from zmqchat.cli.common import ERROR, SUCCESS, confirmed, open_database, with_config
+from zmqchat.config import Config, Retention
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError, Refused
+
+if TYPE_CHECKING:
+    from zmqchat.store.transactions import Transactions
 
 
 @click.group("settings")
@@ -34,7 +38,8 @@ def export_settings(config: Config) -> None:
 @settings_commands.command("import")
 @with_config
 @click.argument("source", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE")
-def import_settings(config: Config, source: Path) -> None:
+@click.option("--yes", is_flag=True, help="Set retention periods that delete data without asking.")
+def import_settings(config: Config, source: Path, yes: bool) -> int:
     """Store the settings in FILE, all or none.
 
     Settings that FILE does not mention stay as they are. Nodes need no restart.
@@ -42,17 +47,37 @@ def import_settings(config: Config, source: Path) -> None:
     from zmqchat.settings import editing, merging, transfer
 
     _require_accounts(config)
-    document = read_yaml(source)
+    document = read_yaml(source, strict=True)
     with open_database(config, may_create=True) as transactions:
         editor = editing.Editor(merging.read_sources(transactions, config))
+        current = merging.read_settings(transactions, config)
         try:
-            cards = transfer.from_document(document, merging.read_settings(transactions, config))
+            cards = transfer.from_document(document, current)
+            periods = transfer.shortened_retention(cards, current)
+            if not _confirm_deletion(transactions, periods, yes=yes):
+                return ERROR
             skipped = editing.change_all(transactions, editor, cards)
         except Refused as refused:
             raise ConfigError(f"{source}: {refused.detail}") from None
     for note in skipped:
         click.echo(f"skipped {note}", err=True)
     click.echo(f"Imported {source}. Add secrets and uploaded logos in the browser.")
+    return SUCCESS
+
+
+def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bool) -> bool:
+    from zmqchat.store import retention
+
+    now_ms = transactions.now_ms()
+    with transactions.database.connection_context():
+        expired = retention.preview(transactions.database, periods, now_ms)
+    if not (expired.conversations or expired.files or expired.audit_entries):
+        return True
+    click.echo(
+        f"Older than the new retention periods: conversations {expired.conversations:,},"
+        f" files {expired.files:,}, audit entries {expired.audit_entries:,}"
+    )
+    return confirmed("Import, and permanently delete the expired data?", yes=yes)
 
 
 def _require_accounts(config: Config) -> None:

@@ -65,15 +65,29 @@ class _Loader(yaml.SafeLoader):
         return super().construct_mapping(node, deep)
 
 
-def read_yaml(path: Path) -> object:
+class _StrictLoader(_Loader):
+    """Also rejects values that YAML reads differently than their authors expect."""
+
+    def construct_scalar(self, node: yaml.ScalarNode | yaml.MappingNode) -> str:
+        if node.tag.endswith(":null") and not node.value:
+            problem = "no value; quote a value that starts with #, or write null to reset it"
+        elif node.tag.endswith(":int") and re.match(r"0\d", node.value):
+            problem = f"YAML reads {node.value} as an octal number; remove the zero, or quote it"
+        else:
+            return str(super().construct_scalar(node))
+        raise yaml.constructor.ConstructorError(problem=problem, problem_mark=node.start_mark)
+
+
+def read_yaml(path: Path, *, strict: bool = False) -> object:
     """Return the content of a YAML file; raise `ConfigError` with the line and the cause."""
     try:
         # A comment may be in any code page; a value that cannot be decoded is refused.
         text = decode(path.read_bytes(), errors="replace")
     except OSError as error:
         raise ConfigError(f"{path}: cannot be read: {reason(error)}") from error
+    loader = _StrictLoader if strict else _Loader
     try:
-        raw: object = yaml.load(text, _Loader)  # nosec B506 # noqa: S506 - a safe loader
+        raw: object = yaml.load(text, loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         where = f"{_position(text, error)}: " if mark else ""

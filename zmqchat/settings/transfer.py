@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import math
 import secrets
 from collections.abc import Iterator
 from typing import Any
 
 import yaml
 
+from zmqchat.config import Retention
 from zmqchat.config.cards import SINGLE, CardId, Values, shop_keys
 from zmqchat.errors import ConfigError
 from zmqchat.settings.merging import MergedSettings
@@ -53,12 +55,26 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     for site in sites:
         if not isinstance(name := site.pop("name", None), str):
             raise ConfigError("auth.sites: expected a name for each site")
-        cards[check_id("site", name)] = site
+        if cards.setdefault(check_id("site", name), site) is not site:
+            raise ConfigError(f"auth.sites: duplicate name {name}")
     items = {hook.url: item for item, hook in settings.webhooks.items()}
-    for hook in hooks:
+    for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]
-        cards[CardId("webhook", items.setdefault(url, secrets.token_hex(8)))] = hook
+        card = CardId("webhook", items.setdefault(url, secrets.token_hex(8)))
+        if cards.setdefault(card, hook) is not hook:
+            raise ConfigError(f"webhooks[{index}]: duplicate url")
     return {card: dict(_flatten(card.section, part)) for card, part in cards.items()}
+
+
+def shortened_retention(cards: dict[CardId, Values], settings: MergedSettings) -> Retention:
+    """Return the periods that importing these cards would set or shorten; raise `Refused`."""
+    card = settings.cards[CardId("retention")]
+    shortened = {
+        path: days
+        for path, days in parse_changes(card.id, cards.get(card.id, {})).items()
+        if days and path not in card.locked and days < (card.values[path] or math.inf)
+    }
+    return Retention(**shortened)
 
 
 def _flatten(section: str, part: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
