@@ -20,6 +20,7 @@ from playwright.sync_api import (
 )
 
 from tests.support.browser.contexts import ContextPool, ReusableContext
+from tests.support.browser.peers import Peers
 from tests.support.processes import PATIENCE_S
 
 Prepare = Callable[[Page], None]
@@ -148,6 +149,7 @@ class Windows:
 
     def __init__(self, browser: Browser, pool: ContextPool | None = None) -> None:
         self.pool = pool
+        self.peers = Peers()  # closed with the pages
         self.console: list[str] = []  # all errors and warnings, including expected ones
         self._reused: dict[BrowserContext, ReusableContext] = {}
         self._browser = browser
@@ -186,6 +188,7 @@ class Windows:
                 self.pool.release(self._reused.pop(context))
             else:
                 context.close()
+        self.peers.close()
 
     def _new_context(self, address: str) -> BrowserContext:
         if self.pool is None or self.context or urlsplit(address).hostname != "127.0.0.1":

@@ -11,6 +11,7 @@ from playwright.sync_api import Page
 
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import DeskPage, Prepare, Windows
+from tests.support.browser.peers import Peer
 from tests.support.client import DESK
 from tests.support.processes import ClusterProcesses
 from zmqchat.protocol.client_events import Role, To
@@ -48,10 +49,19 @@ class Staff:
         self, windows: Windows, name: str, *, node: int = 0, prepare: Prepare | None = None
     ) -> DeskPage:
         """Sign an agent in at a node and open the desk."""
-        address = f"{self.urls[node]}/sign-in?next=%2Fdesk#link={self.link(name)}"
-        page = windows.page(address, prepare=prepare)
-        page.wait_for_url("**/desk")
-        return DeskPage(page)
+        url = self.urls[node]
+
+        def sign_in(page: Page) -> None:
+            response = page.request.post(f"{url}/api/sign-in", data={"link": self.link(name)})
+            assert response.ok, response.text()
+            if prepare is not None:
+                prepare(page)
+
+        return windows.desk(url, prepare=sign_in)
+
+    def peer(self, windows: Windows, name: str) -> Peer:
+        """Sign an agent in and connect without a page."""
+        return windows.peers.agent(self.urls[0], self.link(name))
 
     def set_password(self, name: str, password: str) -> None:
         with self._opened() as transactions:
