@@ -29,12 +29,18 @@ def test_profile_and_password_reset(windows, tmp_path, monkeypatch):
             submit(page, "for password resets", "greta")
             expect(page.get_by_role("alert")).to_contain_text("not a complete e-mail address")
             submit(page, "for password resets", "old@shop.example")
-            page.wait_for_url("**/welcome")
+            wait_for_first_start(page)
             page.goto(f"{url}/profile")
             edit_name_and_picture(page)
             edit_password_and_address(page)
             page.goto(f"{url}/sign-in")
             reset_password(page, server)
+
+
+def wait_for_first_start(page):
+    page.wait_for_url("**/welcome")
+    expect(page.locator("#question")).to_be_visible()
+    page.wait_for_load_state("networkidle")  # the preview has loaded
 
 
 def submit(page, label, text):
@@ -75,6 +81,6 @@ def reset_password(page, server):
     (link,) = links(text_of(server.mails[0]))
     page.goto(link)
     submit(page, "Choose a password", "third password")
-    page.wait_for_url("**/welcome")
+    wait_for_first_start(page)
     page.goto(link)
     expect(page.get_by_role("alert")).to_contain_text("used already")
