@@ -47,7 +47,7 @@ def _user_name(uid: int) -> str:
         return str(uid)
 
 
-def match_folder_owner(*paths: Path) -> None:
+def match_directory_owner(*paths: Path) -> None:
     """When running as root, give root-owned files to the owner of their directory.
 
     Otherwise a service running as that user could not open a key or database that root created.

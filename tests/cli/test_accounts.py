@@ -217,7 +217,7 @@ def test_errors_are_one_line_with_exit_code(
 def test_reading_commands_do_not_create_database(run: Run, tmp_path: Path, args: list[str]) -> None:
     answer = run(*args)
     assert answer == CommandResult(
-        ERROR, "", [f"zmqchat: database {tmp_path}/chat.db: does not exist yet"]
+        ERROR, "", [f"zmqchat: database {tmp_path}/chat.db does not exist yet"]
     )
     assert not (tmp_path / "chat.db").exists()
 

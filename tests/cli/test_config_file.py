@@ -15,7 +15,7 @@ from zmqchat import config
 from zmqchat.cli import config_file, main, up
 from zmqchat.cli.common import SUCCESS, USAGE
 from zmqchat.errors import ConfigError
-from zmqchat.file_access import match_folder_owner, reason
+from zmqchat.file_access import match_directory_owner, reason
 from zmqchat.store.dialects import dialect_of
 from zmqchat.store.migrate import migrate
 
@@ -218,7 +218,7 @@ def test_files_created_by_root_belong_to_folder_owner(
         with pytest.raises(SystemExit) as ended:
             main.main(args)
         assert ended.value.code == SUCCESS, capsys.readouterr().err
-    match_folder_owner(services / "link", services / "missing")
+    match_directory_owner(services / "link", services / "missing")
     assert {file.name: file.lstat().st_uid for file in services.iterdir()} == {
         "mesh.keys": UNPRIVILEGED_ID,
         "zmqchat.db": UNPRIVILEGED_ID,

@@ -49,10 +49,10 @@ def test_db_status_reports_full_disk(
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=200_000))
     status = run("db", "status")
     assert status.code == ERROR
-    assert status.out.splitlines()[-1] == "wrong: the disk is full: 0.2 MB are free"
+    assert status.out.splitlines()[-1] == "wrong: the disk is full: 0.2 MB free"
     assert "the disk is full" in run("doctor").out
     (tmp_path / "zmqchat.db").write_text("no database" * 100)
-    assert run("db", "status").err[0].endswith("; the disk is full: 0.2 MB are free")
+    assert run("db", "status").err[0].endswith("; the disk is full: 0.2 MB free")
 
 
 def test_db_compact_shrinks_file_after_purge(
@@ -78,7 +78,7 @@ def test_db_compact_shrinks_file_after_purge(
     assert place.path.stat().st_size < size / 2
     assert "10 conversations, 0 messages" in run("db", "status").out
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
-    assert "0 MB are free" in run("db", "compact").err[0]
+    assert "0 MB free" in run("db", "compact").err[0]
 
 
 def test_long_command_reports_progress(

@@ -115,7 +115,7 @@ def test_resume_by_seq_or_by_time() -> None:
         (
             '{"key":17,"data":{"rating":"bad","msg":"' + "x" * 1001 + '"}}',
             ErrorCode.MESSAGE_TOO_LARGE,
-            "1001 bytes exceed 1000",
+            "1001 bytes; the limit is 1000",
         ),
         ('{"key":0}', ErrorCode.UNKNOWN_KEY, "unknown key: 0"),
         ('{"msg":" \\n\\t","sender":"u","receiver":"d"}', ErrorCode.EMPTY_MESSAGE, "empty"),
@@ -224,6 +224,6 @@ def test_client_id_extraction_never_raises(text: bytes) -> None:
 def test_message_size_limit_is_configurable() -> None:
     text = '{"msg":"你好","sender":"u1","receiver":"d","clientId":"c1"}'
     assert isinstance(decode_event(text, 6), Send)
-    with pytest.raises(Refused, match="6 bytes exceed 5") as caught:
+    with pytest.raises(Refused, match="6 bytes; the limit is 5") as caught:
         decode_event(text, 5)
     assert caught.value.client_id == "c1"

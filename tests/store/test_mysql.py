@@ -293,7 +293,7 @@ async def test_unresponsive_server_counts_as_lost(
             server.send(signal.SIGSTOP)
             try:
                 waiting = send(store, draft("u1", "two", client_id="c"))
-                with pytest.raises(StoreUnavailable, match="the database does not answer"):
+                with pytest.raises(StoreUnavailable, match="the database is unavailable"):
                     await store.read(conversations.last_seq, "u1")
                 await until("a retry", lambda: store.counts.retries > 0, lambda: store.counts)
                 assert not waiting.done()
@@ -311,7 +311,7 @@ def test_long_statement_is_aborted_only_if_server_hangs(
 ) -> None:
     monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.3)
     monkeypatch.setattr(mysql_connections, "PROBE_INTERVAL_S", 0.05)
-    database = dialect_of(db.url).database(for_writing=False, patient=True)
+    database = dialect_of(db.url).database(for_writing=False, no_timeout=True)
 
     def sleep(seconds: float) -> object:
         with database.connection_context():

@@ -371,7 +371,7 @@ async def test_reads_fail_during_outage_and_recover(db: TempDatabase) -> None:
     async with opened(db) as store:
         assert set((await store.problems()).values()) == {None}
         db.run("ALTER TABLE node RENAME TO gone")
-        with pytest.raises(StoreUnavailable, match="the database does not answer"):
+        with pytest.raises(StoreUnavailable, match="the database is unavailable"):
             await store.read(nodes.registered)
         db.run("ALTER TABLE gone RENAME TO node")
         assert [node.name for node in await store.read(nodes.registered)] == ["n1"]

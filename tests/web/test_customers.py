@@ -68,8 +68,8 @@ async def test_invalid_profile_data_is_rejected(tmp_path: Path) -> None:
         ({"email": "a@b.example?cc=x y@z.example"}, "email: expected an e-mail address"),
         ({"email": "z" * 250 + "@example.com"}, "at most 254 characters"),
         ({"visit": {"address": f"{PAGE}?token=secret"}}, "without its query"),
-        ({"visit": {"address": "javascript:alert(1)"}}, "address: expected the address of a page"),
-        ({"visit": {"address": "https://shop.example@evil.example/"}}, "the address of a page"),
+        ({"visit": {"address": "javascript:alert(1)"}}, "address: expected a page URL"),
+        ({"visit": {"address": "https://shop.example@evil.example/"}}, "a page URL"),
     )
     async with world(tmp_path) as here:
         ann = here["ann"]

@@ -15,7 +15,7 @@ import msgspec
 
 from zmqchat import config
 from zmqchat.cli import config_file
-from zmqchat.file_access import match_folder_owner
+from zmqchat.file_access import match_directory_owner
 from zmqchat.protocol.names import name_problem, normalize_name
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def load(file: Path | None) -> config.Config:
     context = click.get_current_context(silent=True)
     if context is not None and (database := config.sqlite_path(settings.database)) is not None:
         parts = [Path(f"{database}{suffix}") for suffix in ("", "-wal", "-shm", ".migrate")]
-        context.call_on_close(lambda: match_folder_owner(*parts))
+        context.call_on_close(lambda: match_directory_owner(*parts))
     return settings
 
 

@@ -40,7 +40,7 @@ from zmqchat.cli.token import token_commands
 from zmqchat.cli.trace import trace
 from zmqchat.cli.user import user_commands
 from zmqchat.errors import ConfigError, NodeReplaced, ZmqchatError
-from zmqchat.file_access import match_folder_owner, reason
+from zmqchat.file_access import match_directory_owner, reason
 from zmqchat.log import configure_logging
 from zmqchat.process import (
     EXIT_REPLACED,
@@ -285,7 +285,7 @@ def init() -> None:
         raise click.ClickException(f"{DEFAULT_FILE} already exists, not changed") from None
     except OSError as error:
         raise click.ClickException(f"{DEFAULT_FILE}: {reason(error)}") from error
-    match_folder_owner(DEFAULT_FILE)
+    match_directory_owner(DEFAULT_FILE)
     click.echo(f"wrote {DEFAULT_FILE}; start the chat with: zmqchat up")
 
 
@@ -322,5 +322,5 @@ def keygen(file: Path | None) -> None:
         click.echo(key)
     else:
         config.append_key(file, key)
-        match_folder_owner(file)
+        match_directory_owner(file)
         click.echo(f"added a key to {file}; its fingerprint is {config.fingerprint(key)}")

@@ -271,7 +271,7 @@ def checked_send(send: Send, message_bytes: int) -> Send:
         if size > message_bytes:
             raise Refused(
                 ErrorCode.MESSAGE_TOO_LARGE,
-                f"{size} bytes exceed {message_bytes}",
+                f"{size} bytes; the limit is {message_bytes}",
                 client_id,
             )
     if is_blank(text):
@@ -285,7 +285,7 @@ def checked_send(send: Send, message_bytes: int) -> Send:
 
 def _checked_rate(rate: Rate) -> Rate:
     if (size := len(rate.msg.encode())) > MAX_RATING_BYTES:
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes exceed {MAX_RATING_BYTES}")
+        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_RATING_BYTES}")
     return msgspec.structs.replace(rate, msg=" ".join(rate.msg.split()))
 
 

@@ -143,7 +143,7 @@ def ascii_domain(domain: str) -> str:
 
 def check_visit(visit: Visit) -> Visit:
     if visit.address and not _PAGE.fullmatch(visit.address):
-        raise _bad_argument("address", "the address of a page, without its query", visit.address)
+        raise _bad_argument("address", "a page URL without its query string", visit.address)
     return visit
 
 

@@ -22,7 +22,7 @@ def add(transactions: Transactions, text: str, to: To, *, by: str | None = None)
     if is_blank(text):
         raise Refused(ErrorCode.EMPTY_MESSAGE)
     if (size := len(text.encode(errors="replace"))) > MAX_BYTES:
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes exceed {MAX_BYTES}")
+        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_BYTES}")
     with transactions.write() as now_ms:
         values = {"msg": text, "audience": to, "create_time": now_ms}
         row_id = AnnouncementTable.insert(values).execute(transactions.database)

@@ -112,8 +112,8 @@ def save(url: str, file: Path, report: Report = ignore_progress) -> Manifest:
 def _copy_from_server(dialect: Dialect, file: Path, report: Report) -> None:
     target = SqliteDialect(str(file))
     migrate(target)
-    source = dialect.database(for_writing=False, patient=True)
-    writing = target.database(for_writing=True, patient=True)
+    source = dialect.database(for_writing=False, no_timeout=True)
+    writing = target.database(for_writing=True, no_timeout=True)
     with source.connection_context(), writing.connection_context():
         # All reads from here on see the database as it is at this moment.
         source.execute_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
@@ -264,13 +264,13 @@ def _replace_database(staged: SqliteDialect, dialect: Dialect, report: Report) -
         copy_file(staged.path, dialect.path)
         return
     source = staged.database(for_writing=False)
-    target = dialect.database(for_writing=True, patient=True)
+    target = dialect.database(for_writing=True, no_timeout=True)
     with source.connection_context(), target.connection_context():
         replace_rows(source, target, report)
 
 
 def _read_revocations(dialect: Dialect) -> _Revocations:
-    database = dialect.database(for_writing=True, patient=True)
+    database = dialect.database(for_writing=True, no_timeout=True)
     names = ErasedNames.load(database)
     with database.connection_context():
         erased = dict(

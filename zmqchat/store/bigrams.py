@@ -3,7 +3,7 @@
 Chinese has no spaces between words, so every pair of neighbouring characters is a token, encoded as
 two hex code points: 上海 becomes ``u4e0au6d77``. Such tokens are unaffected by database rules about
 short words, stop words or scripts. A *run* is a sequence of characters without separators. Its last
-character also gets a token of its own. This ensures that adjacent tokens always represent adjacent
+character also gets a separate token. This ensures that adjacent tokens always represent adjacent
 characters, and lets a prefix query find any single character.
 
 This module must not depend on the database. After folding by `search_text`, letters, digits, marks

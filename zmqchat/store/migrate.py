@@ -49,7 +49,7 @@ def migrate(dialect: Dialect, scripts: Path = SCRIPTS) -> list[str]:
     """
     with dialect.migration_lock():
         dialect.prepare()
-        database = dialect.database(for_writing=True, patient=True)
+        database = dialect.database(for_writing=True, no_timeout=True)
         with start_errors(dialect), database.connection_context():
             return _run(dialect, database, scripts)
 
@@ -96,7 +96,7 @@ def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
 def erased_names(dialect: Dialect) -> ErasedNames:
     """Read the hash key of erased names, or create it; blocks, and raises as `migrate` does."""
     with start_errors(dialect):
-        return ErasedNames.load(dialect.database(for_writing=True, patient=True))
+        return ErasedNames.load(dialect.database(for_writing=True, no_timeout=True))
 
 
 def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
@@ -133,7 +133,7 @@ def inspect_database(url: str) -> Overview:
     dialect = dialect_of(url)
     if not dialect.exists():
         return Overview(dialect.where, SchemaState.PENDING, {})
-    database = dialect.database(for_writing=False, patient=True)
+    database = dialect.database(for_writing=False, no_timeout=True)
     with start_errors(dialect), database.connection_context():
         state = schema_state(database)
         counted = _COUNTED if state is SchemaState.CURRENT else {}

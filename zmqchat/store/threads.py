@@ -83,7 +83,7 @@ class Threads:
             if self._dialect.timed_out(error) and not self._dialect.lost(error):
                 raise QueryTimeout(f"database query timed out: {error_text(error)}") from error
             cause = self._dialect.explain(error)
-            raise StoreUnavailable(f"the database does not answer: {cause}") from error
+            raise StoreUnavailable(f"the database is unavailable: {cause}") from error
 
     def _run_connected(self, work: Callable[[], _Result]) -> _Result:
         """Run a function; if an existing connection was lost, run it again on a new one."""

@@ -81,9 +81,9 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
     if may_create:
         migrate.migrate(dialect)
     elif not dialect.exists():
-        raise StartError(f"database {dialect.where}: does not exist yet")
+        raise StartError(f"database {dialect.where} does not exist yet")
     # Commands may scan the whole database, so they get no query timeout.
-    database = dialect.database(for_writing=True, patient=True)
+    database = dialect.database(for_writing=True, no_timeout=True)
     try:
         with start_errors(dialect):
             with database.connection_context():

@@ -57,7 +57,7 @@ MAX_BYTES = 2000  # of a note or a reply: hundreds of them are read at once
 
 def _check_length(text: str) -> None:
     if (size := len(text.encode())) > MAX_BYTES:
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes exceed {MAX_BYTES}")
+        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_BYTES}")
 
 
 class CaseActsHandler(ApiHandler):

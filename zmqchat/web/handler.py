@@ -179,7 +179,7 @@ class ApiHandler(ReadHandler):
     def _is_command(self) -> bool:
         """Whether the caller is a command; raise `Refused` if it has no access."""
         try:
-            is_command = self.services.access.operators.sent_command(self.request)
+            is_command = self.services.access.operators.has_command_token(self.request)
         except BadToken as error:
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
         if is_command and self._right not in _COMMAND_RIGHTS:

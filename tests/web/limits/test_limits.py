@@ -204,7 +204,7 @@ async def test_configured_message_limit_counts_utf8_bytes(tmp_path: Path) -> Non
         await client.wait_for(5)
         (error,) = await client.wait_for(6)
         assert error["data"]["code"] == "message_too_large"
-        assert error["data"]["msg"] == "the message is too large: 12 bytes exceed 10"
+        assert error["data"]["msg"] == "the message is too large: 12 bytes; the limit is 10"
         assert error["data"]["clientId"] == "c2"
         assert await limited(node, "message_bytes") == 1
         await client.close()
@@ -219,7 +219,7 @@ async def test_connections_are_limited_per_user(tmp_path: Path) -> None:
         first, second = await connect(node), await connect(node)
         answer = await refusal(node)
         assert (answer.code, answer.headers["Retry-After"]) == (429, "10")
-        assert answer.body.endswith(b"this user has 2 connections, the maximum")
+        assert answer.body.endswith(b"this user has reached the limit of 2 connections")
         assert await limited(node, "connections_per_user") == 1
         other = await V1Client("u2").start(node.record.url)
         first.close()
@@ -336,7 +336,7 @@ async def test_total_connections_are_limited(
         async with raw_connection(node) as (reader, _):
             assert await rest_of(reader) == b""
         assert node.services.limiter.counts["connections"] == 1
-    assert "127.0.0.1: no connections left within the system's limit" in caplog.text
+    assert "127.0.0.1: reached the system's connection limit" in caplog.text
 
 
 async def test_forwarded_addresses_are_limited_instead_of_the_proxy(tmp_path: Path) -> None:
@@ -347,7 +347,7 @@ async def test_forwarded_addresses_are_limited_instead_of_the_proxy(tmp_path: Pa
         open_ones = [await connect(node, **told) for _ in range(2)]
         neighbour = await refusal(node, **{"X-Forwarded-For": "2001:db8::2"})
         assert neighbour.code == 429
-        assert neighbour.body.endswith(b"this address has 2 connections, the maximum")
+        assert neighbour.body.endswith(b"this address has reached the limit of 2 connections")
         assert await limited(node, "connections_per_address") == 1
         others = ("2001:db8:0:1::1", "192.0.2.1")
         open_ones += [await connect(node, **{"X-Forwarded-For": one}) for one in others]

@@ -270,11 +270,11 @@ class Dialect(Protocol):
     def exists(self) -> bool:
         """Whether the database exists. A database on a server is assumed to exist."""
 
-    def database(self, *, for_writing: bool, patient: bool = False) -> Database:
+    def database(self, *, for_writing: bool, no_timeout: bool = False) -> Database:
         """Create a database object, which connects in each thread that uses it.
 
         By default, long queries are cancelled, and the connection is considered lost if the server
-        does not respond within seconds. ``patient`` lifts these limits, for example to alter
+        does not respond within seconds. ``no_timeout`` lifts these limits, for example to alter
         a large table, as long as the server still responds on other connections. ``begin`` requires
         ``for_writing``, and waits briefly for the write lock.
         """

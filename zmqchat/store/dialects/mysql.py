@@ -126,7 +126,7 @@ class MysqlDialect:
         self,
         *,
         for_writing: bool,
-        patient: bool = False,
+        no_timeout: bool = False,
     ) -> Database:
         return ServerDatabase(
             self._url.name,
@@ -136,8 +136,8 @@ class MysqlDialect:
             collation="utf8mb4_bin",
             connect_timeout=CONNECT_TIMEOUT_S,
             response_timeout_s=RESPONSE_TIMEOUT_S,
-            patient=patient,
-            query_timeout_s=None if patient or for_writing else QUERY_TIMEOUT_S,
+            no_timeout=no_timeout,
+            query_timeout_s=None if no_timeout or for_writing else QUERY_TIMEOUT_S,
             **_connection_options(self._url),
         )
 
@@ -207,7 +207,7 @@ class MysqlDialect:
 
     @contextlib.contextmanager
     def _connected(self) -> Iterator[Database]:
-        database = self.database(for_writing=True, patient=True)
+        database = self.database(for_writing=True, no_timeout=True)
         try:
             with database.connection_context():
                 yield database

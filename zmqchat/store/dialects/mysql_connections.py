@@ -28,7 +28,7 @@ class ServerDatabase(peewee.MySQLDatabase):
     """A database with the same settings and timeouts for all its connections.
 
     A connection is considered lost if the server does not respond within ``response_timeout_s``. If
-    ``patient`` is set, that applies only on connect, and statements can run for hours as long
+    ``no_timeout`` is set, that applies only on connect, and statements can run for hours as long
     as the server responds to probes. The server cancels queries after ``query_timeout_s``.
     """
 
@@ -41,11 +41,11 @@ class ServerDatabase(peewee.MySQLDatabase):
         name: str,
         *,
         response_timeout_s: float,
-        patient: bool = False,
+        no_timeout: bool = False,
         query_timeout_s: float | None = None,
         **options: Any,
     ) -> None:
-        self._patient = patient
+        self._no_timeout = no_timeout
         self._query_timeout_s = query_timeout_s
         self._watchdogs: dict[Any, ConnectionWatchdog] = {}  # keyed by connection
         super().__init__(
@@ -62,7 +62,7 @@ class ServerDatabase(peewee.MySQLDatabase):
                     cursor.execute(
                         _query_limit(connection.get_server_info(), self._query_timeout_s)
                     )
-            if self._patient:
+            if self._no_timeout:
                 self._watchdogs[connection] = ConnectionWatchdog(connection, super()._connect)  # type: ignore[misc]
         except BaseException:
             connection.close()

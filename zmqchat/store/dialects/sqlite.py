@@ -80,16 +80,16 @@ class FairDatabase(peewee.SqliteDatabase):
     """A database whose transactions take the write lock up front, and wait for it fairly.
 
     SQLite's busy handler is used only while connecting, when another process may be recovering the
-    write-ahead log. If ``patient`` is set, it is also used for statements outside transactions.
+    write-ahead log. If ``no_timeout`` is set, it is also used for statements outside transactions.
     """
 
-    def __init__(self, path: str, *, patient: bool = False, **options: Any) -> None:
+    def __init__(self, path: str, *, no_timeout: bool = False, **options: Any) -> None:
         super().__init__(path, timeout=READ_TIMEOUT_S, **options)
-        self._patient = patient
+        self._no_timeout = no_timeout
 
     def _add_conn_hooks(self, conn: sqlite3.Connection) -> None:
         super()._add_conn_hooks(conn)  # type: ignore[misc]
-        if not self._patient:
+        if not self._no_timeout:
             conn.execute("PRAGMA busy_timeout = 0")
 
     def begin(self, lock_type: str | None = None) -> None:  # noqa: ARG002 - peewee's signature
@@ -136,12 +136,12 @@ class SqliteDialect:
             raise StartError(f"database {self.where}: {reason(error)}") from error
         return True
 
-    def database(self, *, for_writing: bool, patient: bool = False) -> Database:
+    def database(self, *, for_writing: bool, no_timeout: bool = False) -> Database:
         # Each connection is used by one thread, but closed by another after that thread exits.
-        pragmas = _PRAGMAS | (_COMMAND_PRAGMAS if patient else {})
+        pragmas = _PRAGMAS | (_COMMAND_PRAGMAS if no_timeout else {})
         options: dict[str, Any] = {"pragmas": pragmas, "check_same_thread": False}
         if for_writing:
-            return FairDatabase(str(self.path), patient=patient, **options)
+            return FairDatabase(str(self.path), no_timeout=no_timeout, **options)
         return peewee.SqliteDatabase(str(self.path), timeout=READ_TIMEOUT_S, **options)
 
     def prepare(self) -> None:
@@ -161,7 +161,7 @@ class SqliteDialect:
         # SQLite silently opens unwritable files read-only, and only fails on the first write.
         if problem := self._access_problem():
             raise StartError(f"database {self.where}: {problem}")
-        database = FairDatabase(str(self.path), patient=True, pragmas=_PRAGMAS)
+        database = FairDatabase(str(self.path), no_timeout=True, pragmas=_PRAGMAS)
         with start_errors(self), database.connection_context():
             database.pragma("journal_mode", "WAL")
             with database.atomic():
@@ -226,7 +226,7 @@ class SqliteDialect:
         with contextlib.suppress(OSError):  # the directory may not exist
             free = shutil.disk_usage(self.path.resolve().parent).free
             if free < MIN_FREE_BYTES:
-                return f"the disk is full: {free / 1e6:.1f} MB are free"
+                return f"the disk is full: {free / 1e6:.1f} MB free"
         return ""
 
     def explain(self, error: Exception) -> str:
@@ -263,7 +263,7 @@ class SqliteDialect:
                 if free < needed:
                     raise StartError(
                         f"database {self.where} needs {needed / 1e6:,.0f} MB of free disk space;"
-                        f" {free / 1e6:,.0f} MB are free"
+                        f" {free / 1e6:,.0f} MB free"
                     )
                 database.execute_sql("VACUUM")
         return size - self.path.stat().st_size

@@ -54,7 +54,7 @@ class ConnectionLimiter:
         slot, half_open = Slot(), Slot()
         if not slot.take(self._all, "", self._max_connections):
             self._context.record_refusal(
-                "connections", "no connections left within the system's limit", peer
+                "connections", "reached the system's connection limit", peer
             )
             return None
         if self._context.proxies.trusts(peer):
@@ -125,14 +125,14 @@ class ConnectionLimiter:
         """Take a slot for a user's WebSocket, or raise `Limited`."""
         slot, maximum = Slot(), self._context.role_limits(agent=agent).connections_per_user
         if not slot.take(self._users, user, maximum):
-            text = f"this user has {maximum} connections, the maximum"
+            text = f"this user has reached the limit of {maximum} connections"
             self._too_many("connections_per_user", text)
         key = self._context.address_key(request)
         if key is not None and self._context.proxies.trusts(str(request.remote_ip)):
             maximum = self._limits.connections_per_address
             if not slot.take(self._addresses, key, maximum):
                 slot.release()
-                text = f"this address has {maximum} connections, the maximum"
+                text = f"this address has reached the limit of {maximum} connections"
                 self._too_many("connections_per_address", text)
         return slot
 

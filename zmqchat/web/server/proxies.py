@@ -107,13 +107,13 @@ class Operators:
         self._tokens = tokens
         self._now_ms = now_ms
 
-    def sent_command(self, request: HTTPServerRequest) -> bool:
+    def has_command_token(self, request: HTTPServerRequest) -> bool:
         """Whether a request carries a CLI token; raise `BadToken` if the token is invalid."""
         return self._tokens.check_command(request.headers.get("Authorization", ""), self._now_ms())
 
     def includes(self, request: HTTPServerRequest) -> bool:
         with contextlib.suppress(BadToken):
-            if self.sent_command(request):
+            if self.has_command_token(request):
                 return True
         return self._is_listed(request)
 
