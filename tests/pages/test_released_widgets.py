@@ -11,9 +11,12 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.compat.releases import LAST, RELEASES, by_release, released, unpack
+from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import Windows
 from tests.support.browser.sites import Shop, Widget, shop_and_cluster, signed_in_desk, who
+from tests.support.browser.staff import Staff
 from tests.support.processes import ClusterProcesses
+from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -76,4 +79,20 @@ def test_this_widget_shows_the_chat_of_a_released_node(windows: Windows, tmp_pat
         widget = Widget(windows.page(shop.origin + shop.page(), prepare=prepare))
         widget.launcher.click()
         widget.say("hello")
+
+        # The released node does not know a site from the database: the widget tries the next one.
+        admin, api = widget.page.request, f"{cluster.url_of['n2']}/api"
+        account = {"name": Staff(cluster).hire("Greta", role=Role.ADMIN), "password": PASSWORD}
+        xsrf = {"X-XSRF-Token": admin.post(f"{api}/sign-in", data=account).json()["data"]["xsrf"]}
+        body = {"changes": {"origins": [shop.origin], "look.name": "Outlet"}}
+        assert admin.post(f"{api}/settings/site/outlet", data=body, headers=xsrf).ok
+        address = shop.origin + shop.page(data='data-site="outlet"')
+        widget = Widget(windows.page(address, prepare=prepare))
+        widget.launcher.click()
+        widget.say("hello")
+        expect(widget.frame.get_by_role("heading")).to_have_text("Outlet")
+        # It rejects that frame, and the appearance request of both page views.
+        failures = [complaint.partition(":")[0] for complaint in windows.complaints]
+        assert failures == ["Failed to load resource"] * 3, windows.complaints
+        windows.complaints.clear()
         windows.close()

@@ -6,7 +6,7 @@ from tornado.web import Application
 
 from zmqchat.web.bundle import FOLDER
 from zmqchat.web.chat_socket import ChatSocketHandler
-from zmqchat.web.embedding import SiteHosts, SitePageHandler, WidgetHandler
+from zmqchat.web.embedding import SiteHosts, SitePageHandler, WidgetHandler, WidgetLookHandler
 from zmqchat.web.html_pages import MovedHandler, NotFoundHandler, PageHandler, PreviewHandler
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
@@ -64,6 +64,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             (r"/", PageHandler, {"services": services, "page": "customer.html", "framed": True}),
             (r"/chat", SitePageHandler, {"services": services, "page": "framed.html"}),
             (r"/widget\.js", WidgetHandler, {"services": services}),
+            (r"/widget-look\.js", WidgetLookHandler, {"services": services}),
             *([preview, look] if has_accounts else []),
             (r"/favicon\.ico", IconHandler),
             (OtherVersion(), OtherVersionHandler, {"versions": versions}),

@@ -76,40 +76,38 @@ class SiteHosts:
                     listed.setdefault(www_alias(origin), origin)
 
 
-class WidgetHandler(FileHandler):
-    """``/widget.js``: the widget, with the appearance of all sites and the URLs of all nodes.
-
-    Browsers cache it, so it requests ``/widget.js?look=SITE&host=ORIGIN`` at every page view: a
-    one-line script with the current appearance. Sharing the path avoids errors from older nodes.
-    """
-
+class _SiteScriptHandler(FileHandler):
     def initialize(self, services: Services) -> None:
         self._services = services
 
-    async def get(self) -> None:
+    def _send(self, script: str, caching: str) -> None:
         self.set_header("Cross-Origin-Resource-Policy", "cross-origin")
         self.set_header("Content-Type", SCRIPT)
-        site = self.get_query_argument("look", None)
-        if site is None:
-            self._send_widget()
-        else:
-            self._send_look(site)
+        self.set_header("Cache-Control", caching)
+        self.finish(script)
 
-    def _send_widget(self) -> None:
+
+class WidgetHandler(_SiteScriptHandler):
+    """``/widget.js``: the widget, with the appearance of all sites and the URLs of all nodes."""
+
+    async def get(self) -> None:
         urls = json.dumps(sorted(self._services.cluster.peers.all_urls()))
         looks = json.dumps(site_themes(self._services.config))
         script = widget_script(version()).replace('["{{nodes}}"]', urls)
-        self.set_header("Cache-Control", WIDGET_CACHING)
-        self.finish(script.replace("LOOKS={}", f"LOOKS={looks}"))
+        self._send(script.replace("LOOKS={}", f"LOOKS={looks}"), WIDGET_CACHING)
 
-    def _send_look(self, site: str) -> None:
+
+class WidgetLookHandler(_SiteScriptHandler):
+    """``/widget-look.js?site=NAME&host=ORIGIN``: the current appearance, at every page view."""
+
+    async def get(self) -> None:
+        site = self.get_query_argument("site", NO_SITE)
         themes = site_themes(self._services.config)
         looks = {name: look for name, look in themes.items() if name.lower() == site.lower()}
         site_hosts: SiteHosts = self.settings["site_hosts"]
         for name in looks:
             site_hosts.record_sighting(name, self.get_query_argument("host", ""))
-        self.set_header("Cache-Control", "no-store")
-        self.finish(f"document.currentScript.looks={json.dumps(looks)}")
+        self._send(f"document.currentScript.looks={json.dumps(looks)}", "no-store")
 
 
 class SitePageHandler(PageHandler):

@@ -41,7 +41,7 @@ let rendered = Promise.resolve(); // keeps updates in order while a language loa
 addCloseButton();
 document.documentElement.classList.add("hosted");
 byId("chat", HTMLElement).hidden = false;
-byId("status", HTMLElement).hidden = true;
+byId("status", HTMLElement).dataset.state = "online";
 for (const id of ["composer", "reach", "settings-button"]) byId(id, HTMLElement).inert = true;
 await show({ values: {} });
 

@@ -43,10 +43,9 @@ function loadLook({ src, nonce }, site, done) {
   /** @type {HTMLScriptElement & {looks?: object}} */
   const tag = make("script");
   tag.nonce = nonce;
-  tag.dataset.boot = "manual"; // older nodes respond with the widget itself
   tag.onload = () => done(tag.looks);
   try {
-    tag.src = `${new URL(`?look=${site}&host=${location.origin}`, src)}`;
+    tag.src = `${new URL(`/widget-look.js?site=${site}&host=${location.origin}`, src)}`;
     document.head.appendChild(tag).remove();
   } catch {
     // The page requires Trusted Types: keep the cached appearance.

@@ -1,0 +1,94 @@
+"""Settings that an admin saves on one node, as a visitor of the site sees them on another."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.test_widget import is_accessible
+from tests.support.accounts import PASSWORD
+from tests.support.browser.sites import Widget, shop_and_cluster
+from tests.support.browser.staff import Staff
+from zmqchat.protocol.client_events import Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+@pytest.fixture
+def running(tmp_path):
+    with shop_and_cluster(tmp_path) as both:
+        yield both
+
+
+def test_settings_apply_at_the_next_page_view(running, windows):
+    shop, cluster = running
+    admin, api = windows.page("about:blank").request, f"{shop.nodes[1]}/api"
+    account = {"name": Staff(cluster).hire("Greta", role=Role.ADMIN), "password": PASSWORD}
+    headers = {"X-XSRF-Token": admin.post(f"{api}/sign-in", data=account).json()["data"]["xsrf"]}
+
+    def save(name, changes):
+        body = {"changes": {"look.name": name, **changes}}
+        assert admin.post(f"{api}/settings/site/shop", data=body, headers=headers).ok
+        while name not in admin.get(f"{shop.chat}/widget.js").text():  # until the test timeout
+            pass
+
+    def visit():
+        widget = Widget(windows.page(address))
+        widget.launcher.click()
+        return widget
+
+    address = shop.origin + shop.page(lang="de-AT")
+    cached = admin.get(f"{shop.chat}/widget.js").text()
+    save(
+        "First name",
+        {
+            "look.colour": "#063",
+            "look.greeting": {"en": "Hello", "de": "Servus"},
+            "away_message": {"en": "Gone fishing"},
+            "contact.question": {"de": "Wer schreibt?"},
+            "contact.ask": "required",
+            "contact.when": "before",
+        },
+    )
+
+    def use_cached(page):
+        page.route("**/widget.js", lambda route: route.fulfill(body=cached))
+
+    widget = Widget(windows.page(address, prepare=use_cached))
+    expect(widget.launcher).to_have_css("background-color", "rgb(0, 102, 51)")
+    while not (seen := admin.get(f"{api}/sites/shop/status").json()["data"]["sightings"]):
+        pass
+    assert [sighting["origin"] for sighting in seen] == [shop.origin]
+
+    widget.launcher.click()
+    expect(widget.frame.locator(".aside")).to_have_text(["Servus", "Gone fishing"])
+    expect(widget.frame.get_by_text("Wer schreibt?")).to_be_visible()
+    expect(widget.name).to_be_focused()
+    is_accessible(widget.page.frames[1])
+    answer_required_question(widget)
+    widget.say("hello")
+    widget.page.reload()
+    widget.launcher.click()
+    widget.say("not asked again")
+
+    save("Second name", {"contact.when": "after"})
+    widget = visit()
+    widget.say("hello")
+    answer_required_question(widget)
+
+    save("Third name", {"contact.ask": "off"})
+    widget = visit()
+    widget.say("hello")
+    expect(widget.name).to_be_hidden()
+
+
+def answer_required_question(widget):
+    email = widget.frame.locator("#reach-email")
+    widget.name.fill("Resi")
+    widget.name.press("Enter")
+    expect(email).to_be_focused()
+    expect(widget.box).to_be_hidden()
+    expect(widget.frame.locator("#reach-skip")).to_be_hidden()
+    email.fill("resi@shop.example")
+    email.press("Enter")
+    expect(widget.box).to_be_focused()
