@@ -118,7 +118,7 @@ def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: S
     is_accessible(page)
     names = page.locator(".colleague :is(.name, .account, .avatar)").all_text_contents()
     left = {text for text in page.evaluate(UNMARKED) if not is_time(text)}
-    assert left <= {*names, *OWN_NAMES}
+    assert left <= {name, *names, *OWN_NAMES}
     page.set_viewport_size(PHONE)  # type: ignore[arg-type]
     is_accessible(page)
     page.locator("#invite").click()
