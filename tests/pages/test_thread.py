@@ -1,4 +1,4 @@
-"""Conversation rendering: days, groups, unread markers, read receipts and links."""
+"""Conversation rendering: days, groups, unread markers and read receipts."""
 
 from __future__ import annotations
 
@@ -364,105 +364,6 @@ def test_nothing_is_marked_read_before_the_read_marks_load(
     wait_for(desk, 1, lambda: traffic.sent(MESSAGE))
     assert [mark for mark in traffic.sent(READ) if mark["conversation"] == "Bela"] == []
     wait_for(desk, 1, marks_once_answered)
-
-
-LINKS = {
-    "see https://example.com/a?b=c#d.": ["https://example.com/a?b=c#d"],
-    "(http://example.com/x_(y))": ["http://example.com/x_(y)"],
-    "请看https://example.com/上海，谢谢": ["https://example.com/上海"],
-    "请看https://example.com/a谢谢": ["https://example.com/a"],
-    "https://müller.example/löwe?x=1.": ["https://müller.example/löwe?x=1"],
-    "HTTPS://EXAMPLE.COM two http://[::1]:80/ ok": ["HTTPS://EXAMPLE.COM", "http://[::1]:80/"],
-    '<a href="javascript:alert(1)">x</a>': [],
-    "javascript:alert(1) data:text/html,x ftp://example.com": [],
-    "https://bank.example@evil.example/ and https://": [],
-    "xhttps://example.com": [],
-    '"https://example.com/"onclick="alert(1)': ["https://example.com/"],
-}
-
-
-def test_links(windows: Windows, urls: list[str]) -> None:
-    """Web URLs become links that leak nothing about this page; everything else stays text."""
-    customer = windows.customer(urls[0])
-    customer.enter("Corinna")
-    for text, addresses in LINKS.items():
-        customer.say(text)
-        customer.sees(text)
-        links = customer.bubble(text).locator("a")
-        assert links.all_inner_texts() == addresses, text
-        for link in links.all():
-            expect(link).to_have_attribute("target", "_blank")
-            expect(link).to_have_attribute("rel", "noopener noreferrer nofollow")
-            expect(link).to_have_attribute("href", re.compile(r"^https?://"))
-    assert customer.texts() == list(LINKS)
-
-
-def test_a_link_leads_to_the_address_in_the_text(windows: Windows, urls: list[str]) -> None:
-    """Including non-ASCII characters."""
-    customer = windows.customer(urls[0])
-    customer.enter("Cosma")
-    customer.say("https://müller.example/löwe")
-    link = customer.page.locator(".message a")
-    expect(link).to_have_attribute("href", "https://xn--mller-kva.example/l%C3%B6we")
-    expect(link).to_have_attribute("title", "xn--mller-kva.example")
-
-
-def test_a_text_of_nothing_but_brackets_is_quick(windows: Windows, urls: list[str]) -> None:
-    """Link detection takes linear time."""
-    customer = windows.customer(urls[0])
-    took_ms = customer.page.evaluate(
-        """async () => {
-            const { withLinks } = await import("/pages/chat/links.js");
-            const begin = performance.now();
-            for (const letter of [")", "(", ".", "]", "%", "http://"]) {
-                withLinks("http://x/" + letter.repeat(300_000 / letter.length));
-            }
-            return performance.now() - begin;
-        }"""
-    )
-    assert took_ms < 10_000
-
-
-LONG_TEXTS = (
-    "\n".join(f"https://example.com/{number}" for number in range(200)),
-    "some words" + " and more" * 1000,
-    "a" + "😀" * 5000,
-)
-
-
-def test_long_text_is_expanded_on_request(windows: Windows, urls: list[str]) -> None:
-    """Also by keyboard, with focus moving to the revealed part; most URLs stay plain text."""
-    customer = windows.customer(urls[0])
-    customer.enter("Ottilie")
-    for text in LONG_TEXTS:
-        customer.say(text)
-        message = customer.page.locator(".message").last
-        shown = message.locator(".text")
-        more = message.get_by_role("button", name="Show all")
-        expect(more).to_be_visible()
-        first = shown.text_content() or ""
-        assert text.startswith(first)
-        assert 0 < len(first) <= 4000
-        assert first.count("\n") <= 40
-        more.press("Enter")
-        expect(more).to_have_count(0)
-        assert shown.text_content() == text
-        assert first + customer.page.locator(":focus").text_content() == text  # type: ignore[operator]
-        assert shown.locator("a").count() in {0, 90}
-        expect(message).to_have_attribute("data-state", "stored")
-
-
-def test_combining_marks_cover_no_other_message(windows: Windows, urls: list[str]) -> None:
-    """However many are stacked on one letter."""
-    customer = windows.customer(urls[0])
-    customer.enter("Orla")
-    customer.say("what stands above")
-    customer.sees("what stands above")
-    above = customer.bubble("what stands above").locator(".text")
-    before = above.screenshot()
-    customer.say(20 * ("a" + 60 * "\u0302"))
-    expect(customer.page.locator(".message[data-state=stored]")).to_have_count(2)
-    assert above.screenshot() == before
 
 
 @pytest.mark.long

@@ -5,9 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.test_widget import is_accessible
 from tests.support.accounts import PASSWORD
-from tests.support.browser.sites import Widget, shop_and_cluster
+from tests.support.browser.sites import Widget, is_accessible, shop_and_cluster
 from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import Role
 

@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import jwt
-from playwright.sync_api import FrameLocator, Locator, Page, expect
+from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
+from playwright.sync_api import Frame, FrameLocator, Locator, Page, expect
 
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import DeskPage, Windows, open_contact_form
@@ -49,6 +50,15 @@ PAGE = """<!doctype html>
 <body><main><h1>The shop</h1><button id="own">A button of the shop</button></main></body>
 </html>
 """
+
+DENY = """for (const name of ["localStorage", "sessionStorage"]) {
+    const get = () => {
+        window.touched = (window.touched || 0) + 1;
+        throw new DOMException("denied by the test", "SecurityError");
+    };
+    Object.defineProperty(window, name, { get });
+}"""
+DENY_FRAMES = f"if (window !== top) {{ {DENY} }}"
 
 
 class Shop:
@@ -194,3 +204,18 @@ class Widget:
             ".filter((key) => key.startsWith('zmqchat'))"
         )
         return keys
+
+
+def open_page(windows: Windows, address: str, *, script: str = DENY_FRAMES) -> Widget:
+    """Open a page of the site, where frames of other sites are denied storage."""
+
+    def prepare(page: Page) -> None:
+        page.add_init_script(script)
+
+    return Widget(windows.page(address, prepare=prepare))
+
+
+def is_accessible(page: Page | Frame) -> None:
+    """Run the axe accessibility checks."""
+    results = Axe().run(page)
+    assert results.violations_count == 0, results.generate_report()

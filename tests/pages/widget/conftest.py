@@ -1,0 +1,42 @@
+"""A cross-origin site that embeds the widget, and its cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, BrowserContext
+
+from tests.support.browser.sites import (
+    Shop,
+    shop_and_cluster,
+)
+from tests.support.processes import ClusterProcesses
+
+
+@pytest.fixture(scope="package")
+def running(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Iterator[tuple[Shop, ClusterProcesses]]:
+    """Run a site and its cluster for all tests that do not break them."""
+    with shop_and_cluster(tmp_path_factory.mktemp("shop"), shared=True) as both:
+        yield both
+
+
+@pytest.fixture
+def shop(running: tuple[Shop, ClusterProcesses]) -> Shop:
+    """The site."""
+    return running[0]
+
+
+@pytest.fixture
+def nodes(running: tuple[Shop, ClusterProcesses]) -> list[str]:
+    """The urls of the nodes."""
+    return running[1].urls
+
+
+@pytest.fixture
+def context(browser: Browser) -> Iterator[BrowserContext]:
+    """Open a browser context in which console errors are expected."""
+    with browser.new_context() as context:
+        yield context

@@ -1,0 +1,134 @@
+"""The widget with a keyboard, a screen reader or a phone."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.test_phone import LARGE_TEXT, TOUCH, ZOOMS, can_write
+from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
+from tests.support.browser.sites import (
+    DENY_FRAMES,
+    Shop,
+    is_accessible,
+    open_page,
+)
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+TARGET_PX = 44
+
+
+def test_keyboard_focus(windows: Windows, shop: Shop) -> None:
+    """Opening focuses the chat and Escape leaves it, except during IME composition."""
+    widget = open_page(windows, shop.origin + shop.page())
+    page = widget.page
+    widget.launcher.focus()
+    page.keyboard.press("Enter")
+    expect(widget.box).to_be_focused()
+    page.keyboard.press("Escape")
+    expect(widget.launcher).to_be_focused()
+    expect(widget.launcher).to_have_attribute("aria-expanded", "false")
+    page.keyboard.press("Enter")
+    expect(widget.box).to_be_focused()
+    widget.box.dispatch_event("keydown", {"key": "Escape", "isComposing": True})
+    widget.say("still open")
+    expect(widget.launcher).to_have_attribute("aria-expanded", "true")
+    widget.frame.get_by_role("button", name="Close chat").click()
+    expect(widget.launcher).to_be_focused()
+
+    page.evaluate("() => { own.onclick = () => zmqchat('open'); }")
+    page.locator("#own").click()
+    expect(widget.box).to_be_focused()
+    page.keyboard.press("Escape")
+    expect(page.locator("#own")).to_be_focused()
+    widget.call("open")
+    expect(widget.box).to_be_focused()
+    page.locator("#own").focus()
+    widget.call("close")
+    expect(page.locator("#own")).to_be_focused()  # the focus is not stolen
+
+
+def test_chat_fills_a_phone_screen(windows: Windows, shop: Shop) -> None:
+    """With the keyboard open, it fills the remaining space."""
+    widget = open_page(windows, shop.origin + shop.page())
+    page = widget.page
+    page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
+    widget.enter("Pia")
+    for height in (844, 420):
+        page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": height})
+        page.wait_for_function(
+            """(height) => {
+                const frame = document.querySelector("zmqchat-widget").shadowRoot
+                    .querySelector("iframe").getBoundingClientRect();
+                return frame.x === 0 && frame.y === 0 && frame.width === innerWidth
+                    && frame.height === height;
+            }""",
+            arg=height,
+        )
+        expect(widget.box).to_be_in_viewport()
+        expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport()
+    expect(widget.launcher).to_be_hidden()
+    widget.frame.get_by_role("button", name="Close chat").click()
+    expect(widget.launcher).to_be_visible()
+    expect(widget.iframe).to_be_hidden()
+
+
+def test_back_on_a_phone(windows: Windows, shop: Shop) -> None:
+    """Back closes the chat; once it is closed, by any means, Back leaves the page."""
+    widget = open_page(windows, shop.origin + shop.page())
+    page = widget.page
+    page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
+    before, address = page.url, f"{shop.origin}/second"
+    page.evaluate("(next) => history.pushState({ index: 1 }, '', next)", address)
+    widget.launcher.click()
+    expect(widget.box).to_be_visible()
+    page.go_back()
+    expect(widget.launcher).to_be_visible()
+    assert (page.url, page.evaluate("history.state")) == (address, {"index": 1})
+    widget.launcher.click()
+    widget.frame.get_by_role("button", name="Close chat").click()
+    page.wait_for_function("!history.state.zmqchat")
+    assert page.evaluate("history.state") == {"index": 1}
+    page.go_back()
+    assert page.url == before
+
+
+@pytest.mark.parametrize("kind", ZOOMS)
+def test_a_phone_with_large_text(windows: Windows, shop: Shop, kind: str) -> None:
+    """In portrait and landscape, with and without a keyboard, the frame has room to write."""
+    windows.context = {"viewport": {"width": 844, "height": 390}, **TOUCH}
+    script = DENY_FRAMES + (LARGE_TEXT if kind == "text" else "")
+    widget = open_page(windows, shop.origin + shop.page(), script=script)
+    widget.launcher.tap()
+    widget.is_new()
+    assert widget.iframe.bounding_box() == {"x": 0, "y": 0, "width": 844, "height": 390}
+    can_write(widget.page, widget.frame, ZOOMS[kind])
+    expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport(ratio=1)
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_widget_is_accessible(
+    windows: Windows, shop: Shop, scheme: Literal["light", "dark"]
+) -> None:
+    """The page with the launcher, and the chat in its frame, on a screen and on a phone."""
+    widget = open_page(windows, shop.origin + shop.page())
+    page = widget.page
+    page.emulate_media(color_scheme=scheme, reduced_motion="reduce")
+    is_accessible(page)
+    widget.enter("Ute")
+    widget.say("readable")
+    expect(widget.status).to_contain_text("Connected")
+    for width in (1280, PHONE_WIDTH_PX):
+        page.set_viewport_size({"width": width, "height": 720})
+        is_accessible(page)
+        handle = widget.iframe.element_handle()
+        frame = handle.content_frame() if handle else None
+        assert frame is not None
+        is_accessible(frame)
+        assert frame.evaluate("document.documentElement.scrollWidth <= innerWidth")
+        targets = frame.locator("button:visible, input:visible, textarea:visible").all()
+        boxes = [target.bounding_box() for target in targets]
+        assert all(box and min(box["width"], box["height"]) >= TARGET_PX for box in boxes)

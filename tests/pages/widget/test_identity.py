@@ -1,0 +1,233 @@
+"""Site identities in the widget: switching users, expiry and multiple tabs."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Route, expect
+
+from tests.support.browser.pages import Windows
+from tests.support.browser.sites import (
+    DENY_FRAMES,
+    Shop,
+    Widget,
+    open_page,
+    signed_in_desk,
+    who,
+)
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+    """An identified user is not asked for a name; the next user sees nothing of the previous."""
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("7", "Zoé")})'))
+    widget.launcher.click()
+    expect(widget.frame.locator("#who")).to_have_text("Zoé")
+    expect(widget.frame.locator("#forget")).to_be_hidden()
+    widget.say("I am Zoé")
+    widget.box.fill("not sent yet")
+    desk = signed_in_desk(windows, nodes[1])
+    desk.select("Zoé")
+    desk.sees("I am Zoé")
+
+    widget.page.evaluate(f'zmqchat("identify", {who("8", "Yan")})')
+    expect(widget.frame.locator("#who")).to_have_text("Yan")
+    expect(widget.frame.locator(".message")).to_have_count(0)
+    expect(widget.box).to_have_value("")
+    assert "shop:7" not in "".join(widget.page.evaluate("Object.values(localStorage)"))
+    widget.say("I am Yan")
+
+    widget.page.evaluate("localStorage.setItem('cart', 'full')")
+    widget.call("shutdown")
+    expect(widget.page.locator("zmqchat-widget")).to_have_count(0)
+    assert widget.kept() == []
+    assert widget.page.evaluate("localStorage.cart") == "full"
+    expect(widget.page.get_by_role("button")).to_have_count(1)
+    widget.call("boot")
+    widget.launcher.click()
+    widget.is_new()  # anonymous
+
+
+def test_page_without_identify_hides_the_previous_users_conversation(
+    windows: Windows, shop: Shop
+) -> None:
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("9", "Xia")})'))
+    widget.launcher.click()
+    widget.say("only for me")
+    widget.page.goto(shop.origin + shop.page())
+    expect(widget.launcher).to_be_visible()
+    expect(widget.iframe).to_have_count(0)
+    widget.launcher.click()
+    widget.is_new()
+    assert not any("person" in key for key in widget.kept())
+    assert "shop:9" not in "".join(widget.page.evaluate("Object.values(localStorage)"))
+
+
+def test_invalid_site_token(windows: Windows, shop: Shop) -> None:
+    """The host page is notified and can supply a valid one."""
+    windows.expect_outage()  # the browser logs the rejection as a console error
+    bad = who("5", "Wei", secret="x" * 32)
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {bad})'))
+    (error,) = widget.wait_for("error")
+    assert error["code"] == "unauthenticated"
+    widget.page.evaluate(f'zmqchat("identify", {who("5", "Wei")})')
+    widget.launcher.click()
+    expect(widget.frame.locator("#who")).to_have_text("Wei")
+
+
+END_IDENTITY = """() => {
+    const key = Object.keys(localStorage).find((key) => key.endsWith("zmqchat-identity"));
+    const identity = JSON.parse(localStorage[key]);
+    localStorage[key] = JSON.stringify({ ...identity, token: "ended" });
+}"""
+
+
+def test_expired_identity(windows: Windows, shop: Shop) -> None:
+    """The site token is exchanged again.
+
+    If it has expired too, the page is notified and no data is lost.
+    """
+    windows.expect_outage()
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("6", "Vic")})'))
+    widget.launcher.click()
+    widget.say("still me")
+    widget.page.evaluate(END_IDENTITY)
+    trades: list[Route] = []
+    widget.page.route("**/api/identity", trades.append)
+    widget.page.reload()
+    while not trades:
+        widget.page.wait_for_timeout(20)
+    with widget.page.expect_response(lambda response: "/api/customers/" in response.url):
+        widget.launcher.click()  # reports the customer's page to agents
+    for trade in trades:
+        trade.continue_()
+    widget.page.unroute("**/api/identity")
+    widget.sees("still me")
+    assert widget.said("error") == []
+    widget.box.fill("a draft")
+    widget.page.evaluate(END_IDENTITY)
+    ended = who("6", "Vic", secret="x" * 32)
+    widget.page.goto(shop.origin + shop.page(f'zmqchat("identify", {ended})'))
+    assert widget.wait_for("error")[0]["code"] == "unauthenticated"
+    widget.launcher.click()
+    expect(widget.status).to_have_text("Disconnected: signed out")
+    expect(widget.frame.locator("#who")).to_have_text("Vic")
+    expect(widget.box).to_have_value("a draft")
+    widget.page.evaluate(f'zmqchat("identify", {who("6", "Vic")})')
+    widget.sees("still me")
+    expect(widget.box).to_have_value("a draft")
+    expect(widget.frame.get_by_text("What you wrote here before is gone.")).to_have_count(0)
+
+
+def test_an_identity_that_could_not_be_renewed(windows: Windows, shop: Shop) -> None:
+    """Reconnecting renews it as soon as a node responds."""
+    windows.expect_outage()
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("21", "Zoe")})'))
+    widget.launcher.click()
+    widget.say("still me")
+    widget.page.evaluate(END_IDENTITY)
+    refusal = {"code": 0, "msg": "too many", "error": "rate_limited"}
+    headers = {"Access-Control-Allow-Origin": "*"}
+    widget.page.route(
+        "**/api/identity", lambda route: route.fulfill(status=429, json=refusal, headers=headers)
+    )
+    widget.page.reload()
+    widget.launcher.click()
+    widget.wait_for("error")
+    expect(widget.status).to_have_text("Disconnected: signed out")
+    again = widget.frame.locator("#reconnect")
+    again.evaluate("(button) => setInterval(() => button.click(), 100)")  # until it reloads
+    widget.page.unroute("**/api/identity")
+    widget.sees("still me")
+    expect(widget.status).to_have_text("Connected")
+
+
+def test_two_tabs_of_the_site(windows: Windows, shop: Shop) -> None:
+    """A shutdown or a different user in one tab ends the other tab's conversation."""
+    path = shop.page()
+    first = open_page(windows, shop.origin + path)
+    first.enter("Una")
+    first.say("from the first tab")
+    page = first.page.context.new_page()
+    page.add_init_script(DENY_FRAMES)
+    page.goto(shop.origin + path)
+    second = Widget(page)
+    second.launcher.click()
+    second.sees("from the first tab")
+    second.call("shutdown")
+    first.is_new()
+    first.page.evaluate(f'zmqchat("identify", {who("3", "Tao")})')
+    expect(first.frame.locator("#who")).to_have_text("Tao")
+    second.page.evaluate(f'zmqchat("identify", {who("4", "Sun")})')
+    expect(first.iframe).to_have_count(0)
+    expect(first.launcher).to_have_attribute("aria-expanded", "false")
+
+
+def test_tab_without_identify(windows: Windows, shop: Shop) -> None:
+    """It ends the site user's chat, which returns on a page that identifies them."""
+    known = f'zmqchat("identify", {who("2", "Ria")})'
+    first = open_page(windows, shop.origin + shop.page(known))
+    first.launcher.click()
+    first.say("it is me")
+    page = first.page.context.new_page()
+    page.add_init_script(DENY_FRAMES)
+    page.goto(shop.origin + shop.page())
+    second = Widget(page)
+    second.launcher.click()
+    second.is_new()
+    expect(first.iframe).to_have_count(0)
+    assert first.said("error") == []  # a reaction would end the second tab's chat
+    first.launcher.click()
+    assert first.wait_for("error")[0]["code"] == "unauthenticated"
+    first.page.evaluate(known)
+    first.sees("it is me")
+
+
+def test_two_tabs_of_one_user_who_signed_in_again(windows: Windows, shop: Shop) -> None:
+    """The older tab keeps working and does not disturb the newer one."""
+    calls = f"""const identify = () => zmqchat("identify", {who("22", "Eva")});
+        zmqchat("on", "error", ({{ code }}) => code === "unauthenticated" && identify());
+        identify();"""
+    address = shop.origin + shop.page(calls)
+    first = open_page(windows, address)
+    first.launcher.click()
+    first.say("it is me")
+    page = first.page.context.new_page()
+    page.add_init_script(DENY_FRAMES)
+    page.goto(address)
+    second = Widget(page)
+    second.call("shutdown")
+    expect(first.iframe).to_have_count(0)
+    page.reload()
+    second.launcher.click()
+    second.sees("it is me")
+    second.box.fill("half a long question")
+    first.launcher.click()
+    first.sees("it is me")
+    expect(first.box).to_have_value("half a long question")  # both tabs have one draft
+    expect(second.box).to_have_value("half a long question")
+    first.say("and here")
+    second.sees("and here")
+
+
+def test_a_visitor_in_a_frame_is_asked_for_an_address(windows: Windows, shop: Shop) -> None:
+    """Safari may forget them within days, so the name from the site is not enough."""
+    widget = open_page(windows, shop.origin + shop.page('zmqchat("identify", { name: "Lia" })'))
+    widget.launcher.click()
+    widget.say("hello")
+    expect(widget.frame.locator("#reach-email")).to_be_visible()
+    known = '{ name: "Leo", email: "leo@example.com" }'
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {known})'))
+    widget.launcher.click()
+    widget.say("hello")
+    expect(widget.frame.locator("#reach")).to_be_hidden()
+
+
+def test_null_user_fields_are_treated_as_absent(windows: Windows, shop: Shop) -> None:
+    known = "{ id: null, name: null, email: null, token: null, fields: { Plan: null } }"
+    widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {known})'))
+    widget.launcher.click()
+    expect(widget.frame.locator("#who")).to_contain_text("Visitor")
+    widget.page.evaluate("zmqchat('identify', null)")
+    widget.say("still here")
+    assert widget.said("error") == []

@@ -1,0 +1,79 @@
+"""The widget on a slow network, and with dead or frozen nodes."""
+
+from __future__ import annotations
+
+import signal
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Route, expect
+
+from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
+from tests.support.browser.sites import (
+    Shop,
+    is_accessible,
+    open_page,
+    shop_and_cluster,
+    signed_in_desk,
+)
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_a_slow_network(windows: Windows, shop: Shop) -> None:
+    """The frame is covered until it has something to show."""
+    widget = open_page(windows, shop.origin + shop.page())
+    held: list[Route] = []
+    widget.page.route("**/i18n/en.js", held.append)
+    widget.launcher.click()
+    expect(widget.frame.locator("html.hosted")).to_have_count(1)
+    expect(widget.cover).to_be_visible()
+    for route in held:
+        route.continue_()
+    expect(widget.box).to_be_visible()
+    expect(widget.cover).to_be_hidden()
+
+
+def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
+    """The widget fails over when the node that served it dies."""
+    with shop_and_cluster(tmp_path) as (shop, cluster):
+        windows.expect_outage()
+        widget = open_page(windows, shop.origin + shop.page())
+        widget.enter("Mia")
+        widget.say("before")
+        cluster.kill("n1")
+        widget.box.fill("meanwhile")
+        widget.box.press("Enter")
+        expect(widget.status).to_have_attribute("data-node", "n2")
+        widget.sees("meanwhile")
+        widget.launcher.click()
+        desk = signed_in_desk(windows, cluster.urls[1])
+        desk.select("Mia")
+        desk.say("still here")
+        widget.is_labelled("Open chat, 1 unread")
+        widget.launcher.click()
+        widget.sees("still here")
+
+
+def test_the_nodes_are_frozen(windows: Windows, tmp_path: Path) -> None:
+    """A phone can close the chat meanwhile, and loads it from whichever node answers again."""
+    with shop_and_cluster(tmp_path) as (shop, cluster):
+        windows.expect_outage()
+        widget = open_page(windows, shop.origin + shop.page())
+        widget.page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
+        expect(widget.launcher).to_be_visible()
+        for name in ("n1", "n2"):
+            cluster.send(name, signal.SIGSTOP)
+        widget.launcher.click()
+        expect(widget.cover).to_contain_text("Connecting…")
+        widget.cover.get_by_role("button", name="Close chat").click()
+        expect(widget.launcher).to_be_focused()
+        widget.launcher.click()
+        expect(widget.cover).to_contain_text("can't be reached")
+        is_accessible(widget.page)
+        widget.cover.get_by_role("button", name="Try again").click()
+        expect(widget.cover).to_contain_text("Connecting…")
+        cluster.send("n2", signal.SIGCONT)
+        widget.is_new()
+        expect(widget.cover).to_be_hidden()
+        assert str(widget.iframe.get_attribute("src")).startswith(cluster.urls[1])

@@ -1,0 +1,112 @@
+"""The launcher's unread count and the host page's message events."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.pages.traffic import Traffic
+from tests.support.browser.pages import ADDRESSES, Windows, unpin
+from tests.support.browser.sites import (
+    DENY_FRAMES,
+    Shop,
+    Widget,
+    open_page,
+    signed_in_desk,
+)
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_unread_messages(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+    """They are counted while the chat is closed, across reloads, until it is opened."""
+    widget = open_page(windows, shop.origin + shop.page())
+    widget.enter("Rex")
+    widget.say("call me back")
+    desk = signed_in_desk(windows, nodes[1])
+    desk.select("Rex")
+    desk.say("we look")
+    widget.sees("we look")
+    assert widget.said("unread") == []
+    widget.launcher.click()
+    widget.is_labelled("Open chat")
+    desk.say("one")
+    widget.is_labelled("Open chat, 1 unread")
+    desk.say("two")
+    widget.is_labelled("Open chat, 2 unread")
+    expect(widget.page.locator("zmqchat-widget span")).to_have_text("2")
+    assert [one["count"] for one in widget.said("unread")] == [1, 2]
+    messages = [(one["from"], one["text"]) for one in widget.said("message")]
+    assert messages == [
+        ("customer", "call me back"),
+        *(("desk", text) for text in ("we look", "one", "two")),
+    ]
+
+    widget.page.reload()
+    widget.is_labelled("Open chat, 2 unread")
+    desk.say("three")
+    widget.is_labelled("Open chat, 3 unread")
+    assert [one["text"] for one in widget.said("message")] == ["three"]  # the others are old
+
+    widget.launcher.click()
+    widget.is_labelled("Close chat")
+    widget.sees("three")
+    expect(widget.page.locator("zmqchat-widget span")).to_be_hidden()
+    while widget.said("unread")[-1]["count"] != 0:
+        widget.page.wait_for_timeout(20)
+    widget.page.reload()
+    widget.launcher.click()
+    widget.sees("three")
+    widget.launcher.click()
+    widget.is_labelled("Open chat")
+
+
+def test_messages_that_were_missed(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+    """They count as unread, but resent messages trigger no notification."""
+    windows.expect_outage()
+    traffic = Traffic()
+
+    def prepare(page: Page) -> None:
+        page.add_init_script(DENY_FRAMES)
+        traffic.prepare(page)
+
+    widget = Widget(windows.page(shop.origin + shop.page(), prepare=prepare))
+    widget.enter("Irma")
+    widget.say("before")
+    widget.launcher.click()
+    desk = signed_in_desk(windows, nodes[1])
+    desk.select("Irma")
+    widget.page.route(ADDRESSES, lambda route: route.abort())
+    traffic.wires[0].close()
+    desk.say("missed")
+    desk.sees("missed")
+    assert len(traffic.wires) == 1
+    unpin(widget.page)
+    widget.is_labelled("Open chat, 1 unread")
+    desk.say("live")
+    widget.is_labelled("Open chat, 2 unread")
+    assert [one["text"] for one in widget.said("message")] == ["before", "live"]
+    states = [one["status"] for one in widget.said("status")]
+    assert states[:3] == ["connecting", "online", "waiting"]
+    assert states[-1] == "online"
+
+
+def test_unread_is_counted_by_watermarks(windows: Windows, nodes: list[str]) -> None:
+    """Duplicate, late or reordered events do not change the count."""
+    page = windows.page(f"{nodes[0]}/chat?site=shop")
+    counts = page.evaluate(
+        """async () => {
+            const { Unread } = await import("/pages/customer/unread.js");
+            const unread = new Unread("desk");
+            const counts = [];
+            for (const [sender, ...seqs] of [["desk", 3, 1, 3], ["ann", 2], ["desk", 5]]) {
+                for (const seq of seqs) unread.add({ sender, seq });
+                counts.push(unread.count);
+            }
+            for (const seq of [3, 1, 9]) { unread.read(seq); counts.push(unread.count); }
+            unread.add({ sender: "desk", seq: 5 });
+            unread.add({ sender: "desk", seq: 10 });
+            return [...counts, unread.count];
+        }"""
+    )
+    assert counts == [2, 2, 3, 1, 1, 0, 1]
