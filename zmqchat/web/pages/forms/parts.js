@@ -127,9 +127,17 @@ export function copyButton(label, source, style = "light") {
   element.append(text);
   return element;
 
+  /** @param {ClipboardEvent} event receives plain text, even while the source is hidden */
+  function setClipboard(event) {
+    event.clipboardData?.setData("text/plain", source.textContent ?? "");
+    event.preventDefault();
+  }
+
   function copy() {
     getSelection()?.selectAllChildren(source);
+    document.addEventListener("copy", setClipboard);
     const isCopied = document.execCommand("copy"); // navigator.clipboard requires HTTPS
+    document.removeEventListener("copy", setClipboard);
     if (!isCopied) source.scrollIntoView({ block: "center" });
     text.textContent = t(isCopied ? "form.copied" : "form.copy_manually");
     setTimeout(() => (text.textContent = label), COPIED_MS);

@@ -2,13 +2,15 @@
 
 import { checklistControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
-import { make } from "../ui/dom.js";
+import { liveRegion } from "../forms/parts.js";
+import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { dayName } from "./formats.js";
 import { describeProblem } from "./problems.js";
 import {
   CLOSED,
   DAYS,
+  endsNextDay,
   hasHours,
   inheritedHours,
   initialZone,
@@ -26,13 +28,15 @@ export function quickHours(card) {
   days.element.className = "form-segments";
   days.set(open.length > 0 ? open : WORKDAYS);
   shift.set(open.length > 0 ? stored(open[0]).split(",")[0] : USUAL_SHIFT);
-  const controls = make("div", "form-stack", days.element, shift.element);
+  const note = liveRegion("form-hint");
+  const controls = make("div", "form-stack", days.element, shift.element, note);
   const field = new Field(t("pages.hours"), controls, t("welcome.hours_hint"));
   if (DAYS.some((day) => card.locked.includes(day))) field.lock(t("form.locked"));
   let isEdited = false;
   controls.addEventListener("input", () => {
     isEdited = true;
     field.clear();
+    setText(note, endsNextDay(shift.get()) ? t("hours.overnight") : "");
   });
   return { element: field.element, save };
 

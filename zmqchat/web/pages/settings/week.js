@@ -129,8 +129,10 @@ export function dayControl(name, inherited) {
   }
 }
 
-/** @param {string} shift normalised, such as 22:00-6:00 */
-function endsNextDay(shift) {
-  const [from, to] = shift.split("-").map((time) => Number(time.replace(":", "")));
+/** @param {string} shift such as 22:00-6:00 */
+export function endsNextDay(shift) {
+  const [from, to] = shift
+    .split("-")
+    .map((time) => Number(time.match(/(\d+)[:.](\d\d)$/)?.slice(1).join("")));
   return to < from;
 }
