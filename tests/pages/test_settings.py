@@ -1,0 +1,255 @@
+"""The settings pages and the first start."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.outbound.hooks import Hook
+from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer
+from tests.pages.test_appearance import is_accessible
+from tests.pages.test_budget import MAX_PAGE_BYTES
+from tests.support.browser.sites import shop_server
+from tests.support.browser.staff import Staff
+from tests.support.loop_thread import LoopThread
+from tests.support.processes import PATIENCE_S, ClusterProcesses
+from zmqchat.protocol.client_events import Role
+from zmqchat.store.transactions import open_database
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+LOGO = b'<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><circle r="9"/></svg>'
+# "Saved" fades, so a slow test could miss it.
+MARK_SAVED = """new MutationObserver((changes) => changes.forEach(({ target }) => {
+    if (target.dataset.state === "saved") target.dataset.wasSaved = "yes";
+})).observe(document, { subtree: true, attributeFilter: ["data-state"] })"""
+
+
+@pytest.fixture
+def start(tmp_path, windows):
+    """Start a node with these keys in nodes.yaml."""
+    windows.expect_outage()  # browsers log rejected requests
+    windows.context = {**windows.context, "timezone_id": "Europe/Berlin"}
+    with contextlib.ExitStack() as stack:
+
+        def start_node(sites=(), **keys):
+            auth = {"mode": "accounts", "sites": list(sites)}
+            cluster = ClusterProcesses(tmp_path, nodes=1, auth=auth, **keys)
+            return Staff(stack.enter_context(cluster))
+
+        yield start_node
+
+
+def open_as(windows, staff, name, path):
+    link = staff.link(staff.hire(name, role=Role.ADMIN))
+    page = windows.page(
+        f"{staff.urls[0]}/sign-in?next={path}#link={link}",
+        prepare=lambda page: page.add_init_script(MARK_SAVED),
+    )
+    page.on("dialog", lambda dialog: dialog.accept())
+    page.wait_for_url(staff.urls[0] + path)
+    return page
+
+
+def field(page, label):
+    text = page.locator(".field-label").and_(page.get_by_text(label, exact=True))
+    return text.locator("..")
+
+
+def box(page, label):
+    return field(page, label).locator("input, textarea").first
+
+
+def enter(page, label, text):
+    box(page, label).fill(text)
+    box(page, label).blur()
+
+
+def is_saved(page, label):
+    expect(field(page, label)).to_have_attribute("data-was-saved", "yes")
+
+
+def click(page, name):
+    page.get_by_role("button", name=name, exact=True).click()
+
+
+def go_to(page, name):
+    page.locator("#settings-nav").get_by_role("link", name=name).click()
+    expect(page.locator("h1")).to_have_text(name)
+
+
+def stored(page, section, item="-"):
+    cards = page.evaluate("fetch('/api/settings').then((answer) => answer.json())")["data"]["cards"]
+    return next(one["values"] for one in cards if (one["section"], one["item"]) == (section, item))
+
+
+def execute(staff, statement):
+    with open_database(f"sqlite:///{staff.cluster.database}") as transactions:
+        transactions.database.execute_sql(statement)
+
+
+@pytest.mark.smoke
+def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
+    staff = start()
+    page = open_as(windows, staff, "Greta", "/welcome")
+    with shop_server(tmp_path) as shop:
+        box(page, "Name").fill("Skipped")
+        click(page, "Skip")
+        click(page, "Back")
+        expect(box(page, "Name")).to_have_value("")
+        for label, text in (("Name", "Greta's Wool"), ("Address", f"{shop.origin}/cart")):
+            expect(box(page, label)).to_be_focused()
+            page.keyboard.insert_text(text)
+            page.keyboard.press("Enter")
+        page.get_by_label("To", exact=True).fill("5.30pm")
+        is_accessible(page)
+        click(page, "Continue")
+        page.get_by_label("Green").check()
+        click(page, "Continue")
+        expect(page.get_by_text("Waiting for the chat")).to_be_visible()
+        path = shop.put(f"<link rel=icon href=data:,><body>{page.locator('pre').inner_text()}")
+        launcher = windows.page(shop.origin + path).locator("zmqchat-widget [aria-expanded]")
+        expect(launcher).to_have_css("background-color", "rgb(47, 107, 69)")
+        expect(page.get_by_text("The chat was seen there")).to_be_visible()
+    hours = stored(page, "support")
+    assert (hours["hours.fri"], hours["hours.time_zone"]) == ("9:00-17:30", "Europe/Berlin")
+    click(page, "Go to the inbox")
+    page.wait_for_url("**/desk")
+
+
+def test_input_survives_errors_outages_conflicts_and_leaving(windows, start):
+    staff = start()
+    page, other = (open_as(windows, staff, name, "/settings") for name in ("Greta", "Ben"))
+    enter(page, "Address", "www.wool,example")
+    expect(field(page, "Address")).to_contain_text("Enter a website address")
+    page.reload()
+    click(page, "Use www.wool.example")
+    expect(box(page, "Address")).to_have_value("https://www.wool.example")
+    expect(field(page, "Address")).to_contain_text("Not seen there yet")
+
+    page.context.set_offline(True)
+    enter(page, "Name", "Wool")
+    expect(field(page, "Name")).to_contain_text("Not saved yet")
+    page.context.set_offline(False)
+    is_saved(page, "Name")
+
+    enter(other, "Name", "Yarn")
+    expect(field(other, "Name")).to_contain_text(re.compile("Greta changed this.*Wool"))
+    is_accessible(other)
+    click(other, "Save mine")
+    is_saved(other, "Name")
+    enter(page, "Name", "Felt")
+    click(page, "Use theirs")
+    expect(box(page, "Name")).to_have_value("Yarn")
+
+    with page.expect_file_chooser() as chooser:
+        click(page, "Upload a logo")
+    chooser.value.set_files({"name": "logo.svg", "mimeType": "image/svg+xml", "buffer": LOGO})
+    is_saved(page, "Logo")
+    click(page, "Create the key")
+    click(page, "Copy the key")
+    box(page, "Name of the other website").press("ControlOrMeta+V")
+    key = page.locator(".form-panel pre").inner_text()
+    expect(box(page, "Name of the other website")).to_have_value(key)
+
+    box(page, "Greeting").fill("Hi there")
+    go_to(page, "Texts")
+    field(page, "Another language").locator("select").select_option(label="German")
+    click(page, "Add")
+    page.keyboard.insert_text("Hallo")
+    page.keyboard.press("Tab")
+    is_saved(page, "Greeting")
+    assert stored(page, "site", "shop")["look.greeting"] == {"en": "Hi there", "de": "Hallo"}
+    is_accessible(page)
+
+
+def test_sites_locked_values_and_hours(windows, start):
+    staff = start(sites=[{"name": "shop", "look": {"name": "Wool"}}])
+    page = open_as(windows, staff, "Greta", "/settings/website")
+    expect(field(page, "Name")).to_contain_text("Set in nodes.yaml")
+    expect(box(page, "Name")).not_to_be_editable()
+    enter(page, "Name of the other website", "Zoé's Café")
+    click(page, "Add a website")
+    expect(page.locator("pre").first).to_contain_text('data-site="zoes-cafe"')
+    click(page, "Delete the current website")
+    click(page, "Delete")
+    expect(box(page, "Name")).to_have_value("Wool")
+
+    go_to(page, "Opening hours")
+    expect(page.get_by_text("No opening hours yet")).to_be_visible()
+    page.get_by_label("Open on Monday").check()
+    field(page, "Monday").get_by_label("To", exact=True).fill("12.30")
+    click(page, "Add a shift")
+    page.keyboard.insert_text("2pm")
+    page.keyboard.press("Enter")
+    expect(field(page, "Monday")).to_contain_text("Enter both times")
+    page.keyboard.insert_text(" to 6pm")
+    click(page, "Same for Tuesday to Friday")
+    is_saved(page, "Friday")
+    expect(page.get_by_text(re.compile("(Open|Closed) now"))).to_be_visible()
+    enter(page, "First day", "2040-12-31")
+    enter(page, "Last day (optional)", "2041-01-01")
+    click(page, "Add days off")
+    is_saved(page, "Holidays and other days when you're closed")
+    hours = stored(page, "support")
+    assert hours["hours.fri"] == "9:00-12:30, 14:00-18:00"
+    assert hours["hours.time_zone"] == "Europe/Berlin"
+    assert hours["hours.closed"] == ["2040-12-31", "2041-01-01"]
+    page.set_viewport_size({"width": 360, "height": 740})
+    assert page.locator("main").evaluate("main => main.scrollWidth") == 360
+    is_accessible(page)
+    sizes = page.evaluate("performance.getEntries().map((entry) => entry.encodedBodySize ?? 0)")
+    assert 10_000 < sum(sizes) <= MAX_PAGE_BYTES
+
+
+def test_mail_webhooks_retention_and_upgrade_notice(windows, start, tmp_path, monkeypatch):
+    hook = Hook(tmp_path)
+    hook.response_body = b"thank you"
+    with SmtpServer(tmp_path) as smtp:
+        monkeypatch.setenv("SSL_CERT_FILE", str(smtp.certificate))
+        staff = start(mail={"internal": True}, webhooks=[hook.settings()])
+        page = open_as(windows, staff, "Greta", "/settings/mail")
+        enter(page, "Server", smtp.address)
+        enter(page, "User name", USER)
+        enter(page, "Password", PASSWORD)
+        enter(page, "Sender's address", "chat@shop.example")
+        enter(page, "Send to", "greta@shop.example")
+        click(page, "Send a test e-mail")
+        expect(page.locator(".delivery")).to_contain_text("250 taken")
+        expect(box(page, "Password")).to_have_value("")
+        is_accessible(page)
+
+    go_to(page, "Webhooks")
+    with LoopThread("webhook", PATIENCE_S) as thread:
+        serving = contextlib.AsyncExitStack()
+        thread.wait(serving.enter_async_context(hook.serving()))
+        click(page, "Send a test event")
+        expect(page.locator(".delivery")).to_contain_text("thank you")
+        thread.wait(serving.aclose())
+    page.get_by_text("Last deliveries").click()
+    expect(page.get_by_text("Delivered · Test")).to_be_visible()
+    box(page, "Pause").check()
+    is_saved(page, "Pause")
+    enter(page, "Address that receives the events", "crm.example/events")  # no event follows
+    click(page, "Add the webhook")
+    expect(page.get_by_role("button", name="Copy the key")).to_be_focused()
+    is_accessible(page)
+    click(page, "Delete")
+    click(page.get_by_role("dialog"), "Delete")
+    expect(page.get_by_role("heading", name="crm.example")).to_have_count(0)
+
+    execute(staff, "UPDATE audit SET at = 1")
+    execute(staff, "DELETE FROM setting WHERE key LIKE 'feature_level%'")
+    go_to(page, "Data")
+    expect(page.locator("#upgrade")).to_contain_text("n1")
+    page.get_by_label("Audit log (").select_option(label="1 year")
+    click(page, "Cancel")
+    expect(page.get_by_label("Audit log (")).to_have_value("For ever")
+    assert stored(page, "retention")["audit_days"] is None
+    page.get_by_label("Audit log (").select_option(label="1 year")
+    click(page, "Delete older data")
+    is_saved(page, "Audit log (who changed what)")
+    is_accessible(page)
