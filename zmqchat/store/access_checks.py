@@ -1,4 +1,4 @@
-"""Queries behind every access check, and sign-ins that were revoked before their tokens expire."""
+"""Access-check queries, and sign-in revocation."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than any cookie or renewal to
 
 
 # Nearly every request runs one of these. They are plain SQL, because peewee takes longer to build a
-# statement than SQLite to run it.
+# statement than SQLite takes to run it.
 _COLUMNS = ", ".join(f"user.{field.column_name}" for field in ACCOUNT_ROW)
 _TOKEN_STATUS_SQL = (
     f"SELECT {_COLUMNS},"  # nosec B608 # noqa: S608 - nothing but the names of columns

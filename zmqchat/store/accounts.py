@@ -1,8 +1,8 @@
 """Accounts of agents, admins and customers, and their one-time sign-in links.
 
-Each change of an account advances ``changed_at``, which all nodes poll. A change by an operator or
-an admin is stored in one transaction with its entry in the audit log; ``by`` is the admin, None for
-a command. Passwords are passed in as typed; only their hashes are stored.
+Every account change advances ``changed_at``, which all nodes poll. Changes by an operator or admin
+are stored in the same transaction as their audit entry; ``by`` is the admin, or None for a CLI
+command. Passwords are passed in as plain text; only their hashes are stored.
 """
 
 from __future__ import annotations
@@ -132,7 +132,7 @@ def make_link(transactions: Transactions, name: str) -> str:
 def invite(transactions: Transactions, name: str, *, by: str) -> str:
     """Create the token of a one-time link for signing in and setting a password.
 
-    It is valid for `INVITATION_MINUTES`. The old password and its sign-ins end immediately.
+    It is valid for `INVITATION_MINUTES`. The old password and all sign-ins are revoked immediately.
     """
     with audited(transactions, "link_made", name, by=by, exclusive=True) as now_ms:
         database = transactions.database
@@ -157,7 +157,7 @@ def _get_person(database: Database, name: str) -> AccountRecord:
     """Return the account of a person; raise `Refused` if there is none, or for a bot."""
     account = get(database, name)
     if account.role is Role.BOT:
-        raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is a bot, which has a token only")
+        raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is a bot and can only use a token")
     return account
 
 
@@ -178,13 +178,13 @@ def _check_no_lockout(database: Database, name: str, by: str | None) -> None:
 
 
 def list_users(transactions: Transactions, *, customers: bool = False) -> list[AccountRecord]:
-    """List the accounts of agents and admins, with ``customers`` all accounts, by name."""
+    """List staff accounts, sorted by name; ``customers`` includes customer accounts too."""
     where = None if customers else UserTable.role != Role.CUSTOMER
     return sorted(read(transactions.database, where), key=lambda user: user.name)
 
 
 def agents(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
-    """List agents and admins by display name, with ``disabled`` also the disabled ones."""
+    """List agents and admins, sorted by display name; ``disabled`` includes disabled accounts."""
     staff = _is_staff()
     found = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
     return sorted(found, key=lambda user: user.display_name.casefold())
@@ -211,7 +211,7 @@ def absent(database: Database) -> dict[str, bool]:
 def set_blocked(
     transactions: Transactions, now_ms: int, name: str, agent: str, *, blocked: bool
 ) -> None:
-    """Block or unblock a customer for an agent, in an `exclusive` transaction."""
+    """Block or unblock a customer on an agent's behalf, in an `exclusive` transaction."""
     account = get_or_create(transactions, now_ms, name, Role.CUSTOMER, name)
     if account.role is not Role.CUSTOMER:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is not a customer")
@@ -245,8 +245,8 @@ def find(database: Database, name: str) -> AccountRecord | None:
 def find_to_sign_in(database: Database, name: str) -> AccountRecord | None:
     """Find an account by a name as typed; for agents, case and width don't matter.
 
-    If several names differ only in that, the exact name is required. The time this takes does not
-    reveal which accounts exist.
+    If several names differ only in case or width, the exact name is required. The lookup time does
+    not reveal which accounts exist.
     """
     exact, similar = find(database, name), _similar_staff(database, name)
     return exact or (similar[0] if len(similar) == 1 else None)
@@ -265,7 +265,7 @@ def _similar_staff(database: Database, name: str) -> list[AccountRecord]:
 
 
 def _is_staff() -> Any:
-    return UserTable.role.in_([role for role in Role if role.is_agent])  # found by the index
+    return UserTable.role.in_([role for role in Role if role.is_agent])  # IN can use the index
 
 
 def get(database: Database, name: str) -> AccountRecord:

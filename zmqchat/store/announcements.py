@@ -14,11 +14,11 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_BYTES = 2000
-TRACKED_IDS = 50  # ids: a transaction may commit after many that began later
+TRACKED_IDS = 50  # how many recent ids to track, since transactions may commit out of order
 
 
 def add(transactions: Transactions, text: str, to: To, *, by: str | None = None) -> Announcement:
-    """Store an announcement, and who made it in the audit log: an admin, or a command."""
+    """Store an announcement, and record its author in the audit log."""
     if is_blank(text):
         raise Refused(ErrorCode.EMPTY_MESSAGE)
     if (size := len(text.encode(errors="replace"))) > MAX_BYTES:
@@ -42,7 +42,7 @@ def newest(database: Database) -> list[int]:
 
 
 def unknown(database: Database, known: Collection[int]) -> list[tuple[Announcement, To]]:
-    """Return announcements newer than the ``known`` ids or missing in them, with their audience."""
+    """Return the recent announcements that are not in ``known``, each with its audience."""
     new = AnnouncementTable.id.not_in(list(known))
     if len(known) >= TRACKED_IDS:
         new &= AnnouncementTable.id > min(known)

@@ -1,4 +1,4 @@
-"""The audit log: actions on accounts and settings, by nodes and commands. Rows are only added."""
+"""The append-only audit log of account and settings changes made by nodes and commands."""
 
 from __future__ import annotations
 
@@ -50,14 +50,14 @@ def _name_or_pseudonym(transactions: Transactions, name: str) -> str:
 
 
 def _truncate(text: str | None, length: int) -> str | None:
-    # The name of a failed sign-in may be any text, even one that databases reject.
+    # A failed sign-in can supply any string as the name, even one that the database would reject.
     return None if text is None else text[:length].encode(errors="replace").decode()
 
 
 def read(
     database: Database, *, user: str | None = None, limit: int | None = None
 ) -> list[AuditEntry]:
-    """List entries, newest first; with ``user`` only those by or about that person."""
+    """List entries, newest first; ``user`` restricts them to those by or about that user."""
     query = AuditTable.select(*_ENTRY).order_by(AuditTable.id.desc()).limit(limit)
     if user is not None:
         query = query.where((AuditTable.actor == user) | (AuditTable.subject == user))

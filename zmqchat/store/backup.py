@@ -1,12 +1,12 @@
-"""Backup, verification and restore of the database, while nodes run.
+"""Database backup, verification and restore. Backups can be taken while nodes are running.
 
-A backup is an SQLite database: a consistent snapshot of all tables, and one more table with the
-number of rows of each and their hash. So a backup of one kind of database can be restored to
-another. Data that nodes can rebuild, such as the search index, is not copied from or to a server.
+A backup is an SQLite database that holds a consistent snapshot of all tables, plus a manifest with
+each table's row count and checksum. It can therefore be restored to any supported database engine.
+Data that nodes can rebuild, such as the search index, is not copied to or from a database server.
 
-Restoring works on a copy of the backup: it is migrated to this version, gets a new database epoch,
-and people who were erased since are erased again. Then it replaces the database in one transaction.
-The result is on hold until an admin confirms it; see `restore_hold`.
+A restore works on a copy of the backup. The copy is migrated to this version and given a new
+database epoch, and erasures made since the backup are reapplied. It then replaces the database in
+one transaction. The result is on hold until an admin confirms it; see `restore_hold`.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ class TableChecksum(msgspec.Struct, frozen=True):
 class Manifest(msgspec.Struct, frozen=True, rename="camel"):
     """The manifest of a backup."""
 
-    version: str  # of the program that made it
+    version: str  # the zmqchat version that created the backup
     made_at: str
     tables: dict[str, TableChecksum]
 
@@ -136,18 +136,18 @@ def _add_manifest(file: Path, made_at: str, report: Report) -> Manifest:
 
 
 def _checksum(connection: sqlite3.Connection, table: str, report: Report) -> TableChecksum:
-    rows, found = 0, hashlib.sha256()
+    rows, digest = 0, hashlib.sha256()
     for row in connection.execute(f'SELECT * FROM "{table}" ORDER BY rowid'):  # nosec B608 # noqa: S608 - our own names
-        found.update(msgspec.msgpack.encode(row))
+        digest.update(msgspec.msgpack.encode(row))
         rows += 1
         if rows % PROGRESS_INTERVAL_ROWS == 0:
             report(f"read {rows:,} rows of {table}")
-    return TableChecksum(rows, found.hexdigest())
+    return TableChecksum(rows, digest.hexdigest())
 
 
 # -- verify -------------------------------------------------------------------------------------
 
-# A purge deletes the oldest messages; the rest of a conversation has no gap up to its end.
+# A purge deletes only the oldest messages, so the remaining seqs must be contiguous.
 _GAPS = """
 SELECT c.customer, COUNT(*), MIN(m.seq), MAX(m.seq), c.last_seq
 FROM message m JOIN conversation c ON c.id = m.conversation_id GROUP BY c.id
@@ -165,7 +165,7 @@ def verify(file: Path, report: Report = ignore_progress) -> tuple[Manifest, list
     try:
         file.open("rb").close()
     except OSError as error:  # SQLite would not report the reason
-        raise StartError(f"{file}: cannot be read: {reason(error)}") from error
+        raise StartError(f"{file} cannot be read: {reason(error)}") from error
     try:
         with _open_read_only(file) as connection, ThreadPoolExecutor(1) as pool:
             manifest = _read_manifest(connection)
@@ -177,11 +177,11 @@ def verify(file: Path, report: Report = ignore_progress) -> tuple[Manifest, list
         with file.open("rb") as content:
             is_gzip = content.read(2) == b"\x1f\x8b"
         advice = "is a gzip file; decompress it first" if is_gzip else f"is not a backup: {error}"
-        raise StartError(f"{file}: {advice}") from error
+        raise StartError(f"{file} {advice}") from error
 
 
 def _open_read_only(file: Path) -> contextlib.closing[sqlite3.Connection]:
-    # With immutable SQLite creates no extra files, so a read-only folder works, too.
+    # In immutable mode, SQLite creates no extra files, so the directory may be read-only.
     address = f"{file.resolve().as_uri()}?immutable=1"
     return contextlib.closing(sqlite3.connect(address, uri=True))
 
@@ -223,25 +223,25 @@ class _Revocations(msgspec.Struct):
     """Erasures and revoked sign-ins of the replaced database, which must remain effective."""
 
     names: ErasedNames
-    erased: dict[str, int]  # hashes of their names, and when
+    erased: dict[str, int]  # name hash -> erasure time
     signed_out: list[tuple[str, int]]
 
 
 def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress) -> int:
-    """Replace a database by a verified backup; blocks.
+    """Replace a database with a verified backup; blocks.
 
-    Returns how many people were erased again. Raises `StartError` if the database is in use. Until
-    the last step the database is only migrated, not changed.
+    Returns the number of reapplied erasures. Raises `StartError` if the database is in use. Apart
+    from migrations, the database is left unchanged until the last step.
     """
     dialect = dialect_of(url)
     migrate(dialect)
     parent = dialect.path.resolve().parent if isinstance(dialect, SqliteDialect) else None
     try:
         with (
-            tempfile.TemporaryDirectory(prefix="zmqchat-", dir=parent) as folder,
+            tempfile.TemporaryDirectory(prefix="zmqchat-", dir=parent) as directory,
             dialect.exclusive(),
         ):
-            staged = SqliteDialect(str(Path(folder) / "restored.db"))
+            staged = SqliteDialect(str(Path(directory) / "restored.db"))
             shutil.copyfile(file, staged.path)
             migrate(staged)
             revocations = _read_revocations(dialect)
@@ -314,7 +314,7 @@ def _repeat_erasures(transactions: Transactions, revocations: _Revocations, desk
     with database.connection_context(), database.atomic():
         for sign_in, at in revocations.signed_out:
             SignOutTable.insert(sign_in=sign_in, at=at).on_conflict_ignore().execute(database)
-        # Erasures of people who are newer than the backup are copied if the hash key is the same.
+        # Also copy the erasures of people who are not in the backup, provided the hash keys match.
         if revocations.names.hash_of("") == transactions.names.hash_of(""):
             for name_hash, at in revocations.erased.items():
                 row = ErasureTable.insert(name_hash=name_hash, erased_at=at)

@@ -1,7 +1,7 @@
 """Bot accounts, which sign in with a token instead of a password.
 
-In the table a bot is an agent who is always away: nodes of the previous version accept it, and its
-sessions don't count as presence. A token is valid for one version of the account's password.
+A bot is stored as an agent who is always away, so nodes running the previous release accept it and
+its sessions don't count as presence. Each token is tied to the account's password version.
 """
 
 from __future__ import annotations

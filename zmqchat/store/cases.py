@@ -1,4 +1,4 @@
-"""Actions of agents on cases, and the entries that record them; see `zmqchat.protocol.cases`."""
+"""Agent actions on cases, and the entries that record them; see `zmqchat.protocol.cases`."""
 
 from __future__ import annotations
 
@@ -58,12 +58,12 @@ def act(
 ) -> tuple[Case, Entry]:
     """Change a case for an agent, given as account and display name; return its new state.
 
-    The assignee changes only if it is still the one that the agent has ``seen``: if two agents take
-    a case at the same time, the second is refused with ``taken``. A case is closed only if the
-    customer has written nothing after ``seq``, the newest message that the agent knows, or does not
-    wait: otherwise it is refused with ``unread``.
+    The assignee changes only if the current one matches ``seen``: if two agents take a case at the
+    same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
+    the customer is waiting and has written after ``seq``, the newest message that the agent has
+    seen.
     """
-    # Blocking is exclusive: afterwards no message of the customer is stored.
+    # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
         before = events.before(database.cursor(), [conversation])
@@ -104,7 +104,7 @@ def act(
 
 
 def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
-    """End the wait of a customer without an answer; the conversation's row is already locked."""
+    """End a customer's wait as unanswered; the conversation's row must already be locked."""
     query = ConversationTable.select(ConversationTable.id, ConversationTable.waiting_since)
     found: Any = query.where(ConversationTable.customer == conversation).tuples().bind(database)
     ((row_id, since),) = found
@@ -148,11 +148,11 @@ def mark_waiting(transactions: Transactions) -> int:
 
 
 class _LastWait(NamedTuple):
-    """The last finished wait of a customer."""
+    """A customer's most recent completed wait."""
 
     id: int
     since: int
-    agent: str | None  # who answered; None if the case was done without an answer
+    agent: str | None  # who answered; None if the case was closed without an answer
     has_asked_again: bool
 
 
@@ -249,7 +249,7 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
     """List entries for an agent since a time, each with its conversation, oldest first.
 
     These are assignments to the agent by a colleague, and notes with any mention: the caller
-    filters them by name. Entries that the agent has reacted to by a later one are left out.
+    filters them by name. An entry is omitted if the agent has since added one to the same case.
     """
     later = CaseEntryTable.alias()
     reacted = later.select().where(
@@ -276,7 +276,7 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
 
 
 def _update(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
-    """Change a case, count one more entry, and increase its version."""
+    """Update a case, incrementing its entry count and version."""
     version = ConversationTable.case_version
     newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
     updated_at = ConversationTable.updated_at

@@ -1,4 +1,4 @@
-"""Read conversations: messages, heads, read marks, and the list of the desk."""
+"""Conversation queries: messages, heads, read marks and the desk's lists."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import ConversationHead, ConversationState, Page
 from zmqchat.store.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
 
-_BATCH_ROWS = 50  # each may have 64 KiB of text
+_BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
 
 
@@ -32,7 +32,7 @@ def page(
 ) -> Page:
     """Return the newest ``limit`` messages, or those directly before or after a seq.
 
-    ``after`` takes precedence. Long messages make a shorter page, see `first_page`.
+    ``after`` takes precedence. The page may be shorter if messages are long; see `first_page`.
     """
     if limit < 1:
         raise ValueError(f"limit {limit}; expected at least 1")
@@ -44,7 +44,7 @@ def page(
 def _iter_messages(
     database: Database, conversation: str, before: int | None, after: int | None, batch_size: int
 ) -> Iterator[client_events.Message]:
-    """Yield messages from a bound on, read in small batches, since each may be large."""
+    """Yield the messages before or after a seq, reading small batches since each may be large."""
     order = MessageTable.seq.desc() if after is None else MessageTable.seq
     while True:
         where = ConversationTable.customer == conversation
@@ -86,7 +86,7 @@ def message_rows(
 
 
 def last_seq(database: Database, conversation: str, before_ms: int | None = None) -> int:
-    """Return the highest seq, 0 if there is none; with ``before_ms`` of messages before then."""
+    """Return the highest seq, or 0; with ``before_ms``, consider only earlier messages."""
     if before_ms is not None:
         return _last_seq_before(database, conversation, _clamp(before_ms))
     query = ConversationTable.select(ConversationTable.last_seq)
@@ -101,7 +101,7 @@ def _last_seq_before(database: Database, conversation: str, before_ms: int) -> i
     newest = older.limit(1).bind(database).scalar()
     if newest is not None:
         return int(newest)
-    # Older messages may have been purged: then it is the seq before the oldest remaining one.
+    # If older messages have been purged, return the seq before the oldest remaining one.
     # The head is read first: messages that arrive between the two reads are newer.
     head = last_seq(database, conversation)
     oldest = seqs.order_by(MessageTable.seq).limit(1).bind(database).scalar()
@@ -125,7 +125,7 @@ def states(database: Database, conversations: Collection[str]) -> list[Conversat
     """Return the states of these conversations, skipping unknown ones.
 
     This runs for each customer who connects. It is plain SQL, because peewee takes longer to build
-    a statement than SQLite to run it.
+    a statement than SQLite takes to run it.
     """
     found: list[ConversationState] = []
     for batch in batched(conversations):
@@ -155,7 +155,7 @@ def heads(
 ) -> list[ConversationHead]:
     """List conversations, most recent first; ``before`` is the cursor of a row.
 
-    With ``assignee`` only the open ones of this agent.
+    ``assignee`` restricts the list to that agent's open conversations.
     """
     changed = ConversationTable.updated_at
     query = _heads().order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
@@ -163,7 +163,7 @@ def heads(
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
         updated_at, row_id = _parse_cursor(before)
-        # In two parts, so that the first one is a range of the index.
+        # Split into two conditions so that the first can use an index range scan.
         query = query.where(
             changed <= updated_at, (changed < updated_at) | (ConversationTable.id < row_id)
         )
@@ -171,7 +171,7 @@ def heads(
 
 
 def waiting(database: Database, *, before: str | None, limit: int) -> list[ConversationHead]:
-    """List conversations whose customers wait for an answer, the longest wait first."""
+    """List conversations whose customers are waiting for a reply, longest wait first."""
     since = ConversationTable.waiting_since
     query = _heads().where(since.is_null(False)).order_by(since, ConversationTable.id).limit(limit)
     if before is not None:

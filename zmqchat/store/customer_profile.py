@@ -31,9 +31,9 @@ def update(
 
     Raise `Refused` if the customer was erased.
     """
-    known = find(transactions.reading, customer)
-    if msgspec.structs.replace(known, **parts) == known:
-        return known, False  # the usual case, without a write transaction
+    current = find(transactions.reading, customer)
+    if msgspec.structs.replace(current, **parts) == current:
+        return current, False  # the usual case, without a write transaction
     with transactions.write() as now_ms:
         database = transactions.database
         if transactions.names.is_erased(database, customer):

@@ -1,4 +1,4 @@
-"""The asynchronous interface of a node to its database; nothing here blocks the event loop.
+"""A node's asynchronous database interface; nothing here blocks the event loop.
 
 Call `Store.open` first, then `register`, then anything else, and `close` last.
 """
@@ -39,9 +39,9 @@ _Result = TypeVar("_Result")
 class Store:
     """One database, with the threads that use it.
 
-    ``clock`` returns milliseconds since 1970 and replaces the clock of the database. The files of a
-    conversation may have ``file_quota`` bytes; uploads keep ``reserved`` bytes of the disk free.
-    Events are queued for the ``receivers``.
+    ``clock`` returns milliseconds since 1970 and overrides the database clock. Each conversation's
+    files may total ``file_quota`` bytes, and uploads must leave ``reserved`` bytes of disk space
+    free. Events are queued for the ``receivers``.
     """
 
     def __init__(
@@ -88,8 +88,8 @@ class Store:
     def open(cls, url: str, loop: asyncio.AbstractEventLoop, **options: Any) -> Store:
         """Migrate a database and open it; blocks while migrations run.
 
-        ``options`` are those of the class. Raises `StartError`, in one line that names the database
-        and the problem.
+        ``options`` are passed to the constructor. Raises `StartError` with a one-line message that
+        names the database and the problem.
         """
         dialect = dialect_of(url)
         migrate.migrate(dialect)
@@ -112,8 +112,8 @@ class Store:
     ) -> _Result:
         """Run a function that reads; its first argument is the database.
 
-        Raise `StoreUnavailable` if the database does not answer. The function is called again after
-        a lost connection, so don't pass iterators.
+        Raise `StoreUnavailable` if the database does not respond. The function is called again
+        after a lost connection, so don't pass iterators.
         """
         return await self._threads.run(lambda: function(self._database, *args, **kwargs))
 
@@ -151,12 +151,12 @@ class Store:
             state = await self.read(migrate.schema_state)
         except StoreUnavailable as error:
             return {"database": str(error)}
-        # During an upgrade a newer node has migrated: this one keeps working.
+        # A newer schema is not a problem: this node keeps working during a rolling upgrade.
         problem = "migrations are pending" if state is SchemaState.PENDING else None
         return {"database": None, "schema": problem, "writes": self.counts.write_error}
 
     def full_disk(self) -> str:
-        """Describe a full disk; "" if there is space, or if only a server knows."""
+        """Return a warning if the disk is full; "" if it is not, or if that is unknown."""
         return self._full_disk()
 
     async def time_ms(self) -> int:
@@ -174,7 +174,7 @@ class Store:
 
         Otherwise the result may be `Refused`, which does not affect other messages, with the code:
 
-        - ``client_id_reused``: the earlier message with this client id has another text
+        - ``client_id_reused``: the earlier message with this client id has different content
         - ``not_stored``: the database rejected the message
         - ``superseded``: its author has logged in again since ``login_epoch``
         - ``disabled``: its author's account is disabled
@@ -242,7 +242,7 @@ class Store:
         return await self.read(scheduled.due_in_s, node, self._clock)
 
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
-        """Store the next chunk of a file, one at a time, then pause as long for other writes."""
+        """Store one chunk at a time, then pause for as long as it took to let other writes run."""
         async with self._adding_chunk:
             started = time.monotonic()
             await self.write(files.add_chunk, upload, number, data, self._file_limits)

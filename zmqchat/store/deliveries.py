@@ -31,7 +31,7 @@ class WebhookDelivery(msgspec.Struct, frozen=True, rename="camel"):
     """An attempt to post an event."""
 
     at: int  # milliseconds since 1970
-    kind: str  # of the event, or "test"
+    kind: str  # the event kind, or "test"
     ok: bool
     status: int | None  # None without a response
     response: str
@@ -60,7 +60,8 @@ def add(transactions: Transactions, receiver: str, attempts: Sequence[WebhookDel
     """Log attempts, and delete all but the latest `MAX_DELIVERIES`."""
     table, database = WebhookDeliveryTable, transactions.database
     rows = [
-        (receiver, one.at, one.kind, one.status, one.response, one.duration_ms) for one in attempts
+        (receiver, attempt.at, attempt.kind, attempt.status, attempt.response, attempt.duration_ms)
+        for attempt in attempts
     ]
     with transactions.write():
         table.insert_many(rows, [table.receiver, *_COLUMNS]).execute(database)
@@ -83,7 +84,7 @@ def latest(database: Database, receiver: str) -> list[WebhookDelivery]:
 def delete_orphans(transactions: Transactions) -> None:
     """Delete the queue and the log of webhooks that were deleted from the database.
 
-    Webhooks of nodes.yaml are left alone: the file of another node may still have them.
+    Webhooks defined in nodes.yaml are left alone, since another node's file may still list them.
     """
     table, reading = WebhookDeliveryTable, transactions.reading
     names = event_queue.receivers(reading)

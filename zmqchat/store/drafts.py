@@ -57,7 +57,7 @@ def build_row(job: Append, message: Message, conversation: int, now_ms: int) -> 
 def build_head_update(
     draft: Draft, messages: int, assignee: str | None, now_ms: int, *, is_first: bool
 ) -> HeadUpdate:
-    """Build the change of a conversation's head by messages of one side, such as ``draft``."""
+    """Build the head update for messages that come from the same side as ``draft``."""
     customer = draft.conversation
     if draft.by_desk:
         waited = 0 if is_first else None
@@ -73,7 +73,7 @@ def has_same_content(message: Message, draft: Draft) -> bool:
 
 
 def may_attach(draft: Draft, file: FileRow) -> bool:
-    """Whether a draft may attach a file: its author's complete upload here, not sent yet."""
+    """Whether a file is a complete, unsent upload by the draft's author in this conversation."""
     owner = (file.conversation, file.uploader)
     unsent = file.message is None and file.bytes is not None
     return unsent and owner == (draft.conversation, draft.author)

@@ -15,11 +15,11 @@ from zmqchat.store.models import ErasureTable, fetch_rows
 from zmqchat.store.records import Erasure
 from zmqchat.store.settings import ERASE_KEY
 
-PSEUDONYM_CHARS = 8  # of the hash
+PSEUDONYM_CHARS = 8  # how much of the hash appears in a pseudonym
 
 
 class ErasedNames:
-    """Hashes names by the key of one database."""
+    """Hashes names with a database-specific key."""
 
     def __init__(self, key: bytes) -> None:
         self._key = key

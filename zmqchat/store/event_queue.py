@@ -1,8 +1,8 @@
 """The queue of events for webhooks and e-mail.
 
-One node at a time delivers to a receiver: the one that holds and renews its lease. The events of a
-conversation are delivered in order. After a failure all of them wait, longer each time; events that
-fail for `MAX_AGE_MS` are discarded. After a receiver was paused, that period starts again.
+Only the node that holds a receiver's lease delivers to it. Each conversation's events are delivered
+in order, so a failure delays all of them, with exponential backoff. Events that keep failing for
+`MAX_AGE_MS` are discarded; that period restarts when a paused receiver resumes.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from zmqchat.store.transactions import Transactions
 
 MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
-BATCH_EVENTS = 20  # events of a conversation: messages may be long
+BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
 _PAUSE_PREFIX = "paused_"
 _DELETE_ROWS = 500  # per transaction
 _STATE = (ConversationTable.customer, *CASE_ROW)
@@ -43,7 +43,7 @@ _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.ANSWER)
 
 
 class QueuedEvent(NamedTuple):
-    """An event that waits for delivery."""
+    """An event awaiting delivery."""
 
     row: int
     at_ms: int
@@ -64,7 +64,7 @@ def due(
 ) -> list[int]:
     """List conversations with events that are due, by row id.
 
-    Those that are ``busy``, or pause after a failure, are left out.
+    Conversations that are ``busy``, or backing off after a failure, are omitted.
     """
     other = EventTable.alias()
     pauses = other.select(other.id).where(
@@ -86,7 +86,7 @@ def count(database: Database, receiver: str) -> int:
 
 
 def oldest(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
-    """Return the oldest events of a conversation that wait for a receiver."""
+    """Return a conversation's oldest events that are queued for a receiver."""
     customer = UserTable.name == ConversationTable.customer
     query = EventTable.select(
         EventTable.id,
@@ -220,7 +220,7 @@ def delete_receiver(transactions: Transactions, receiver: str) -> None:
         SettingTable.delete().where(SettingTable.key.in_(keys)).execute(transactions.database)
 
 
-# For the export and the erasure of a person.
+# Personal data export and erasure.
 
 
 def for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:

@@ -18,7 +18,7 @@ _CHANGES = (EventKind.OPENED, EventKind.WAITING, EventKind.DONE)
 
 
 class Receiver(NamedTuple):
-    """A webhook, or e-mail, which gets some kinds of events, each after ``delay_ms``."""
+    """A webhook or the mailer; it receives the selected event kinds after ``delay_ms``."""
 
     name: str  # at most 32 characters, the same on all nodes
     kinds: frozenset[EventKind]
@@ -54,7 +54,7 @@ class Events:
         after: dict[str, HeadRow],
         now_ms: int,
     ) -> None:
-        """Queue the events of stored messages, after those of the changes that they caused."""
+        """Queue events for stored messages, preceded by events for the case changes they caused."""
         rows: list[NewEvent] = []
         seen: set[str] = set()
         for job in jobs:
@@ -71,14 +71,14 @@ class Events:
     def add_change(
         self, cursor: Cursor, before: dict[str, HeadRow], customer: str, case: Case, now_ms: int
     ) -> None:
-        """Queue the events of a change by an agent."""
+        """Queue the events for an agent's change to a case."""
         if customer in before:
             head = before[customer]
             rows = self._changed(head.id, head.to_case(), case, now_ms)
             self._statements.add_events(cursor, list(rows))
 
     def add_rating(self, cursor: Cursor, customer: str, entry: int, now_ms: int) -> None:
-        """Queue the event of a rating, by the id of its entry."""
+        """Queue a rating event; ``entry`` is the id of the rating's case entry."""
         if self._receivers[EventKind.RATED]:
             (head,) = self._statements.heads(cursor, [customer])
             rows = self._rows(EventKind.RATED, head.id, now_ms, entry)

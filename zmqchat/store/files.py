@@ -1,7 +1,7 @@
 """File storage, in chunks, so that a large file is never in memory as a whole.
 
-A file has a row from its first chunk on, without a size until the upload is complete. It is deleted
-if no message is sent with it within an hour, unless such a message is scheduled.
+A file's row is created with its first chunk, and has no size until the upload is complete. The file
+is deleted after an hour unless it is attached to a sent or scheduled message.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ log = logging.getLogger(__name__)
 
 CHUNK_BYTES = 256 * 1024
 UNSENT_RETENTION_MS = 3600 * 1000  # how long an unattached upload is kept
-BATCH_ROWS = 20  # files, which may be large
+BATCH_ROWS = 20  # kept small, since files may be large
 MIN_BYTES = 4096  # smaller files count as this size, which limits their number
 
 
 class FileLimits(NamedTuple):
-    """The storage limits of files; ``free_bytes`` returns the free disk space, if it is known."""
+    """File storage limits; ``free_bytes`` returns the free disk space, if it is known."""
 
     per_conversation: int  # for all files of a conversation together
     reserved: int  # reserved for messages and everything else
@@ -196,9 +196,9 @@ def _delete_all(database: Database, where: Any) -> int:
 
 
 def _delete(database: Database, where: Any) -> int:
-    """Delete some files with their content."""
+    """Delete one batch of matching files and their chunks."""
     rows = fetch_rows(database, FileTable.select(FileTable.key).where(where).limit(BATCH_ROWS))
-    # Locked in the order and by the index that batches use, to prevent deadlocks.
+    # Use the same lock order and index as write batches do, to prevent deadlocks.
     locked = (_lock(database, key, where) for key in sorted(key for (key,) in rows))
     ids = [file_id for file_id in locked if file_id is not None]
     if ids:

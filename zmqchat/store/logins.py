@@ -1,6 +1,6 @@
-"""The newest login of each user who may have only one session, and the login epochs.
+"""Login epochs, and the latest login of each user who is limited to one session.
 
-In a batch, drafts count as written before its logins.
+Within a batch, messages are treated as having been written before logins.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def assign_epochs(
 ) -> list[Login]:
     """Process logins in order, and return the result of `Store.log_in` for each.
 
-    ``newest`` are the newest logins before, at least of the users who continue one.
+    ``newest`` holds the latest earlier logins, and must cover every user who is continuing one.
     """
     sessions = {user: login.session for user, login in newest.items()}
     granted = []

@@ -13,7 +13,7 @@ from zmqchat.tasks import Repeating
 
 log = logging.getLogger(__name__)
 
-CLOCK_SYNC_INTERVAL_S = 60.0  # clocks of machines drift by some milliseconds in that time
+CLOCK_SYNC_INTERVAL_S = 60.0  # system clocks drift by a few milliseconds in this time
 INDEX_RETRY_S = 5.0  # after an error
 UPLOAD_CLEANUP_INTERVAL_S = 600.0
 PICTURE_CLEANUP_INTERVAL_S = 3600.0
@@ -25,7 +25,7 @@ MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
 def describe_skew(behind_ms: int) -> str:
     """Describe how far a clock is off the database's.
 
-    >>> off_by(2500), off_by(-60_000)
+    >>> describe_skew(2500), describe_skew(-60_000)
     ("2.5 s behind the database's clock", "60.0 s ahead of the database's clock")
     """
     side = "behind" if behind_ms > 0 else "ahead of"
@@ -39,8 +39,8 @@ def wall_ms() -> int:
 class StoreClock:
     """The database's clock, measured periodically, so that reading the time needs no query.
 
-    Clients send a time back later, perhaps to another node, to ask for changes since. So it must be
-    the clock that timestamps the changes, not this node's own.
+    Clients later send a timestamp back, possibly to another node, to request the changes since
+    then. It must therefore come from the clock that timestamps the changes, not from this node's.
     """
 
     def __init__(self, store: Store, wall_ms: Callable[[], int] = wall_ms) -> None:
@@ -49,7 +49,7 @@ class StoreClock:
         )
         self._store = store
         self._wall_ms = wall_ms
-        self.ahead_ms = 0  # of this machine's clock
+        self.ahead_ms = 0  # how far the database clock is ahead of the system clock
         self._is_skewed = False
 
     def now_ms(self) -> int:
@@ -62,9 +62,9 @@ class StoreClock:
         self.ahead_ms = database_ms - (started_ms + self._wall_ms()) // 2
         was_skewed, self._is_skewed = self._is_skewed, abs(self.ahead_ms) > MAX_CLOCK_SKEW_MS
         if self._is_skewed and not was_skewed:
-            log.warning("the clock of this machine is %s: check NTP", describe_skew(self.ahead_ms))
+            log.warning("the system clock is %s: check NTP", describe_skew(self.ahead_ms))
         elif was_skewed and not self._is_skewed:
-            log.info("the clock of this machine is in sync with the database's again")
+            log.info("the system clock is in sync with the database's again")
 
 
 def maintenance_tasks(store: Store, file_config: Config) -> tuple[Repeating, ...]:

@@ -1,8 +1,8 @@
 """Schema migrations: numbered scripts, each run once by one process.
 
-The scripts are in ``migrations``; the database lists those that have run. Processes that start at
-the same time wait for each other at a lock, which is not a transaction: inside one, SQLite keeps
-foreign keys on, and a script that rebuilds a table would lose the rows that refer to it.
+The scripts are in ``migrations``, and the database records which have run. Processes that start at
+the same time are serialised by a lock rather than a transaction: SQLite cannot disable foreign keys
+inside a transaction, so rebuilding a table would delete the rows that refer to it.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ def migrate(dialect: Dialect, scripts: Path = SCRIPTS) -> list[str]:
 
 
 class _Runner(Runner):
-    """Runs either the migrations that nodes of 0.2 must know, or the others."""
+    """Runs either the breaking migrations or the backward-compatible ones."""
 
     def __init__(self, database: Database, scripts: Path, *, breaking: bool) -> None:
         super().__init__(database, scripts, TABLES[0 if breaking else 1])

@@ -1,6 +1,6 @@
 """Registration of nodes, with their numbers, incarnations and addresses, and the cluster's secrets.
 
-A name keeps its number as long as there are unused ones; incarnations of a number only increase.
+A node keeps its number unless the numbers run out. The incarnation for a number only increases.
 """
 
 from __future__ import annotations
@@ -96,7 +96,7 @@ def leave(transactions: Transactions, number: int, incarnation: int) -> None:
 class Replaced(msgspec.Struct, frozen=True):
     """An instance of a node that stopped because a newer one had started under its name."""
 
-    at_ms: int  # when it noticed that
+    at_ms: int  # when it noticed that it had been replaced
     http: str  # where it listened
     host: str  # the name of its machine
 
@@ -158,7 +158,7 @@ def outdated(database: Database) -> list[str]:
 
 
 def _feature_level(database: Database, node: NodeRecord) -> int:
-    """Level 0 stores nothing, so after a downgrade the value is an earlier incarnation's."""
+    """Return a node's feature level, ignoring any value left over from before a downgrade."""
     incarnation, level = map(int, (settings.get(database, _level_key(node)) or "0 0").split())
     return level if incarnation >= node.incarnation else 0
 
@@ -183,7 +183,7 @@ def database_epoch(transactions: Transactions) -> str:
 
 
 def _free_number(nodes: Collection[NodeTable]) -> int:
-    """Find an unused number, or else that of the node that stopped the longest time ago."""
+    """Find an unused number, or else reuse the number of the oldest stopped node."""
     taken = {node.number for node in nodes}
     for number in range(1, MAX_NODE + 1):
         if number not in taken:

@@ -7,8 +7,8 @@ from typing import TypeVar
 
 import msgspec
 
-PAGE_BYTES = 256 * 1024  # of JSON: messages may be long
-MAX_PARAMETERS = 500  # of the 32,766 that a statement may have
+PAGE_BYTES = 256 * 1024  # maximum JSON size of a page, since messages may be long
+MAX_PARAMETERS = 500  # well below the limit of 32,766 per statement
 
 _encode = msgspec.json.Encoder().encode
 

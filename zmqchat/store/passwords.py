@@ -1,7 +1,7 @@
 """Password rules, hashing and verification.
 
-By design an argon2id hash takes 19 MiB and some hundredths of a second: don't call this in the
-event loop.
+By design, an argon2id hash takes 19 MiB and tens of milliseconds, so don't compute one in the event
+loop.
 """
 
 from __future__ import annotations
@@ -51,8 +51,8 @@ def hash_password(password: str) -> str:
 def verify_password(password_hash: str | None, password: str) -> bool:
     """Check a password against its hash; blocks.
 
-    Pass None if there is no account or no password: the result is False after the same time, so
-    that the response time does not reveal which names exist.
+    Pass None if there is no account or no password. The check then fails but takes just as long, so
+    the response time does not reveal which names exist.
     """
     if len(password) > MAX_PASSWORD_CHARS:
         return False

@@ -98,7 +98,7 @@ def _erase_settings(database: Database, person: Person) -> int:
 
 
 def _erase_events(database: Database, person: Person) -> int:
-    """Delete the person's events, and all stored webhook responses: any may quote one."""
+    """Delete the person's events, and all stored webhook responses, which may quote them."""
     WebhookDeliveryTable.update(response="").execute(database)
     return event_queue.delete_for_person(database, person.name)
 
@@ -192,10 +192,10 @@ def _erase_entries(database: Database, person: Person) -> int:
         .where(CaseEntryTable.author == person.name)
         .execute(database)
     )
-    given = CaseEntryTable.update(given_to=person.pseudonym).where(
+    assigned = CaseEntryTable.update(given_to=person.pseudonym).where(
         CaseEntryTable.given_to == person.name
     )
-    rows += given.execute(database)
+    rows += assigned.execute(database)
     ConversationTable.update(assignee=None).where(
         ConversationTable.assignee == person.name
     ).execute(database)
@@ -266,7 +266,7 @@ def _audit(database: Database, name: str) -> Iterator[Record]:
 
 
 def _erase_audit(database: Database, person: Person) -> int:
-    """Keep the entries, without name, address and details."""
+    """Anonymize the audit entries by removing the name, address and details."""
     rows = 0
     for column in (AuditTable.actor, AuditTable.subject):
         values = {
@@ -287,7 +287,7 @@ def _delete_by(column: Any) -> Callable[[Database, Person], int]:
     return erase
 
 
-# In the order of an export; erased from the end, because messages refer to their conversation.
+# Listed in export order. Erasure runs in reverse, because messages refer to their conversation.
 PERSONAL_DATA = (
     PersonalData("account", _account, _delete_by(UserTable.name)),
     PersonalData("details", _details, _delete_by(CustomerDetailsTable.customer)),

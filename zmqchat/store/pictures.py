@@ -1,4 +1,4 @@
-"""Logos and profile pictures. They are public, and never change under their random key."""
+"""Logos and profile pictures, which are public, immutable and identified by a random key."""
 
 from __future__ import annotations
 

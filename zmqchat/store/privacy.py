@@ -1,9 +1,9 @@
-"""Privacy export and erasure of a person; `personal_data` lists the kinds of data.
+"""Personal data export and erasure; `personal_data` lists the kinds of data.
 
-An erasure is one transaction. It inserts a tombstone row, by which other nodes notice it, and which
-keeps the name from being used again. Agents are disabled first, so that they write nothing more,
-and their messages to customers are anonymized before, in batches: there may be very many, and the
-erasure itself blocks all other writes. Customers write in their own conversation only.
+An erasure is one transaction. It inserts a tombstone row, which notifies other nodes and prevents
+the name from being reused. An agent is first disabled, and their messages to customers are then
+anonymized in batches ahead of the erasure, since there may be many and the erasure blocks all other
+writes. Customers only write in their own conversation.
 """
 
 from __future__ import annotations
@@ -124,7 +124,7 @@ def count_remaining(transactions: Transactions, name: str) -> dict[str, int]:
 def count_orphans(transactions: Transactions) -> dict[str, int]:
     """Count orphaned rows by table; there should be none.
 
-    They contain no names, but texts of deleted messages. Scans the whole database.
+    Such rows contain no names, but may hold text from deleted messages. Scans the whole database.
     """
     database = transactions.database
     owners: tuple[tuple[type[Table], Any, Any], ...] = (

@@ -80,7 +80,7 @@ def find_to_reset(database: Database, text: str) -> list[AccountRecord]:
 
 
 def record_reset_request(transactions: Transactions, entry: AuditEntry) -> bool:
-    """Add a request to the audit log, which counts for all nodes; False if over the limit."""
+    """Record a request in the audit log; return False if it exceeds the cluster-wide limit."""
     with transactions.exclusive() as now_ms:
         recent = AuditTable.select().where(
             AuditTable.subject == entry.subject,

@@ -1,8 +1,7 @@
 """Deletes old data: messages, entries of the audit log, customers who never wrote, and more.
 
-It deletes in small transactions, smaller for long texts, and pauses after each for as long as it
-took, so that nodes can write. The row of a conversation is never deleted: its next message must not
-get a number that was used before.
+Rows are deleted in small transactions, each followed by an equally long pause so that nodes can
+write. Conversation rows are never deleted, so that sequence numbers are never reused.
 """
 
 from __future__ import annotations
@@ -36,13 +35,13 @@ from zmqchat.store.search_index import BATCH_CHARS
 from zmqchat.store.transactions import OPERATOR, Report, Transactions, ignore_progress
 
 BATCH_ROWS = 1000
-PAUSE_S = 0.01  # at least
-UNSENT = "unattached uploads"  # of whatever age: nodes delete them as well
+PAUSE_S = 0.01  # minimum pause between transactions
+UNSENT = "unattached uploads"  # deleted regardless of the cutoff, as nodes also do
 DAY_MS = 24 * 3600 * 1000
 
 
 class PurgeRule(NamedTuple):
-    """A kind of rows to delete, with the condition that they are older than a time.
+    """A kind of row to delete, and the condition that selects those older than a cutoff.
 
     ``after`` deletes data that belongs to them, in the same transaction. ``chars`` is the length of
     their text, which limits the size of a transaction.

@@ -1,4 +1,4 @@
-"""Advances read marks inside the transaction of a batch."""
+"""Advances read marks inside a batch's transaction."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def advance_marks(
 
 
 def _clamp(mark: Mark, head: HeadRow, added: dict[str, list[int]]) -> int:
-    """Limit a read mark to the head before this batch, which is all that its reader can know.
+    """Clamp a read mark to the head before this batch; the reader cannot have seen anything later.
 
     If the reader has read up to there and wrote all messages of this batch, those count as
     read, too.

@@ -18,15 +18,15 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     """A message to store, already validated by its sender's session."""
 
     conversation: str  # the customer's account name
-    author: str  # the account that really wrote
+    author: str  # the account that actually wrote the message
     by_desk: bool  # written by an agent
     sender: str
     receiver: str
     agent: str | None
     msg: str
     client_id: str | None
-    login_epoch: int | None = None  # of the author's session, where the author may have only one
-    file: str | None = None  # the id of an upload; without a msg its name is the text
+    login_epoch: int | None = None  # the session's epoch, if the author is limited to one session
+    file: str | None = None  # an upload id; the file name is used if msg is empty
     takes: bool = True  # assigns an unassigned case to its author, an agent; not for bots
 
 
@@ -35,7 +35,7 @@ class Stored(msgspec.Struct, frozen=True, gc=False):
 
     message: Message
     duplicate: bool
-    case: Case | None = None  # of the conversation, if this message has changed it
+    case: Case | None = None  # the conversation's case, if this message changed it
 
 
 Outcome = Stored | Refused
@@ -46,7 +46,7 @@ LOOK_BACK_MS = 10_000
 
 
 class Upload(msgspec.Struct, frozen=True):
-    """A running upload."""
+    """An upload in progress."""
 
     row: int
     id: str  # 32 hex digits
@@ -155,8 +155,8 @@ class AccountRecord(msgspec.Struct, frozen=True):
     password_version: int  # incremented by each new password; 0 before the first
     disabled: bool
     changed_at_ms: int  # the last change of any field
-    email: str = ""  # of a team member, for password resets
-    picture: str | None = None  # its key
+    email: str = ""  # team members only; used for password resets
+    picture: str | None = None  # the picture's key
 
     @property
     def picture_url(self) -> str | None:
@@ -196,13 +196,13 @@ class AuditEntry(msgspec.Struct, frozen=True):
     """
 
     action: str  # a stable identifier such as sign_in
-    actor: str  # the account that did it, as far as it is known
-    subject: str | None = None  # the account that it was done to, if not the actor's own
-    address: str | None = None  # the client's
+    actor: str  # the account that performed the action, if known
+    subject: str | None = None  # the affected account, if not the actor's own
+    address: str | None = None  # the client's IP address
     detail: str | None = None  # free text, which must not contain names of people
     at_ms: int = 0  # this and the node are set by the store
     node: str = ""  # "" for a command
-    before: dict[str, Any] | None = None  # of changed settings, by path
+    before: dict[str, Any] | None = None  # previous values of the changed settings, keyed by path
     after: dict[str, Any] | None = None
 
 

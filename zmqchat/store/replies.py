@@ -1,4 +1,4 @@
-"""Saved replies of the agents, by name, in any language.
+"""The agents' saved replies and their translations.
 
 ``saved_reply`` has the English and Chinese texts. Nodes of the last release replace that row when
 they save, so the other languages are in ``reply_translation``, with a copy of those two. If such a
@@ -16,11 +16,11 @@ from zmqchat.store.transactions import Transactions
 
 MAX_REPLIES = 200  # pages load all of them
 
-Texts = dict[str, str]  # by language tag
+Texts = dict[str, str]  # language tag -> text
 
 
 class Reply(msgspec.Struct, frozen=True):
-    """A saved reply. ``texts`` has all languages; ``en`` and ``zh`` repeat two, or are ""."""
+    """A saved reply. ``en`` and ``zh`` mirror those entries in ``texts``, or are empty."""
 
     name: str
     en: str

@@ -1,6 +1,6 @@
 """The restore hold: a restored database sends and deletes nothing until an admin confirms it.
 
-Nodes of the last release do not know the hold, so it also takes the leases of all known receivers.
+Nodes running the previous release are unaware of the hold, so it also takes every receiver's lease.
 """
 
 from __future__ import annotations

@@ -22,7 +22,7 @@ from zmqchat.store.timed_worker import TimedJob
 from zmqchat.store.transactions import OPERATOR, Transactions
 
 BATCH_ROWS = 200
-SCAN_ROWS = 5000  # per step: the queries of a node have a timeout
+SCAN_ROWS = 5000  # rows scanned per step, to stay within the query timeout
 _RULES = (purge.FILES, *purge.PURGE_RULES)  # files first, or one batch of messages could be huge
 _KEY = "retention_run"
 _NO_RUN = "{}"
@@ -39,7 +39,7 @@ class _Run(msgspec.Struct):
 class RetentionPreview(msgspec.Struct, frozen=True, rename="camel"):
     """The amount of data that retention periods would delete now."""
 
-    conversations: int  # that would lose some or all of their messages
+    conversations: int  # conversations that would lose some or all of their messages
     files: int
     audit_entries: int
 
@@ -90,7 +90,7 @@ def _cutoff_ms(rule: PurgeRule, periods: Retention, now_ms: int) -> int:
     days = [periods.audit_days if rule is purge.AUDIT_ENTRIES else periods.conversations_days]
     if rule is purge.FILES:
         days.append(periods.files_days)
-    return max([0, *(now_ms - one * DAY_MS for one in days if one)])
+    return max([0, *(now_ms - period * DAY_MS for period in days if period)])
 
 
 def _scan(

@@ -25,7 +25,7 @@ from zmqchat.store.records import Draft
 from zmqchat.store.transactions import Transactions
 
 TAKEOVER_DELAY_MS = 500
-BATCH_ROWS = 500  # as many as one batch of writes
+BATCH_ROWS = 500  # matches the writer's batch size
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
@@ -47,7 +47,7 @@ def add(
     node: int,
     max_scheduled: int,
 ) -> Receipt | None:
-    """Schedule a message; ``due_at`` is its delivery or, if it ``is_held``, when it is discarded.
+    """Schedule a message for delivery at ``due_at``; a held message expires at that time instead.
 
     Repeating the call changes nothing; it returns None once delivery has begun. Raise `Refused` if
     the client id belongs to another message, or if the author has reached ``max_scheduled``.
@@ -87,7 +87,7 @@ def find(database: Database, draft: Draft) -> Receipt | None:
 
 
 def by_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
-    """List scheduled messages of an author by client id, after a given one."""
+    """List an author's scheduled messages in client id order, starting after ``after``."""
     own = (_author == author) & (_client_id > after)
     query = ScheduledMessageTable.select(*_LISTED).where(own).order_by(_client_id).limit(limit)
     return [
@@ -141,7 +141,7 @@ def take(transactions: Transactions, node: int, delivered: Collection[Due]) -> l
         query = ScheduledMessageTable.select(ScheduledMessageTable.id).where(due)
         query = query.order_by(_due_at, ScheduledMessageTable.id)
         ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
-        # Locked by their keys, or nodes that do this at the same time would wait for every row.
+        # Lock by primary key; otherwise, concurrent nodes would wait for every row.
         rows = _lock(database, ScheduledMessageTable.id.in_(ids) & due) if ids else []
         _delete(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
@@ -169,7 +169,7 @@ def cancel(transactions: Transactions, author: str, client_id: str) -> None:
         pending = own & ScheduledMessageTable.node.is_null(False)
         if ScheduledMessageTable.delete().where(pending).execute(database):
             return
-        # In this order: its row is deleted after it is stored.
+        # The order matters: the scheduled row is deleted only after the message is stored.
         in_delivery = ScheduledMessageTable.select().where(own).bind(database).exists()
         if in_delivery or _delivered(database, author, client_id):
             raise Refused(ErrorCode.DELIVERED, repr(client_id))

@@ -6,9 +6,9 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import SettingTable
 
 DATABASE_EPOCH = "database_epoch"
-SEARCH_SINCE = "search_since"  # conversations that changed before it have all their tokens
-USER_WORDS_SINCE = "user_words_since"  # accounts that changed before it have their words
-DETAILS_WORDS_SINCE = "details_words_since"  # and details of customers
+SEARCH_SINCE = "search_since"  # conversations changed before this time are fully indexed
+USER_WORDS_SINCE = "user_words_since"  # accounts changed before this time are fully indexed
+DETAILS_WORDS_SINCE = "details_words_since"  # the same, for customer details
 INDEX_MARKS = (SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE)
 ERASE_KEY = "erase_key"  # for the hashes of erased names
 CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - the key it is kept under

@@ -1,4 +1,4 @@
-"""The progress of setting up a shop, for the first start and the checklist of the empty desk."""
+"""Shop setup progress, for the welcome page and the checklist shown on an empty desk."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def read(database: Database, config: Config) -> SetupStatus:
     steps = SetupSteps(
         tried_chat=ConversationTable.select().bind(database).exists(),
         pasted_code=SiteSightingTable.select().bind(database).exists(),
-        set_hours=any(any(one.week) for one in hours),
+        set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,
     )
     is_in_use = config.auth.sites or steps.set_hours or steps.tried_chat

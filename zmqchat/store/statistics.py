@@ -1,7 +1,7 @@
 """Team statistics: waiting customers, and the answers and ratings of a range of days.
 
-An answer is what ended a wait, so several messages in a row count once. The median and the 90th
-percentile are real waiting times (nearest rank). Everything is selected by the time of the answer.
+An answer is a message that ends a wait, so consecutive messages count once. The median and the 90th
+percentile are actual waiting times (nearest rank). Waits are attributed to the day they ended.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ class Figures(msgspec.Struct, rename="camel"):
     """The statistics of an agent, a site or a day, or the total."""
 
     name: str  # an account, a site or a date; "" for the total, or if unknown
-    conversations: int = 0  # with an answer
+    conversations: int = 0  # conversations with at least one answer
     answers: int = 0
     good: int = 0  # ratings
     bad: int = 0
@@ -39,9 +39,9 @@ class Figures(msgspec.Struct, rename="camel"):
 class Numbers(msgspec.Struct, rename="camel"):
     """The statistics of a range of days."""
 
-    waiting: int  # now
+    waiting: int  # customers who are currently waiting
     longest_ms: int | None  # the longest current wait
-    median_ms: int | None  # from the first message that waited to its answer
+    median_ms: int | None  # median time from the first unanswered message to the answer
     most_ms: int | None  # 90 % were answered within this time
     unanswered: int  # waits that ended without an answer, because the case was closed
     total: Figures
@@ -69,8 +69,8 @@ class Days(NamedTuple):
 def days_between(first: datetime.date, last: datetime.date, zone: zoneinfo.ZoneInfo) -> Days:
     midnight = datetime.time()
     dates = [first + datetime.timedelta(n) for n in range((last - first).days + 2)]
-    moments = [datetime.datetime.combine(date, midnight, zone) for date in dates]
-    return Days(first, [int(moment.timestamp() * 1000) for moment in moments])
+    starts = [datetime.datetime.combine(date, midnight, zone) for date in dates]
+    return Days(first, [int(start.timestamp() * 1000) for start in starts])
 
 
 class _Rated(NamedTuple):
@@ -83,7 +83,7 @@ class _Rated(NamedTuple):
 
 
 def read(database: Database, days: Days, now_ms: int) -> Numbers:
-    """Compute the statistics of these days, and of the customers who wait now."""
+    """Compute the statistics of these days, and of the customers who are currently waiting."""
     waits = ConversationTable.select(
         fn.COUNT(ConversationTable.id), fn.MIN(ConversationTable.waiting_since)
     )
@@ -149,7 +149,7 @@ def _percentile(database: Database, answered: Any, answers: int, percent: int) -
 
 
 def _day_of(database: Database, column: Any, days: Days) -> Any:
-    """Build the expression for the beginning of a time's day, with daylight-saving changes."""
+    """Build an SQL expression that truncates a timestamp to its day, allowing for DST changes."""
     on_server = isinstance(database, peewee.MySQLDatabase)
 
     def day_start(start: int) -> Any:

@@ -27,7 +27,7 @@ _DERIVED_TABLES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordT
 
 
 def replace_rows(source: Database, target: Database, report: Report) -> None:
-    """Replace all rows of a database by those of another, in one transaction."""
+    """Replace all rows in ``target`` with those from ``source``, in one transaction."""
     with target.atomic():
         for model in reversed(tables()):
             model.delete().execute(target)

@@ -48,12 +48,12 @@ class TimedWorker:
         self._owner = owner
         self._jobs = jobs
         self._pause_s = POLL_INTERVAL_S
-        # By time.monotonic:
+        # time.monotonic() timestamps:
         self._renew_at = 0.0
         self._retry_at: dict[str, float] = {}
 
     async def poll(self) -> None:
-        """Run one step of each due job. The next poll waits as long, so other writes can run."""
+        """Run one step of each due job, then pause for as long as it took to let others write."""
         self._pause_s, started = POLL_INTERVAL_S, time.monotonic()
         ready = [job for job in self._jobs if started >= self._retry_at.get(job.name, 0)]
         ran = [await self._run(job) for job in ready]

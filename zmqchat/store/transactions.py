@@ -1,4 +1,4 @@
-"""Write transactions of nodes and commands, which exclude concurrent erasures."""
+"""Write transactions for nodes and commands; they never run concurrently with an erasure."""
 
 from __future__ import annotations
 
@@ -74,8 +74,8 @@ OPERATOR = "operator"  # the actor of commands in the audit log
 def open_database(url: str, *, may_create: bool = False) -> Iterator[Transactions]:
     """Open a database for the duration of the block.
 
-    With ``may_create`` it is created or migrated first, as by a node that starts. Raise
-    `StartError`, in one line that names the database, also for database errors inside the block.
+    With ``may_create``, the database is first created or migrated, as at node startup. Database
+    errors, including those inside the block, are raised as a one-line `StartError`.
     """
     dialect = dialect_of(url)
     if may_create:

@@ -1,6 +1,6 @@
 """The writer: a thread that stores messages, read marks and logins, many in each transaction.
 
-It handles errors of the database by their kind:
+Database errors are handled according to their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried
   with increasing pauses, while the queue fills up;
@@ -47,13 +47,13 @@ class StoreCounts:
         self.stored = 0  # messages
         self.duplicates = 0  # drafts that were already stored
         self.refused = 0  # writes that were refused permanently
-        self.not_stored = 0  # those of them that the database rejected
+        self.not_stored = 0  # refused writes that the database itself rejected
         self.batches = 0
-        self.retries = 0  # attempts after the first one of a batch
+        self.retries = 0  # batch retries
         self.write_error: str | None = None  # why the current batch is being retried
         self.commit_seconds = prometheus_client.Histogram(
             "zmqchat_commit_seconds",
-            "Time from taking a batch of writes to its commit, all tries included.",
+            "Time from taking a batch of writes to its commit, including retries.",
             buckets=_BUCKETS_S,
             registry=None,
         )
@@ -66,7 +66,7 @@ class StoreCounts:
 class Writer:
     """Queues writes from the event loop, and commits them in a dedicated thread.
 
-    ``ids`` must be set before the first message is queued: they contain the number of the node.
+    ``ids`` must be set before the first message is queued: they contain the node number.
     """
 
     def __init__(
@@ -91,7 +91,7 @@ class Writer:
         self._queue = JobQueue(max_jobs, max_bytes)
         self._waking = False  # a wake is scheduled
         self.counts = StoreCounts(self._queue)
-        self._deadline: float | None = None  # of time.monotonic(); set by close
+        self._deadline: float | None = None  # a time.monotonic() timestamp, set by `close`
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
         self._thread.start()
 
@@ -101,7 +101,7 @@ class Writer:
         The thread is woken once for all jobs of an event-loop iteration.
         """
         if self.ids is None and isinstance(job, Append):
-            raise RuntimeError("append before register: message ids need the number of the node")
+            raise RuntimeError("append before register: message ids need the node number")
         if not self._queue.put(job):
             return False
         if not self._waking:
@@ -123,7 +123,7 @@ class Writer:
         self._thread.join(deadline_s + MAX_WAIT_S + 2)
         if self._thread.is_alive():
             log.error(
-                "database %s does not respond, abandoned %d writes",
+                "database %s is not responding, abandoned %d writes",
                 self._dialect.where,
                 len(self._queue),
             )
@@ -187,7 +187,7 @@ class Writer:
                 if tries[ErrorKind.TRANSIENT]:
                     lasted_s = time.monotonic() - started
                     log.info(
-                        "database %s accepts writes again after %.1f s",
+                        "database %s is accepting writes again after %.1f s",
                         self._dialect.where,
                         lasted_s,
                     )
@@ -219,7 +219,7 @@ class Writer:
 
     def _roll_back(self, error: BaseException, *, has_begun: bool) -> None:
         if not has_begun or (isinstance(error, Exception) and self._dialect.lost(error)):
-            self._disconnect()  # which rolls back
+            self._disconnect()  # disconnecting also rolls back
             return
         try:
             self.database.rollback()
@@ -246,7 +246,7 @@ def _run_callbacks(jobs: Sequence[Job], results: Sequence[JobResult]) -> None:
         try:
             job.done(result)
         except Exception:  # a bug in one callback must not affect the others
-            log.exception("the callback of a write failed")
+            log.exception("a write callback failed")
 
 
 def _refusals(jobs: Sequence[Job], code: ErrorCode, detail: str = "") -> list[JobResult]:

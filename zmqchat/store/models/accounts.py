@@ -12,19 +12,19 @@ class UserTable(Table):
 
     id = peewee.BigAutoField()
     name = peewee.CharField(64, unique=True)
-    role = peewee.CharField(16, index=True)  # of `client_events.Role`; bots are agents
+    role = peewee.CharField(16, index=True)  # a `client_events.Role`; bots are stored as agents
     display_name = peewee.CharField(64)
     password_hash = peewee.CharField(255, null=True)
     password_version = peewee.BigIntegerField(default=0)  # incremented by each new password
-    link_hash = peewee.CharField(64, null=True, index=True)  # of a one-time sign-in link
+    link_hash = peewee.CharField(64, null=True, index=True)  # the hashed one-time link token
     link_expires_at = peewee.BigIntegerField(null=True)
     disabled_at = peewee.BigIntegerField(null=True)
-    away_at = peewee.BigIntegerField(null=True, index=True)  # since when an agent is away
+    away_at = peewee.BigIntegerField(null=True, index=True)  # when the agent's break began
     is_bot = peewee.BooleanField(default=False)
     changed_at = peewee.BigIntegerField(index=True)
     created_at = peewee.BigIntegerField()
     email = peewee.CharField(254, null=True)
-    picture = peewee.CharField(32, null=True)  # its key
+    picture = peewee.CharField(32, null=True)  # the picture's key
 
 
 class LoginTable(Table):
@@ -49,7 +49,7 @@ class AuditTable(Table):
     subject = peewee.CharField(64, null=True, index=True)
     address = peewee.CharField(64, null=True)
     detail = peewee.CharField(255, null=True)
-    old_values = peewee.TextField(null=True)  # of changed settings: JSON objects, by path
+    old_values = peewee.TextField(null=True)  # changed settings, as JSON keyed by path
     new_values = peewee.TextField(null=True)
 
 

@@ -19,7 +19,7 @@ class ConversationTable(Table):
     customer_read_seq = peewee.BigIntegerField()
     desk_read_seq = peewee.BigIntegerField()
     updated_at = peewee.BigIntegerField(index=True)
-    is_done = peewee.BooleanField(default=False)  # this and the following form its `cases.Case`
+    is_done = peewee.BooleanField(default=False)  # this and the next fields form a `cases.Case`
     waiting_since = peewee.BigIntegerField(null=True, index=True)
     assignee = peewee.CharField(64, null=True)
     case_version = peewee.BigIntegerField(default=0)
@@ -33,7 +33,7 @@ class ConversationTable(Table):
 
 
 class MessageTable(Table):
-    """A stored message; ``audience`` is a number of `mesh_frames.Audience`."""
+    """A stored message; ``audience`` is a `mesh_frames.Audience` value."""
 
     id = peewee.BigIntegerField(primary_key=True)
     conversation = peewee.ForeignKeyField(ConversationTable, index=False)
@@ -66,11 +66,11 @@ class ScheduledMessageTable(Table):
     receiver = peewee.CharField(64)
     agent = peewee.CharField(64, null=True)
     msg = peewee.TextField()
-    file = peewee.CharField(32, null=True)  # its key
+    file = peewee.CharField(32, null=True)  # the file's key
     # When to deliver it or, while it is held, to discard it.
     due_at = peewee.BigIntegerField(index=True)
     is_held = peewee.BooleanField()
-    node = peewee.BigIntegerField(null=True)  # which delivers it; null: delivery has begun
+    node = peewee.BigIntegerField(null=True)  # the delivering node; null once delivery has begun
 
     class Meta:
         indexes = ((("author", "client_id"), True), (("node", "due_at"), False))
@@ -95,7 +95,7 @@ class FileChunkTable(Table):
 
     id = peewee.BigAutoField()
     file = peewee.ForeignKeyField(FileTable, index=False)
-    number = peewee.BigIntegerField()  # from 0
+    number = peewee.BigIntegerField()  # zero-based
     data = peewee.BlobField()
 
     class Meta:

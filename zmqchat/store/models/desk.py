@@ -11,7 +11,7 @@ from zmqchat.store.models.conversations import (
 
 
 class EndedWaitTable(Table):
-    """A finished wait of a customer; without an agent the case was closed without an answer."""
+    """A customer's completed wait; ``agent`` is null if the case was closed without a reply."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable)
@@ -22,7 +22,7 @@ class EndedWaitTable(Table):
 
 
 class CaseEntryTable(Table):
-    """An entry of a case: an action of an agent, an internal note, or a customer's rating."""
+    """A case entry: an agent's action, an internal note or a customer's rating."""
 
     id = peewee.BigAutoField()
     conversation = peewee.ForeignKeyField(ConversationTable)
@@ -48,7 +48,7 @@ class CustomerDetailsTable(Table):
 
 
 class SavedReplyTable(Table):
-    """A saved reply of the agents, in the languages of the pages."""
+    """A saved reply, with its English and Chinese texts."""
 
     id = peewee.BigAutoField()
     name = peewee.CharField(64, unique=True)
@@ -61,7 +61,7 @@ class AnnouncementTable(Table):
 
     id = peewee.BigAutoField()
     msg = peewee.TextField()
-    audience = peewee.CharField(16)  # of `client_events.To`
+    audience = peewee.CharField(16)  # a `client_events.To` value
     create_time = peewee.BigIntegerField()
 
 
