@@ -22,7 +22,7 @@ from zmqchat.web.static import (
     PageScriptHandler,
 )
 
-# Only names that page files have: other paths, such as one with a null byte, get no file.
+# Matches only valid asset names, which rules out paths with null bytes and the like.
 _PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"
 PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
 

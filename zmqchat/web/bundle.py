@@ -1,7 +1,7 @@
 """Minifies page files, and bundles all modules of a page into one script.
 
-Both happen at the first request for a file, so there is no build step. Without a bundle, a browser
-loads some ninety modules, and needs a round trip for every six of them.
+Both happen when a file is first requested, so there is no build step. Without a bundle, a browser
+would load about ninety modules, six per round trip.
 
 Each module becomes a function that is called at its first import, and returns the exports; so
 modules run once and in order. This supports only the forms that the modules use: named imports by a
@@ -59,12 +59,12 @@ def _minified(path: Path, _changed_ns: int) -> bytes:
     return text if minify is None else minify(text.decode()).encode()
 
 
-@functools.lru_cache(maxsize=128)  # more than there are modules: all stay cached
+@functools.lru_cache(maxsize=128)  # large enough to cache every module
 def page_script(entry: str, _version: str) -> bytes:
     return bundle(entry, lambda name: minified(FOLDER / name).decode()).encode()
 
 
-@functools.lru_cache(maxsize=1)  # sites request it with each of their pages
+@functools.lru_cache(maxsize=1)  # requested on every page of an embedding site
 def widget_script(_version: str) -> str:
     """Return the widget script for sites: not a module, but with its own scope."""
     parts = "".join(f"{minified(FOLDER / part).decode()}\n" for part in _WIDGET)

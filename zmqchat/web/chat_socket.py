@@ -52,7 +52,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._message_bytes = services.limiter.limits.message_bytes
         self._slot: Slot | None = None
         self._session: Session | None = None
-        self._refused: Session | None = None  # gets the reason before it is closed
+        self._refused: Session | None = None  # a rejected session that is still owed the reason
         self._allowance: Allowance | None = None
         self._writing = False
         self._received_data = True
@@ -66,7 +66,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self.set_header("Server", SECURITY_HEADERS["Server"])
 
     def finish(self, chunk: str | bytes | dict[str, Any] | None = None) -> asyncio.Future[None]:
-        if self.get_status() != HTTPStatus.SWITCHING_PROTOCOLS:  # a refusal, as text
+        if self.get_status() != HTTPStatus.SWITCHING_PROTOCOLS:  # rejections are plain text
             self.set_header("Content-Type", "text/plain; charset=utf-8")
             set_security_headers(self)
         return super().finish(chunk)
@@ -128,7 +128,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             is_unknown = refused.code is ErrorCode.UNAUTHENTICATED
             self._end_code = CloseCode.UNKNOWN if is_unknown else CloseCode.BANNED
             if refused.code is ErrorCode.ERASED and session.v1:
-                session.outbox.take()  # drop the events for an admitted client
+                session.outbox.take()  # discard events meant for an admitted client
                 session.push(erased_frame(user))
                 self._refused = session
             return True
@@ -175,7 +175,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
                 self._write_last(self._refused)
             self.end(self._end_code or CloseCode.PROTOCOL, name_problem(user))
             return
-        if self._end_code is not None:  # by a newer login during the handshake
+        if self._end_code is not None:  # replaced by a newer login during the handshake
             self._end_session(self._end_code)
             return
         self.set_nodelay(True)
@@ -233,7 +233,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         return False
 
     def _refuse_event(self, session: Session, allowance: Allowance, payload: bytes) -> None:
-        """Answer an event over the limit, as long as the client reads the answers."""
+        """Send an error for a rate-limited event, unless the client has stopped reading."""
         refusal = self._limiter.events.refuse(allowance, agent=session.agent)
         if refusal is None:
             self._end_session(CloseCode.FLOODING)
@@ -302,7 +302,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     # Closing.
 
     def _end_session(self, code: CloseCode) -> None:
-        """Send the last events and close, without them if the client is too slow."""
+        """Flush pending events and close; the events are dropped if the client is too slow."""
         session = self._session
         if session is None:  # not admitted yet: see `open`
             self._end_code = code

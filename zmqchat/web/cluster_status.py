@@ -17,14 +17,14 @@ from zmqchat.web.node_status import NodeStatus
 
 PATH = "/api/node"
 
-# Thresholds that users notice.
+# Above these thresholds, users notice the delay.
 SLOW_LOOP_S = 0.25
 SLOW_COMMIT_S = 0.5
 SLOW_DELIVERY_S = 1.0
 
 
 class ProblemKind(enum.StrEnum):
-    """Kinds of problems, the worst first."""
+    """Problem kinds, most severe first."""
 
     DATABASE = "database"
     SILENT = "silent"
@@ -67,7 +67,7 @@ MESSAGES = {
 
 
 class ClusterProblem(msgspec.Struct, frozen=True):
-    """A problem of a node or forwarder."""
+    """A problem with a node or forwarder."""
 
     kind: ProblemKind
     subject: str  # the name of a node or forwarder
@@ -84,9 +84,9 @@ class NodeReport(msgspec.Struct, frozen=True):
 
     name: str
     url: str
-    since: str  # ISO 8601, "" without the database
+    since: str  # ISO 8601; "" if the database is unavailable
     status: NodeStatus | None  # None if it did not report one
-    problem: str = ""  # the reason for that
+    problem: str = ""  # why the status is missing
 
 
 class ClusterStatus(msgspec.Struct, frozen=True):
@@ -108,48 +108,48 @@ async def collect_status(
 ) -> ClusterStatus:
     """Request the status of all these nodes.
 
-    Nodes of the configuration that are not among them are reported as not running. ``restore_hold``
-    reports the hold even if no node does.
+    Configured nodes that are missing from ``nodes`` are reported as not running. If
+    ``restore_hold`` is true, the hold is listed even if no node reports it.
     """
-    answers = await ask_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
-    reports = sorted(map(_report, answers), key=lambda report: report.name)
-    problems = [_unanswered(answer) for answer in answers if answer.problem]
-    missing = {one.name for one in config.nodes} - {one.name for one in reports}
+    responses = await ask_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
+    reports = sorted(map(_report, responses), key=lambda report: report.name)
+    problems = [_request_problem(response) for response in responses if response.problem]
+    missing = {node.name for node in config.nodes} - {report.name for report in reports}
     problems += [ClusterProblem.create(ProblemKind.SILENT, name, "not running") for name in missing]
-    statuses = {one.name: one.status for one in reports if one.status is not None}
-    # In a tie the newest node is right: the others have not been restarted yet.
-    newest_first = sorted(statuses, key=lambda name: _incarnation(answers, name), reverse=True)
+    statuses = {report.name: report.status for report in reports if report.status is not None}
+    # The newest node wins a tie, since the others have probably not been restarted yet.
+    newest_first = sorted(statuses, key=lambda name: _incarnation(responses, name), reverse=True)
     problems += find_problems({name: statuses[name] for name in newest_first})
     if restore_hold or any(status.restore_hold for status in statuses.values()):
         problems.append(ClusterProblem.create(ProblemKind.RESTORE, config.cluster, ""))
     order = list(ProblemKind)
-    problems.sort(key=lambda one: (order.index(one.kind), one.subject))
+    problems.sort(key=lambda problem: (order.index(problem.kind), problem.subject))
     return ClusterStatus(config.cluster, config.database, problems, reports)
 
 
-def _incarnation(answers: Sequence[NodeResponse], name: str) -> int:
-    return next(one.node.incarnation for one in answers if one.node.name == name)
+def _incarnation(responses: Sequence[NodeResponse], name: str) -> int:
+    return next(response.node.incarnation for response in responses if response.node.name == name)
 
 
-def _report(answer: NodeResponse) -> NodeReport:
-    node = answer.node
-    status = None if answer.problem else msgspec.convert(answer.data, NodeStatus)
+def _report(response: NodeResponse) -> NodeReport:
+    node = response.node
+    status = None if response.problem else msgspec.convert(response.data, NodeStatus)
     since = iso_time(node.incarnation) if node.incarnation else ""
-    return NodeReport(node.name, node.url, since, status, answer.problem)
+    return NodeReport(node.name, node.url, since, status, response.problem)
 
 
-def _unanswered(answer: NodeResponse) -> ClusterProblem:
-    kind = ProblemKind.SILENT if answer.silent else ProblemKind.REFUSED
-    if answer.bad_certificate:
+def _request_problem(response: NodeResponse) -> ClusterProblem:
+    kind = ProblemKind.SILENT if response.silent else ProblemKind.REFUSED
+    if response.bad_certificate:
         kind = ProblemKind.CERTIFICATE
-    return ClusterProblem.create(kind, answer.node.name, answer.problem)
+    return ClusterProblem.create(kind, response.node.name, response.problem)
 
 
 def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
-    """Find the problems of nodes that answer.
+    """Find problems on the nodes that responded.
 
-    Versions and configurations are compared with the most common one, in a tie with the first.
-    Missing connections to nodes that do not answer are not reported again.
+    Each node's version and configuration are compared with the most common ones; the first node
+    wins a tie. Missing connections to unresponsive nodes are not reported separately.
     """
     for name, status in nodes.items():
         if status.database:
@@ -161,8 +161,8 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
         ]:
             yield ClusterProblem.create(ProblemKind.UNHEARD, name, ", ".join(sorted(unreachable)))
         for receiver, failing_s in status.failing.items():
-            answer = status.answers.get(receiver, "")
-            last = f"; {name} got: {answer}" if answer else ""
+            error = status.answers.get(receiver, "")
+            last = f"; {name} got: {error}" if error else ""
             yield ClusterProblem.create(
                 ProblemKind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}"
             )
@@ -219,5 +219,5 @@ def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
 
 
 def _most_common(values: Iterable[str]) -> str:
-    """Return the most common value, in a tie the first."""
+    """Return the most common value; the first one wins a tie."""
     return collections.Counter(values).most_common(1)[0][0]

@@ -23,7 +23,7 @@ SEARCH_DEFAULT, SEARCH_MAX = 20, 100
 
 
 class OnlineHandler(ApiHandler):
-    """Online customers of the whole cluster."""
+    """Customers who are online on any node."""
 
     @operation(
         "/api/online",
@@ -42,7 +42,7 @@ class OnlineHandler(ApiHandler):
     async def get(self) -> None:
         """Return sorted names, starting `after` a name.
 
-        `unknown` repeats those whose node may be down.
+        `unknown` lists the returned customers whose node may be down.
         """
         after = self.get_query_argument("after", "")
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
@@ -151,8 +151,8 @@ class SearchHandler(ApiHandler):
         few as two Chinese characters. `complete: false` means that messages are still being
         indexed, and older ones may be missing.
 
-        For the next page send `next` as `before`, until it is null. A page before the last may have
-        fewer than `limit` messages, or none.
+        To get the next page, pass `next` as `before`; it is null on the last page. Any page may
+        contain fewer than `limit` messages, or none at all.
 
         The first page also has `customers`, matched by the beginning of any word of their name or
         e-mail address. Changes to those become searchable after a few seconds.

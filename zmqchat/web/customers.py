@@ -23,12 +23,12 @@ from zmqchat.web.operations import Only, operation
 
 
 class ProfileUpdate(msgspec.Struct):
-    """New details of a customer; None changes nothing."""
+    """Changes to a customer's details; fields that are None are left unchanged."""
 
     email: str | None = None  # entered by the customer, "" to remove it
     visit: Visit | None = None
     said: RawFacts | None = None
-    token: str | None = None  # of the site, with facts that it proves
+    token: str | None = None  # a site token that carries verified details
 
 
 class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
@@ -38,10 +38,10 @@ class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
 
 
 class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
-    """The address to write to, and the facts that were left out."""
+    """The customer's contact address, and the values that were ignored."""
 
     email: str  # "" if there is none
-    ignored: list[str] = []  # the reason for each one, of `said` and `token`
+    ignored: list[str] = []  # one reason for each ignored value in `said` and `token`
 
 
 class CustomerHandler(ApiHandler):
@@ -95,7 +95,7 @@ class CustomerHandler(ApiHandler):
         self.respond(ProfileUpdateResult(profile.any_email, ignored))
 
     def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
-        """Return the valid details, and why facts are left out; raise `Refused`."""
+        """Return the valid details and the reasons for ignoring the rest; may raise `Refused`."""
         changes: dict[str, Any] = {}
         ignored: list[str] = []
         if update.email is not None:

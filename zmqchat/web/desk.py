@@ -1,4 +1,4 @@
-"""REST API of the desk: cases, notes, colleagues and saved replies. For agents only."""
+"""REST API for the desk: cases, notes, colleagues and saved replies. For agents only."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.operations import operation
 
-MAX_LANGUAGES = 30  # of a saved reply
+MAX_LANGUAGES = 30  # maximum translations per saved reply
 
 
 class CaseAct(msgspec.Struct):
@@ -52,7 +52,7 @@ class ReplyChange(msgspec.Struct, rename="camel"):
     texts: Annotated[replies.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
 
 
-MAX_BYTES = 2000  # of a note or a reply: hundreds of them are read at once
+MAX_BYTES = 2000  # size limit for notes and replies, which are read by the hundred
 
 
 def _check_length(text: str) -> None:
@@ -73,9 +73,9 @@ class CaseActsHandler(ApiHandler):
     async def post(self, user: str) -> None:
         """`act` is an action of [CASE](protocol.md#14-case), and `to` the new assignee.
 
-        `seen` is the assignee that the caller knows; if a colleague has taken the case since, the
-        error is `taken`. With `done`, `seq` is the newest message that the caller knows; if the
-        customer is waiting with a later one, the error is `unread`.
+        `seen` is the assignee that the caller last saw; if a colleague has since taken the case,
+        the request fails with `taken`. For `done`, `seq` is the newest message that the caller has
+        seen; if a newer message is awaiting a reply, the request fails with `unread`.
         """
         body = self.body(CaseAct)
         changed = await self.services.chat.cases.act(
@@ -137,7 +137,7 @@ class MentionsHandler(ApiHandler):
     @operation(
         "/api/team/mentions",
         Right.AGENT,
-        "List the caller's mentions of the last week",
+        "List the caller's mentions from the past week",
         response=list[Mention],
     )
     async def get(self) -> None:
@@ -148,7 +148,7 @@ class MentionsHandler(ApiHandler):
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
         rows = await store.read(cases.addressed_to, self.caller.user, since_ms)
-        await self.respond_large([Mention(*one) for one in rows])
+        await self.respond_large([Mention(*row) for row in rows])
 
 
 def _reply_texts(body: ReplyChange) -> replies.Texts:
@@ -157,7 +157,7 @@ def _reply_texts(body: ReplyChange) -> replies.Texts:
         if not LANGUAGE.is_valid(language := LANGUAGE.normalize(tag)):
             raise Refused(ErrorCode.BAD_ARGUMENT, f"texts: expected {LANGUAGE.expected}")
         texts[language] = text.strip()
-    # These win: an older program that edits a listed reply sends its `texts` back unchanged.
+    # `en` and `zh` take precedence, because older clients send `texts` back unchanged.
     for language, column in (("en", body.en), ("zh", body.zh)):
         if column is not msgspec.UNSET:
             texts[language] = column.strip()
@@ -223,13 +223,13 @@ class TeamHandler(ApiHandler):
         self.respond(
             [
                 Colleague(
-                    one.name,
-                    one.display_name,
-                    one.role,
-                    presence_of(one.name) == "here",
-                    one.picture_url,
+                    agent.name,
+                    agent.display_name,
+                    agent.role,
+                    presence_of(agent.name) == "here",
+                    agent.picture_url,
                 )
-                for one in agents
+                for agent in agents
             ]
         )
 

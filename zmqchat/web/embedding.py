@@ -15,8 +15,8 @@ from zmqchat.web.html_pages import PageHandler, render_page, site_themes
 from zmqchat.web.services import Services
 from zmqchat.web.static import SCRIPT, FileHandler, version
 
-# Sites load the widget with each of their pages: from the cache for an hour, and for a week while
-# the browser checks for a newer one.
+# The widget is loaded on every page view. Browsers cache it for an hour, and may then use the
+# stale copy for up to a week while they revalidate it.
 WIDGET_CACHING = "public, max-age=3600, stale-while-revalidate=604800"
 SIGHTING_INTERVAL_S = 60.0
 
@@ -61,11 +61,11 @@ class SiteHosts:
         self._services.tasks.spawn(self._write(site, origin, list(listed.values())))
 
     async def _write(self, site: str, origin: str, listed: list[str]) -> None:
-        with contextlib.suppress(StoreUnavailable):  # a later page view repeats it
+        with contextlib.suppress(StoreUnavailable):  # retried on a later page view
             await self._services.store.write(sightings.record, site, origin, listed)
 
     def _reload(self) -> None:
-        """An origin entered in the browser includes its www alias; nodes.yaml is exact."""
+        """Origins entered in the browser also allow their www alias; those in nodes.yaml do not."""
         self._listed.clear()
         self._next_write.clear()
         auth = self._services.config.auth

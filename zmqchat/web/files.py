@@ -1,6 +1,7 @@
-"""REST API for uploads and downloads, in chunks, so that no complete file is in memory.
+"""REST API for uploads and downloads, streamed so that no file is held in memory in full.
 
-After refusing an upload the server reads and discards the rest, so that the client sees the answer.
+After rejecting an upload, the server reads and discards the rest of the body so that the client
+receives the response.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ class FileUploadHandler(ApiHandler):
         self._incoming = IncomingFile(content_type, self._requested_name(), allowed, max_bytes)
 
     def _uploader_name(self, conversation: str) -> str:
-        """Return the uploader: in open mode the one named in the URL."""
+        """Return the uploader's name, which in open mode is taken from the URL."""
         if self.services.access.sign_ins is not None:
             return self.caller.user
         return checked_user(self.get_query_argument("user", conversation))
@@ -106,7 +107,7 @@ class FileUploadHandler(ApiHandler):
         request=bytes,
         response=File,
     )
-    async def post(self, conversation: str) -> None:  # noqa: ARG002 - known since `prepare`
+    async def post(self, conversation: str) -> None:  # noqa: ARG002 - handled in `prepare`
         """The body is the file. Send the returned `id` [in a message](protocol.md#files)."""
         try:
             if self._refusal is not None:

@@ -37,13 +37,13 @@ from zmqchat.web.services import Services
 log = logging.getLogger(__name__)
 _reports = RateLimitedLog(log)
 
-MAX_DIGITS = 19  # of a BIGINT
+MAX_DIGITS = 19  # the length of the largest BIGINT
 
 _SURROGATE = re.compile(rb"\\u[dD][89a-fA-F]")  # one half of a surrogate pair
 ASSET_HEADERS = {"X-Content-Type-Options": "nosniff"}
 # Responses other than pages load nothing, cannot be framed, and send no referrer.
 SECURITY_HEADERS = ASSET_HEADERS | {
-    "Server": "zmqchat",  # without versions
+    "Server": "zmqchat",  # omits the version number
     "Cross-Origin-Resource-Policy": "same-origin",  # does not affect CORS requests
     "Referrer-Policy": "no-referrer",
     "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
@@ -64,7 +64,7 @@ def set_security_headers(handler: RequestHandler) -> None:
 
 
 def set_asset_headers(handler: RequestHandler) -> None:
-    """Set the headers of a page file: only what it needs, since a page loads a hundred files."""
+    """Set a minimal set of headers for a static asset, since a page may load a hundred of them."""
     handler.clear_header("Server")
     for name, value in ASSET_HEADERS.items():
         handler.set_header(name, value)
@@ -116,9 +116,9 @@ class ApiHandler(ReadHandler):
     defers_account_check = False  # a customer's account is checked when the WebSocket opens
 
     def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
-        """``rights`` has the required right for each HTTP method."""
+        """``rights`` maps each HTTP method to the right it requires."""
         self.services = services
-        self.identity: Identity | None = None  # of the caller, if known
+        self.identity: Identity | None = None  # the authenticated caller, if any
         self._rights = rights
 
     @property
@@ -177,7 +177,7 @@ class ApiHandler(ReadHandler):
             raise
 
     def _is_command(self) -> bool:
-        """Whether the caller is a command; raise `Refused` if it has no access."""
+        """Whether the request has a command token; raise `Refused` if the token is not accepted."""
         try:
             is_command = self.services.access.operators.has_command_token(self.request)
         except BadToken as error:
@@ -303,7 +303,7 @@ class ApiHandler(ReadHandler):
 
 
 def _without_surrogates(body: bytes) -> bytes:
-    r"""Replace lone surrogates, which JavaScript leaves when it cuts a text inside an emoji.
+    r"""Replace lone surrogates, which JavaScript leaves when it truncates a string mid-emoji.
 
     >>> _without_surrogates(rb'["\ud83d\ude00", "cut \ud83d"]').decode()
     '["😀", "cut ?"]'

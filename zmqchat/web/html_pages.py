@@ -23,7 +23,7 @@ from zmqchat.web.static import LimitedHandler, version
 
 _LANGUAGES = frozenset(path.stem for path in (FOLDER / "i18n").glob("??.js"))
 _DEFAULT_LANGUAGE = "en"
-_MAX_LANGUAGES = 20  # of Accept-Language
+_MAX_LANGUAGES = 20  # maximum number of Accept-Language entries to parse
 _LOGO_EDITORS = ("settings.html", "welcome.html", "preview.html")  # these show unsaved logos
 
 _templates = Loader(str(FOLDER))
@@ -44,7 +44,7 @@ class PageHandler(LimitedHandler):
         if self._framed:
             sites = self.services.access.frame_ancestors.for_all_sites()
             await render_page(self, self._page, framed_by=["'self'", *sites])
-        else:  # no clickjacking of agents
+        else:  # protects agents from clickjacking
             await render_page(self, self._page, framed_by=["'none'"])
 
 
@@ -106,9 +106,9 @@ async def render_page(
     framed_by: Sequence[str],
     hosts: Sequence[str] = (),
 ) -> None:
-    """Answer with a page; ``hosts`` are the origins that it may exchange messages with.
+    """Render a page; ``hosts`` are the origins that it may exchange messages with.
 
-    Images may come from them, too.
+    The page may also load images from these origins.
     """
     services = handler.services
     site = handler.get_query_argument("site", NO_SITE)
@@ -163,8 +163,8 @@ def _site_settings(site: Site | None) -> str:
 async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
     """Return the origin that a page loads its files from, "" for its own.
 
-    During an upgrade a load balancer may send requests for files to a node of another version:
-    then it is this node's own URL.
+    During an upgrade, a load balancer may route asset requests to a node running a different
+    version. In that case, the page loads its assets directly from this node.
     """
     own = origin_of(handler.services.cluster.peers.own.url)
     if own.endswith(f"//{handler.request.host}".lower()):
@@ -185,18 +185,18 @@ def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
 def site_openings(config: Config, site: str) -> list[tuple[int, int]]:
     """Return the next opening hours of a site."""
     common = config.support.hours
-    own = next((one.hours for one in config.auth.sites if one.name == site), common)
+    own = next((entry.hours for entry in config.auth.sites if entry.name == site), common)
     hours = own if any(own.week) else common
     closed = {*common.closed, *own.closed}
     return openings(hours.week, hours.time_zone, closed, datetime.datetime.now(datetime.UTC))
 
 
 def _language(accepted: str) -> str:
-    """Choose the language to preload; a page with another saved choice loads that later.
+    """Choose the language to preload; if the user has saved a different one, it is loaded later.
 
     >>> _language("fr-CH, zh-CN;q=0.9, en;q=0.8")
     'zh'
     """
     entries = accepted.split(",", _MAX_LANGUAGES)[:_MAX_LANGUAGES]
-    tags = (re.split("[;-]", one)[0].strip().lower() for one in entries)
+    tags = (re.split("[;-]", entry)[0].strip().lower() for entry in entries)
     return next((tag for tag in tags if tag in _LANGUAGES), _DEFAULT_LANGUAGE)

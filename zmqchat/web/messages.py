@@ -18,9 +18,9 @@ from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.operations import operation
 
 MAX_DELAY_MS = 366 * 24 * 3600 * 1000
-PAGE_ROWS = 50  # of which each may have 64 KiB
+PAGE_ROWS = 50  # kept small, since each row can be up to 64 KiB
 
-_LIMIT_LABELS = {  # by the name of their limit
+_LIMIT_LABELS = {  # metric label for each error code
     ErrorCode.MESSAGE_TOO_LARGE: "message_bytes",
     ErrorCode.TOO_MANY_SCHEDULED: "scheduled_messages",
 }
@@ -30,11 +30,11 @@ class NewMessage(msgspec.Struct, rename="camel"):
     """The data of MESSAGE; at most one of the last three fields may be set."""
 
     msg: str
-    sender: str | None = None  # by default the caller
-    receiver: str | None = None  # for customers by default the desk
+    sender: str | None = None  # defaults to the caller
+    receiver: str | None = None  # defaults to the desk for customers
     client_id: str | None = None
     file: str | None = None
-    deliver_at: Number | None = None  # by the database's clock
+    deliver_at: Number | None = None  # database time
     delay_ms: Number | None = None
     hold_ms: Number | None = None
 
@@ -54,7 +54,7 @@ class ScheduledMessageAct(msgspec.Struct):
 
 
 class SenderHandler(ApiHandler):
-    """Acts for a user like a session, with the same limits."""
+    """Base class for acting on a user's behalf, with the same limits as a WebSocket session."""
 
     def sender_identity(self, sender: str | None) -> Identity:
         """Return the sender; open mode trusts the name, as on a WebSocket. Raise `Limited`."""

@@ -59,11 +59,11 @@ class NodeCollector(Collector):
     def _health(self) -> Iterator[Metric]:
         monitor = self._monitor
         checks = {name: int(problem is None) for name, problem in monitor.last_checks.items()}
-        yield _gauge("zmqchat_ready", "1 if the check of /readyz passes", checks, "check")
+        yield _gauge("zmqchat_ready", "1 if the /readyz check passes", checks, "check")
         help_text = "Seconds by which the system clock is behind the database clock"
         yield _gauge("zmqchat_clock_behind_seconds", help_text, monitor.clock_behind_s)
         name = "zmqchat_certificate_expiry_timestamp_seconds"
-        help_text = "Expiry time of the node's TLS certificate, missing without one"
+        help_text = "Expiry time of the node's TLS certificate, absent without TLS"
         yield GaugeMetricFamily(name, help_text, monitor.certificate_expires_at)
 
     def _mesh(self) -> Iterator[Metric]:
@@ -100,7 +100,7 @@ class NodeCollector(Collector):
         )
         help_text = "Messages read from the store because no mesh frame delivered them"
         yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.recovered)
-        help_text = "Reads of the store for messages missed by the mesh"
+        help_text = "Database checks for messages missed by the mesh"
         yield _counter("zmqchat_rechecks", help_text, chat.recovery.rechecks)
         help_text = "Resumed sessions; after an incomplete one the client loads the history"
         answers = {"complete": 0, "incomplete": 0} | chat.resumes.answers
@@ -111,7 +111,7 @@ class NodeCollector(Collector):
         agents, online = len(chat.hub.agents), len(chat.cluster.online.users)
         sessions = {"agent": agents, "customer": len(chat.hub) - agents}
         yield _gauge("zmqchat_sessions", "Open sessions on this node", sessions, "role")
-        waiting = sum(one.waiting_bytes for one in chat.hub.sessions)
+        waiting = sum(session.waiting_bytes for session in chat.hub.sessions)
         yield _gauge("zmqchat_outbox_bytes", "Bytes waiting to be sent to clients", waiting)
         yield _gauge("zmqchat_online_customers", "Customers online in the cluster", online)
         yield _counter(
@@ -125,11 +125,11 @@ class NodeCollector(Collector):
         """Yield the metrics of webhooks and e-mails; a receiver is "mail" or a webhook."""
         sent, failed, waiting = Counter[str](), Counter[str](), Counter[str]()
         failing: dict[str, float] = {}
-        for one in self._outbound.senders:  # several webhooks may go to one host
-            sent[one.label] += one.sent
-            failed[one.label] += one.failed
-            waiting[one.label] += one.waiting
-            failing[one.label] = max(one.failing_s, failing.get(one.label, 0.0))
+        for sender in self._outbound.senders:  # several webhooks may go to one host
+            sent[sender.label] += sender.sent
+            failed[sender.label] += sender.failed
+            waiting[sender.label] += sender.waiting
+            failing[sender.label] = max(sender.failing_s, failing.get(sender.label, 0.0))
         yield _counter("zmqchat_events_sent", "Webhook events and e-mails sent", sent, "receiver")
         yield _counter("zmqchat_events_failed", "Failed attempts to send", failed, "receiver")
         help_text = "Webhook events and e-mails in the queue, reported by the node that sends them"
@@ -166,7 +166,7 @@ def _metric(
     value: float | Mapping[str, float],
     label: str = "",
 ) -> Metric:
-    """Make a metric with one value, or one for each value of a label."""
+    """Create a metric with either a single value or one value per label value."""
     if isinstance(value, int | float):
         return family(name, help_text, value)
     metric = family(name, help_text, labels=[label])

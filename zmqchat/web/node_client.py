@@ -22,11 +22,11 @@ MAX_CONCURRENT = 100
 
 
 class NodeResponse(NamedTuple):
-    """The response of a node, or the problem."""
+    """A node's response, or the reason why the request failed."""
 
     node: NodeRecord
     data: Any = None
-    problem: str = ""  # "" for a good answer
+    problem: str = ""  # "" on success
     silent: bool = False  # no response
     bad_certificate: bool = False  # no request was sent, since its certificate is not trusted
 
@@ -51,8 +51,9 @@ async def ask_all(
 ) -> list[NodeResponse]:
     """Send a request to all these nodes in parallel; with a ``body`` it is a POST.
 
-    ``authorization`` comes from `Tokens.command`; ``tls`` defines the trusted certificates. Nothing
-    is raised: the answers, in the order of the nodes, contain any problems, also with ``tls.ca``.
+    ``authorization`` comes from `Tokens.command`; ``tls`` defines the trusted certificates.
+    Responses are returned in the order of ``nodes``. Errors, including an invalid ``tls.ca``, are
+    reported in the responses rather than raised.
     """
     nodes = list(nodes)
     method = "GET" if body is None else "POST"
@@ -113,7 +114,7 @@ def _reason(error: Exception) -> str:
 
 
 def _tls_reason(error: Exception) -> str:
-    """Return OpenSSL's message; its error numbers are not those of the system."""
+    """Return OpenSSL's message; its error numbers are not errno values."""
     if isinstance(error, ssl.SSLCertVerificationError):
         advice = "" if error.verify_code in _NON_CA_ERRORS else "; see tls.ca in nodes.yaml"
         return f"{error.verify_message.rstrip('.')}{advice}"
@@ -122,4 +123,4 @@ def _tls_reason(error: Exception) -> str:
 
 
 # Codes of X509_verify_cert(3) for problems that another CA would not solve.
-_NON_CA_ERRORS = frozenset({9, 10, 62, 64})  # not valid yet, expired, for another host or address
+_NON_CA_ERRORS = frozenset({9, 10, 62, 64})  # not yet valid, expired, host or IP mismatch

@@ -1,4 +1,4 @@
-"""Node status: the figures for `zmqchat status`, the page /ops and the metrics."""
+"""Node status: the figures for `zmqchat status`, the /ops page and the metrics."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from zmqchat.web.outages import ClockJumps, LostForwarders
 from zmqchat.web.server.tls import Certificate
 
 TICK_S = 0.25
-LAG_WINDOW_S = 15  # longer than the scrape interval of Prometheus
+LAG_WINDOW_S = 15  # longer than the Prometheus scrape interval
 RATE_WINDOW_S = 5
 LATENCY_WINDOW_S = 60
-DATABASE_TIMEOUT_S = 1.0  # shorter than the timeout for a response of the node
+DATABASE_TIMEOUT_S = 1.0  # shorter than the timeout for status requests
 READY_TIMEOUT_S = 2.0
-REPORTED_AFTER_S = 60.0  # ignore a receiver that only restarts
+REPORTED_AFTER_S = 60.0  # long enough to ignore a receiver restart
 
 
 class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
@@ -53,18 +53,18 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     writes_waiting: int
     hears: dict[str, str]  # other nodes -> alive, suspect, down or unheard
     forwarders: dict[str, bool]  # whether each is connected
-    database: str | None  # its problem
-    clock_behind: float  # the database clock
+    database: str | None  # the database error, if any
+    clock_behind: float  # how far the system clock lags behind the database clock
     open_files: int | None  # including connections; None if the system does not report it
     file_limit: int
-    runs_twice: str = ""  # where another instance of it ran recently
+    runs_twice: str = ""  # the address of a recent duplicate instance
     failing: dict[str, float] = {}  # receivers of events -> how long every attempt has failed
-    answers: dict[str, str] = {}  # those receivers -> error of the last attempt
+    answers: dict[str, str] = {}  # failing receivers -> most recent error
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if it has expired, or will soon
     restore_hold: bool = False  # a restore is waiting for confirmation
-    feature_level: int = 0  # of its release
+    feature_level: int = 0  # the `FEATURE_LEVEL` of the node's release
 
 
 class _Sample(NamedTuple):
@@ -78,7 +78,7 @@ class _Sample(NamedTuple):
 
 
 class NodeMonitor:
-    """Measures the event loop, and stores samples of the last minute."""
+    """Measures event-loop lag and retains one minute of samples."""
 
     def __init__(
         self,
@@ -100,7 +100,7 @@ class NodeMonitor:
         self._chat = chat
         self._bus = bus
         self._config = shared_hashes(config)
-        self._forwarders = [one.name for one in config.forwarders]
+        self._forwarders = [forwarder.name for forwarder in config.forwarders]
         self._process = ProcessCollector(registry=None)
         self._lags: collections.deque[float] = collections.deque(
             [0.0], maxlen=int(LAG_WINDOW_S / TICK_S)
@@ -152,9 +152,9 @@ class NodeMonitor:
         )
         database = next(filter(None, problems.values()), None)
         failing: dict[str, float] = {
-            one.label: round(one.failing_s)
-            for one in (() if self._outbound is None else self._outbound.senders)
-            if one.failing_s > REPORTED_AFTER_S
+            sender.label: round(sender.failing_s)
+            for sender in (() if self._outbound is None else self._outbound.senders)
+            if sender.failing_s > REPORTED_AFTER_S
         }
         agents = len(chat.hub.agents)
         counts = self._store.counts

@@ -16,7 +16,7 @@ from zmqchat.store.records import NodeRecord
 from zmqchat.tasks import Repeating, in_batches
 
 RFC_PING_S = 30.0  # how often silent clients are pinged
-DRAINED_PER_S = 200  # clients sent to other nodes
+DRAINED_PER_S = 200  # rate at which clients are moved to other nodes
 MIN_DRAIN_S, MAX_DRAIN_S = 0.2, 4.0
 CLOSING_S = 1.0  # time for clients to close their side when the node stops
 
@@ -42,15 +42,15 @@ class Socket(Protocol):
 
 
 class OpenSockets:
-    """All open sockets of a node; each is written once per event-loop iteration."""
+    """All open sockets of a node; each is flushed once per event-loop iteration."""
 
     def __init__(self) -> None:
         self.pinging = Repeating("ping clients", self._ping, lambda: RFC_PING_S)
         self._open: dict[int, Socket] = {}
         self._dirty: list[Socket] = []
-        self.numbers = itertools.count(1)  # of sessions
-        self._emptied: asyncio.Event | None = None  # set when all are closed, while the node stops
-        self.closes: collections.Counter[str] = collections.Counter()  # by close code
+        self.numbers = itertools.count(1)  # generates session numbers
+        self._emptied: asyncio.Event | None = None  # set during shutdown, once all are closed
+        self.closes: collections.Counter[str] = collections.Counter()  # close code -> count
 
     def add(self, number: int, socket: Socket) -> None:
         self._open[number] = socket
@@ -78,7 +78,7 @@ class OpenSockets:
 
     async def _ping(self) -> None:
         def ping(number: int) -> None:
-            if (socket := self._open.get(number)) is not None:  # else it has closed since
+            if (socket := self._open.get(number)) is not None:  # it may have closed in the meantime
                 socket.check_alive()
 
         await in_batches(self._open, ping)

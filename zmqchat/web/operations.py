@@ -17,7 +17,7 @@ from zmqchat.web.auth.rights import Right
 
 METHODS = ("GET", "POST")
 
-DisplayNames = dict[str, str]  # by account name
+DisplayNames = dict[str, str]  # account name -> display name
 Method = TypeVar("Method", bound=Callable[..., Any])
 
 

@@ -49,11 +49,11 @@ class Kicked(msgspec.Struct, frozen=True):
     """The number of closed sessions."""
 
     sessions: int
-    silent: list[str] = []  # nodes that did not answer, where sessions may still be open
+    silent: list[str] = []  # nodes that did not respond, where sessions may still be open
 
 
 class DrainRequest(msgspec.Struct, frozen=True):
-    """The node that must stop."""
+    """The node to stop."""
 
     node: str
 
@@ -70,7 +70,7 @@ class OpsHandler(ApiHandler):
         return self.services.cluster.peers.own.name
 
     def token(self) -> str:
-        """Make a token that authenticates requests to nodes of this cluster."""
+        """Create a token that authenticates requests to nodes of this cluster."""
         return self.services.tokens.command(self.services.clock.now_ms())
 
     async def forward(
@@ -173,8 +173,8 @@ class ClusterSessionsHandler(OpsHandler):
     )
     async def get(self) -> None:
         """Return at most 1,000 sessions, those with the most unsent data first."""
-        answers = await self.forward(SESSIONS)
-        sessions = [row for answer in answers for row in _rows(answer)]
+        responses = await self.forward(SESSIONS)
+        sessions = [row for response in responses for row in _rows(response)]
         sessions.sort(
             key=lambda session: (
                 -session.waiting_bytes,
@@ -224,20 +224,24 @@ class ClusterDrainHandler(OpsHandler):
         response=str,
     )
     async def post(self) -> None:
-        (answer,) = await self.forward(DRAIN, Stop(self.actor()), node=self.body(DrainRequest).node)
-        if answer.problem:
-            raise Refused(ErrorCode.UNAVAILABLE, f"{answer.node.name}: {answer.problem}")
-        self.respond(answer.node.name)
+        (response,) = await self.forward(
+            DRAIN, Stop(self.actor()), node=self.body(DrainRequest).node
+        )
+        if response.problem:
+            raise Refused(ErrorCode.UNAVAILABLE, f"{response.node.name}: {response.problem}")
+        self.respond(response.node.name)
 
 
-def _rows(answer: NodeResponse) -> list[OpenSession]:
-    rows: Any = answer.data or []
+def _rows(response: NodeResponse) -> list[OpenSession]:
+    rows: Any = response.data or []
     return msgspec.convert(rows, list[OpenSession])
 
 
-def kicked(answers: list[NodeResponse]) -> Kicked:
+def kicked(responses: list[NodeResponse]) -> Kicked:
     """Add up the closed sessions of all nodes."""
     counts = [
-        msgspec.convert(answer.data, Kicked).sessions for answer in answers if not answer.problem
+        msgspec.convert(response.data, Kicked).sessions
+        for response in responses
+        if not response.problem
     ]
-    return Kicked(sum(counts), [answer.node.name for answer in answers if answer.problem])
+    return Kicked(sum(counts), [response.node.name for response in responses if response.problem])

@@ -71,7 +71,7 @@ class HistoryHandler(ApiHandler):
 
 
 class UserListHandler(ApiHandler):
-    """The original's customer list."""
+    """The original application's customer list."""
 
     @operation(
         "/chatMsg/getUserList",

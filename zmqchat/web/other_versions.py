@@ -1,8 +1,8 @@
 """Page files of other versions, for rolling upgrades behind a load balancer.
 
-A load balancer may get a page from one node, and request its scripts and styles from a node of
-another version. That node fetches them from a peer that has them. The version of a peer is read
-once per incarnation, from the URL of its icon.
+A load balancer may route a page request to one node, and the requests for its scripts and styles to
+a node running a different version. That node fetches them from a peer that has them. Each peer's
+version is read once per incarnation, from its icon URL.
 """
 
 from __future__ import annotations
@@ -56,12 +56,12 @@ class OtherVersions:
         self._peers = cluster.peers
         self._tls = tls
         self._versions: dict[_Incarnation, str] = {}
-        self._retry_at: dict[_Incarnation, float] = {}  # did not answer; when to ask again
+        self._retry_at: dict[_Incarnation, float] = {}  # when to retry unresponsive peers
         self._files: dict[str, PageFile] = {}
         self._lock = asyncio.Lock()
 
     async def differ_from(self, own: str) -> bool:
-        """Whether any live peer has another version of the pages."""
+        """Whether any live peer has a different version of the pages."""
         return any(version != own for version, _ in await self._peer_versions())
 
     async def file(self, version: str, path: str) -> PageFile | None:
@@ -81,11 +81,11 @@ class OtherVersions:
 
     async def _peer_versions(self) -> list[tuple[str, NodeRecord]]:
         """Return the live peers with their versions; request those that are unknown."""
-        heard = self._peers.health_by_name()
+        health = self._peers.health_by_name()
         live = {
             (record.number, record.incarnation): record
             for record in self._peers.live_records()
-            if heard.get(record.name) == Health.ALIVE.value
+            if health.get(record.name) == Health.ALIVE.value
         }
         async with self._lock:
             now = time.monotonic()
@@ -118,7 +118,7 @@ async def _fetch(node: NodeRecord, path: str, tls: Tls) -> PageFile | None:
 
 
 async def _get(node: NodeRecord, path: str, timeout_s: float, tls: Tls) -> _PeerResponse | None:
-    """GET a path of a node; None if it does not answer."""
+    """Send a GET request to a node; return None if it does not respond."""
     timeout = aiohttp.ClientTimeout(total=timeout_s)
     url = node.url.rstrip("/") + path
     try:

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 log = logging.getLogger(__name__)
 
-LOST_AFTER_S = 5.0  # ignore a forwarder that only restarts
+LOST_AFTER_S = 5.0  # long enough to ignore a forwarder restart
 JUMP_S = 2.0
 JUMP_REPORTED_S = 600.0
 
@@ -63,7 +63,7 @@ class ClockJumps:
         return True
 
     def latest(self, now: float) -> str:
-        """Describe a jump within the last minutes; "" if there was none."""
+        """Describe the most recent jump; return "" if there was none in the last ten minutes."""
         if not self._jumped_s or now - self._jumped_at > JUMP_REPORTED_S:
             return ""
         return f"it jumped by {self._jumped_s:+.0f} s, {(now - self._jumped_at) / 60:.0f} min ago"

@@ -51,7 +51,7 @@ class PictureUploadHandler(ApiHandler):
 
 
 class PictureHandler(ApiHandler):
-    """Serves a picture, also to pages of other sites."""
+    """Serves a picture; cross-origin requests are allowed."""
 
     @operation(
         PICTURE_PATH + "{id}",

@@ -25,7 +25,7 @@ class OwnProfile(msgspec.Struct, rename="camel"):
 
 
 class ProfileChange(msgspec.Struct, rename="camel"):
-    """Changes to a profile; None changes nothing."""
+    """Changes to a profile; fields that are None are left unchanged."""
 
     display_name: str | None = None
     email: str | None = None

@@ -37,7 +37,7 @@ class Services(NamedTuple):
     tasks: Tasks
     monitor: NodeMonitor
     tokens: Tokens
-    stopping: asyncio.Event  # when set, the node stops as after SIGTERM
+    stopping: asyncio.Event  # setting it stops the node, just like SIGTERM
 
     @property
     def config(self) -> Config:

@@ -1,6 +1,6 @@
 """REST API for the accounts of agents and admins. For admins only.
 
-Customer accounts are not available here: their names are up to them or their site.
+Customer accounts cannot be managed here, since customers or their sites choose their names.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ class Invitation(msgspec.Struct, rename="camel"):
 
 
 class AccountChange(msgspec.Struct, rename="camel"):
-    """Changes of an account; None changes nothing."""
+    """Changes to an account; fields that are None are left unchanged."""
 
     display_name: str | None = None
     role: Role | None = None

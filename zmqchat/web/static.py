@@ -1,7 +1,8 @@
 """Serves the scripts, styles and pictures of the pages from the package.
 
-File URLs contain a version for all files: browsers cache them until it changes, and an upgrade
-never mixes old and new modules. Files of other versions are fetched from a peer.
+Asset URLs contain a single version hash that covers all files, so browsers can cache them until it
+changes, and an upgrade never mixes old and new modules. Files from other versions are fetched from
+a peer.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ const [navigation] = performance.getEntriesByType("navigation");
 setTimeout(() => location.reload(), navigation?.type === "reload" ? 1000 : 0);
 """
 
-SCRIPT = "text/javascript; charset=utf-8"  # a site without a charset would guess the widget's
+SCRIPT = "text/javascript; charset=utf-8"  # explicit, as the embedding page may declare none
 
 
 class LimitedHandler(ReadHandler):
@@ -53,7 +54,7 @@ class LimitedHandler(ReadHandler):
 
 
 class IconHandler(LimitedHandler):
-    """``/favicon.ico``, which browsers request for answers other than our pages."""
+    """``/favicon.ico``, which browsers request when a response does not declare an icon."""
 
     def get(self) -> None:
         self.redirect(f"/pages/{version()}/icon.svg")
@@ -71,7 +72,7 @@ class FileHandler(LimitedHandler):
 
 
 class _AssetHandler(FileHandler):
-    """Serves page files, also to pages of the other allowed origins."""
+    """Serves static assets, with CORS headers for the allowed origins."""
 
     def set_default_headers(self) -> None:
         super().set_default_headers()
@@ -101,7 +102,7 @@ class OtherVersionHandler(_AssetHandler):
 
     async def get(self, requested_version: str, name: str) -> None:
         file = None
-        if FROM_NODE not in self.request.headers:  # or nodes could forward it in a loop
+        if FROM_NODE not in self.request.headers:  # prevents forwarding loops
             file = await self._versions.file(requested_version, self.request.path)
         if file is not None:
             self.set_header("Content-Type", file.content_type)
@@ -142,7 +143,7 @@ class PageFileHandler(_AssetHandler, StaticFileHandler):
         yield minified(Path(abspath))[start:end]
 
     def get_content_size(self) -> int:
-        return len(minified(Path(self.absolute_path or "")))  # set by Tornado before
+        return len(minified(Path(self.absolute_path or "")))  # already set by Tornado
 
     @classmethod
     def get_content_version(cls, abspath: str) -> str:
@@ -163,13 +164,13 @@ class PageScriptHandler(_AssetHandler):
 def _caching(path: str) -> str:
     """Return the Cache-Control of a path: only URLs with this node's version are immutable.
 
-    Behind a load balancer other URLs may get files of a node that is not upgraded yet.
+    Behind a load balancer, other URLs may be served by a node that has not been upgraded yet.
     """
     return IMMUTABLE if path.startswith(f"/pages/{version()}/") else "no-cache"
 
 
 def version() -> str:
-    """Return a hash of all files; looks for changes only once per second, as that is slow."""
+    """Return a hash of all files. Checking for changes is slow, so it is done once per second."""
     return _version_at(int(monotonic()))
 
 

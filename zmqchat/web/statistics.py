@@ -20,9 +20,9 @@ from zmqchat.web.operations import operation
 MAX_DAYS = 3660
 DEFAULT_DAYS = 7  # including today
 _COLUMNS = ("by", "name", "conversations", "answers", "good", "bad", "median_s", "most_s")
-# Texts that a spreadsheet would interpret:
+# Strings that a spreadsheet would not treat as plain text:
 _FORMULA = ("=", "+", "-", "@")
-_NUMBER = re.compile(r"[\d\s.,:/%-]+(?:[eE][+-]?\d+)?")  # or a date, or a time
+_NUMBER = re.compile(r"[\d\s.,:/%-]+(?:[eE][+-]?\d+)?")  # also matches dates and times
 
 
 class NumbersHandler(ApiHandler):
@@ -98,7 +98,7 @@ class NumbersHandler(ApiHandler):
         return date
 
 
-# Dates outside this range cannot be converted to timestamps of the database.
+# Dates outside this range cannot be converted to database timestamps.
 MIN_DATE, MAX_DATE = datetime.date(1971, 1, 1), datetime.date(9000, 1, 1)
 
 

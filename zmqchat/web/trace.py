@@ -20,14 +20,14 @@ class TracedSession(msgspec.Struct, rename="camel"):
     """A session that received a message."""
 
     session: str
-    user: str | None  # None: it has ended since
+    user: str | None  # None if the session has since ended
     waits: bool  # its outbox still has unsent events
 
 
 class TracedStep(msgspec.Struct, rename="camel"):
     """One step in the delivery of a message."""
 
-    at_ms: int  # by the database's clock
+    at_ms: int  # database time
     step: Step
     by: str | None  # the node that sent the mesh frame
     sessions: list[TracedSession]
@@ -54,18 +54,20 @@ class TraceHandler(ApiHandler):
     async def get(self, user: str, digits: str) -> None:
         conversation = checked_user(user)
         if len(digits) > MAX_DIGITS or not 1 <= int(digits) <= MAX_NUMBER:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"seq: expected a number 1 to {MAX_NUMBER}")
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"seq: expected a number from 1 to {MAX_NUMBER}")
         services = self.services
         trace = services.chat.trace
-        # By the database clock, so that steps of several nodes can be sorted.
+        # Use database time so that steps from different nodes can be sorted.
         offset_ms = services.clock.now_ms() - asyncio.get_running_loop().time() * 1000
-        open_sessions = {one.number: one for one in services.chat.hub.receivers(conversation)}
+        open_sessions = {
+            session.number: session for session in services.chat.hub.receivers(conversation)
+        }
         self.respond(
             MessageTrace(
                 services.cluster.peers.own.name,
                 [
-                    self._describe_step(one, offset_ms, open_sessions)
-                    for one in trace.steps_of(conversation, int(digits))
+                    self._describe_step(step, offset_ms, open_sessions)
+                    for step in trace.steps_of(conversation, int(digits))
                 ],
                 None if trace.since is None else round(offset_ms + trace.since * 1000),
                 follows=bool(open_sessions),

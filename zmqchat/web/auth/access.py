@@ -25,8 +25,8 @@ class AccessControl(NamedTuple):
 
     authenticator: ClientAuthenticator
     sign_ins: SignIns | None  # None in open mode
-    frame_ancestors: FrameAncestors  # that may embed the customer's page
-    origins: Origins  # that may use REST and WebSockets
+    frame_ancestors: FrameAncestors  # origins that may embed the customer page
+    origins: Origins  # origins that may use REST and WebSockets
     operators: Operators
     proxies: Proxies
     audit_trail: AuditTrail

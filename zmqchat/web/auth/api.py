@@ -43,7 +43,7 @@ class IdentityRequest(msgspec.Struct, rename="camel"):
 
     display_name: str | None = None
     token: str | None = None
-    site: str | None = None  # that a new visitor comes from
+    site: str | None = None  # the site that a new visitor comes from
     mail: str | None = None  # token from the link in an e-mail
 
 
@@ -54,7 +54,7 @@ class SignedIn(msgspec.Struct, rename="camel"):
     role: Role
     display_name: str
     has_password: bool
-    xsrf: str | None  # must be sent with the cookie; None without one
+    xsrf: str | None  # must accompany the cookie; None if no cookie is used
     picture: str | None
 
 
@@ -238,7 +238,7 @@ class MailStopHandler(AuthHandler):
     @operation(
         "/api/mail/stop",
         Right.ANYBODY,
-        "Redirect to the page that asks before unsubscribing",
+        "Redirect to the unsubscribe confirmation page",
         query={"token": str},
         response=bytes,
         accounts_only=True,

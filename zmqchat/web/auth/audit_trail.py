@@ -1,7 +1,7 @@
-"""Writes sign-ins and refusals to the audit log in the database, refusals to the node's log too.
+"""Records sign-ins and refusals in the audit log. Refusals also go to the node's log.
 
-Rate limits prevent a client from filling the disk: refusals are written once per minute for each
-action and address, actions of known users `ENTRIES_PER_MIN` times per minute.
+Rate limits prevent a client from filling the disk. Refusals are recorded once per minute for each
+action and address; an authenticated user's actions, at most `ENTRIES_PER_MIN` times per minute.
 """
 
 from __future__ import annotations
@@ -23,8 +23,8 @@ from zmqchat.web.server.proxies import Proxies
 
 log = logging.getLogger(__name__)
 
-UNKNOWN = "?"  # the actor
-ENTRIES_PER_MIN = 20  # burst for each action and user, and the number per minute
+UNKNOWN = "?"  # placeholder for an unidentified actor
+ENTRIES_PER_MIN = 20  # both the rate and the burst size, for each action and user
 
 
 class AuditTrail:

@@ -42,13 +42,13 @@ class ClientAuthenticator(Protocol):
         """Return the caller's identity, None for a request without credentials.
 
         Raise `Refused` for invalid credentials, and `StoreUnavailable`. With ``trust_customers``
-        their accounts are not looked up: the caller must make sure that this happens later.
+        customer accounts are not looked up, so the caller must check them later.
         """
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
         """Return the query that opens a user's WebSocket on a node, "" if none is needed.
 
-        Raise `Refused` if that is another user.
+        Raise `Refused` if ``user`` does not match ``identity``.
         """
 
     def admit(self, user: str, ticket: str | None) -> Identity:
@@ -86,7 +86,7 @@ class CustomerPolicy:
 
 
 class OpenAuthenticator:
-    """Trusts the name in the address, and allows everything."""
+    """Trusts the name in the URL and allows everything."""
 
     def __init__(self, desk: str) -> None:
         self._desk = desk

@@ -1,7 +1,7 @@
 """Origins that may call this node, and origins that may embed the chat in a frame.
 
-A request without an origin does not come from a page of another site. On loopback a node has
-several names: a page opened under one of them may call other nodes under another.
+A request without an Origin header is not a cross-site request. A node on a loopback address has
+several host names, and a page opened under one of them may call other nodes under any other.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ NO_SITE = ""  # the chat that only the node's own pages may embed
 
 
 class FrameAncestors:
-    """The origins that may embed the chat: in accounts mode those of its site.
+    """The origins that may embed the chat. In accounts mode, each site has its own list.
 
-    ``by_site`` is None in open mode, where there are no sites: all allowed origins may.
+    Open mode has no sites: ``by_site`` is None, and every ``allowed`` origin may embed the chat.
     """
 
     def __init__(

@@ -69,7 +69,7 @@ class PasswordResetHandler(AuthHandler):
         accounts_only=True,
     )
     async def get(self) -> None:
-        """Not without a mail server, nor after a restore until an admin confirms it."""
+        """Resets are unavailable without a mail server, and while a restore is unconfirmed."""
         self.respond(ResetAvailability(await self._is_available()))
 
     @operation(

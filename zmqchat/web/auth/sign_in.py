@@ -39,8 +39,8 @@ from zmqchat.web.limits.limiter import Limiter
 
 VISITOR_BYTES = 8
 VISITOR_S = 365 * 24 * 3600
-SITE_USER_S = 12 * 3600  # then the site must confirm its user again
-MAX_WAITING = 20  # sign-ins; passwords are checked one at a time
+SITE_USER_S = 12 * 3600  # after this, the site must confirm the user again
+MAX_WAITING = 20  # maximum queued sign-ins; passwords are checked one at a time
 
 
 class IdentityGrant(NamedTuple):
@@ -239,7 +239,7 @@ class SignIns:
         try:
             claims = self._sites.read(token, self._now_ms())
         except BadToken:
-            return None  # such as the token of a page that was opened long ago
+            return None  # for example, the page has been open for a long time
         return claims if claims.user == user else None
 
     def _check_visitor_name(self, text: str) -> str:

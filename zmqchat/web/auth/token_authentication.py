@@ -1,8 +1,8 @@
 """Authentication in accounts mode, which trusts only tokens signed by a node of this cluster.
 
-- Customers send an identity token, agents who moved to another node a renewal token, both as bearer
-  in the Authorization header; a bot's token is a long-lived renewal token.
-- Agents on pages of the host they signed in at send a cookie, and with requests that change data
+- Customers send an identity token, and agents who have moved to another node send a renewal token.
+  Both are bearer tokens. A bot's token is a long-lived renewal token.
+- On the host where they signed in, agents send a cookie. Requests that change data must also carry
   the XSRF token from `GET /api/me`.
 - A WebSocket needs a single-use ticket for its user and this incarnation of the node.
 
@@ -48,7 +48,7 @@ COOKIE_NAMES = {
     Purpose.DEVICE: "zmqchat-device",
     Purpose.IDENTITY: "zmqchat-visitor",
 }
-SECURE_PREFIX = "__Host-"  # other hosts of the domain cannot set a cookie with it
+SECURE_PREFIX = "__Host-"  # other hosts in the domain cannot set cookies with this prefix
 XSRF_HEADER = "X-XSRF-Token"
 _SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 _BEARER = "bearer "
@@ -115,7 +115,7 @@ class TokenAuthenticator:
 
         None if the account is disabled, or its password has changed since.
         """
-        try:  # also without an account: the response time must not reveal whether it exists
+        try:  # runs even for unknown accounts, so that timing does not reveal which ones exist
             device = self._read_cookie(Purpose.DEVICE, request)
         except BadToken:
             return None
@@ -130,11 +130,11 @@ class TokenAuthenticator:
         text = authorization[len(_BEARER) :].strip()
         try:
             return self.read(Purpose.IDENTITY, text)
-        except BadToken as no_identity:
+        except BadToken as identity_error:
             try:
                 return self.read(Purpose.RENEWAL, text)
             except BadToken:
-                raise no_identity from None
+                raise identity_error from None
 
     def _cookie(self, request: HTTPServerRequest) -> UserToken | None:
         token = self._read_cookie(Purpose.COOKIE, request)
@@ -276,7 +276,7 @@ class TokenAuthenticator:
         except (BadToken, ValueError) as error:
             raise BadTicket(str(error)) from None
         if claims.sub != user:
-            raise BadTicket("ticket of another user")
+            raise BadTicket("ticket was issued to another user")
         if (claims.node, claims.inc) != (self._own.number, self._own.incarnation):
             raise BadTicket("ticket for another node or incarnation")
         if not self._nonces.use(claims.jti, claims.exp * 1000, now_ms):

@@ -1,4 +1,4 @@
-"""Stores a visitor's identity in a cookie of the page's own node.
+"""Stores a visitor's identity in a cookie set by the node that served the page.
 
 Safari deletes data stored by scripts after seven days without a visit, but not such a cookie.
 """
@@ -70,7 +70,7 @@ class VisitorCookieHandler(AuthHandler):
             )
         except Limited:
             raise
-        except Refused:  # erased or disabled since
+        except Refused:  # the account has since been erased or disabled
             return None
         customer = granted.identity
         return NewIdentity(

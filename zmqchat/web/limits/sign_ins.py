@@ -49,6 +49,6 @@ class SignInLimiter:
     def _keys(
         self, account: str | None, request: HTTPServerRequest, device: str | None
     ) -> tuple[str, str, str | None]:
-        """Return account, address and device; without an account a key that no account can have."""
+        """Return the account, address and device keys; a missing account gets a placeholder."""
         address = limit_key(self._context.proxies.address_of(request))
         return (f" at {address}" if account is None else account), address, device

@@ -13,7 +13,7 @@ from zmqchat.web.operations import operation
 
 
 class Sighting(msgspec.Struct, frozen=True, rename="camel"):
-    """When a page of an origin last loaded the widget, accurate to a minute."""
+    """When a page on an origin last loaded the widget, accurate to a minute."""
 
     origin: str
     seen_at: str
@@ -40,7 +40,7 @@ class SiteStatusHandler(ApiHandler):
     async def get(self, name: str) -> None:
         """`openings` has the start and end of each period, in milliseconds since 1970.
 
-        The name `-`, like that of a site that does not exist yet, returns the common hours.
+        For the name `-`, or a site that does not exist yet, the default hours are returned.
         """
         services = self.services
         found = []

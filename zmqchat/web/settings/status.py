@@ -45,12 +45,12 @@ class SetupHandler(ApiHandler):
 
 
 class FinishSetupHandler(ApiHandler):
-    """The end of the first start."""
+    """Completes the initial setup."""
 
     @operation(
         "/api/setup/finish",
         Right.ADMIN,
-        "Finish or skip the questions of the first start",
+        "Finish or skip the initial setup",
         response=SetupStatus,
         accounts_only=True,
     )
@@ -60,7 +60,7 @@ class FinishSetupHandler(ApiHandler):
 
 
 class ConfirmRestoreHandler(ApiHandler):
-    """The end of the restore hold."""
+    """Lifts the restore hold."""
 
     @operation(
         "/api/restore/confirm",
