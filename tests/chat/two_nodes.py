@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
+from tests.store.templates import copy_template
 from tests.support.client import DESK, identity_of, until
 from tests.support.memory_bus import MemoryBus, MemoryNetwork
 from zmqchat.chat.chat import Chat
@@ -161,6 +162,7 @@ async def two_nodes(
     """Two connected nodes."""
     network = MemoryNetwork()
     loop = asyncio.get_running_loop()
+    copy_template(folder / "chat.db")
     both = []
     for number in NUMBERS:
         store = Store.open(f"sqlite:///{folder}/chat.db", loop)

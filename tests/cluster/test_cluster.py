@@ -7,6 +7,7 @@ import random
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from tests.store.templates import copy_template
 from tests.support.client import DESK, until
 from tests.support.memory_bus import MemoryNetwork
 from zmqchat.cluster.cluster import Cluster
@@ -34,6 +35,7 @@ class Node:
         self.teams: list[Sequence[str]] = []
         self.events: list[tuple[Transition, int]] = []
         own = NodeRecord(number, f"n{number}", INCARNATION, http="h:1", url="http://h:1", mesh="")
+        copy_template(folder / "chat.db")
         self.store = Store.open(f"sqlite:///{folder}/chat.db", asyncio.get_running_loop())
         self.cluster = Cluster(self.store, bus, own, [], random.Random(number))
         self.cluster.listen(

@@ -7,9 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import TempDatabase, TempMysql, TempSqlite
+from tests.store.stores import ReusedMysql, TempDatabase, TempMysql, TempSqlite
+from tests.store.templates import copy_template
+from tests.support.databases import Server
 
-# These files always run on a server too; the others only with --all.
+# These files always run on a server too; the others only with --long.
 SERVER_CORE = {"test_writes", "test_reads", "test_logins", "test_models"}
 
 
@@ -30,6 +32,24 @@ def make_db(request: pytest.FixtureRequest) -> Callable[[Path], TempDatabase]:
 
 
 @pytest.fixture
-def db(make_db: Callable[[Path], TempDatabase], tmp_path: Path) -> TempDatabase:
-    """An empty database of each kind."""
+def unmigrated_db(make_db: Callable[[Path], TempDatabase], tmp_path: Path) -> TempDatabase:
+    """A database of each kind without tables."""
     return make_db(tmp_path)
+
+
+@pytest.fixture(scope="session")
+def reused_mysql(server: Server) -> ReusedMysql:
+    return ReusedMysql(server)
+
+
+@pytest.fixture
+def db(
+    make_db: Callable[[Path], TempDatabase], tmp_path: Path, request: pytest.FixtureRequest
+) -> TempDatabase:
+    """A migrated database of each kind without data."""
+    if make_db is TempSqlite:
+        file = TempSqlite(tmp_path)
+        copy_template(file.path)
+        return file
+    reused: ReusedMysql = request.getfixturevalue("reused_mysql")
+    return reused.emptied()

@@ -21,6 +21,8 @@ from tests.support.client import until
 from tests.support.databases import Server
 from tests.support.processes import wait_until
 from zmqchat.store.database import Store
+from zmqchat.store.dialects import dialect_of
+from zmqchat.store.migrate import TABLES, migrate
 from zmqchat.store.records import Draft, Login, Outcome, Side, Stored
 
 
@@ -234,6 +236,38 @@ class TempMysql:
             cursor = connection.cursor(pymysql.cursors.DictCursor)
             cursor.execute(f"EXPLAIN FORMAT=TRADITIONAL {sql}", values)
             return [str(step) for step in cursor.fetchall() if _is_expensive(step, may_walk)]
+
+
+class ReusedMysql:
+    """Hands out one migrated database repeatedly: emptying it is much cheaper than migrating."""
+
+    def __init__(self, server: Server) -> None:
+        self._server = server
+        self._create()
+
+    def emptied(self) -> TempMysql:
+        """Return the database without data, or a new one if a test has changed its schema."""
+        if self._schema() != self._migrated:
+            self._create()
+        with self._server.connection(self._db.name) as connection, connection.cursor() as cursor:
+            cursor.execute("SET foreign_key_checks = 0")
+            for table in self._tables:
+                cursor.execute(f"SHOW CREATE TABLE `{table}`")
+                has_used_ids = "AUTO_INCREMENT=" in cursor.fetchall()[0][1]
+                if has_used_ids or cursor.execute(f"SELECT 1 FROM `{table}` LIMIT 1"):
+                    cursor.execute(f"TRUNCATE `{table}`")
+        return self._db
+
+    def _create(self) -> None:
+        self._db = TempMysql(self._server)
+        migrate(dialect_of(self._db.url))
+        self._tables = [name for (name,) in self._db.run("SHOW TABLES") if name not in TABLES]
+        self._migrated = self._schema()
+
+    def _schema(self) -> list[object]:
+        """Return the tables, triggers and a checksum of the applied migrations."""
+        queries = ("SHOW TABLES", "SHOW TRIGGERS", f"CHECKSUM TABLE {', '.join(TABLES)}")
+        return [self._db.run(query) for query in queries]
 
 
 def _numbers(count: int) -> str:

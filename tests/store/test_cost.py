@@ -105,16 +105,17 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("messages", [100_000, pytest.param(500_000, marks=pytest.mark.large)])
 async def test_batch_cost_is_independent_of_database_size(
-    make_db: Callable[[Path], TempDatabase], tmp_path: Path
+    make_db: Callable[[Path], TempDatabase], tmp_path: Path, messages: int
 ) -> None:
-    """With 500,000 stored messages a batch takes at most twice as long as with 1,000."""
+    """With many stored messages a batch takes at most twice as long as with 1,000."""
     small, large = (make_db(tmp_path / name) for name in ("small", "large"))
     for folder in ("small", "large"):
         (tmp_path / folder).mkdir()
     async with opened(small) as small_store, opened(large) as large_store:
         small.fill(50, 1_000)
-        large.fill(500, 500_000)
+        large.fill(500, messages)
         stores = {"small": (small_store, small), "large": (large_store, large)}
         costs: dict[str, list[float]] = {name: [] for name in stores}
         for number in range(ROUNDS):

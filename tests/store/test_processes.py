@@ -85,8 +85,9 @@ def test_concurrent_logins_get_unique_epochs(db: TempDatabase) -> None:
     assert sorted(answers["n1"] + answers["n2"]) == list(range(1, 2 * EACH + 1))
 
 
-def test_processes_that_start_together_migrate_once(db: TempDatabase) -> None:
+def test_processes_that_start_together_migrate_once(unmigrated_db: TempDatabase) -> None:
     """Three processes open an empty database at once: each script ran once, and all can write."""
+    db = unmigrated_db
     answers = run_together(db, {name: [["u1", name, name]] for name in ("n1", "n2", "n3")})
     assert sorted(rows[0][1] for rows in answers.values()) == [1, 2, 3]
     scripts = [name for table in TABLES for (name,) in db.run(f"SELECT name FROM {table}")]

@@ -17,8 +17,6 @@ from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.paging import PAGE_BYTES
 from zmqchat.store.transactions import open_database
 
-MANY = 200_000
-
 
 async def step(store: Store) -> bool:
     """Index some messages."""
@@ -364,12 +362,13 @@ async def test_deletion_by_previous_release_cleans_both_indexes(db: TempDatabase
 
 
 @pytest.mark.long
-async def test_search_is_fast_among_200_000_messages(
-    db: TempDatabase, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("messages", [20_000, pytest.param(200_000, marks=pytest.mark.large)])
+async def test_search_is_fast_among_many_messages(
+    db: TempDatabase, messages: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 5000)
     async with opened(db) as store:
-        db.fill(500, MANY)
+        db.fill(messages // 400, messages)
         db.run("UPDATE message SET msg = '我在上海工作' WHERE id = 1234")
         db.run("UPDATE message SET msg = '您的订单已发货' WHERE id % 50 = 7")
         await index(store)
@@ -381,4 +380,4 @@ async def test_search_is_fast_among_200_000_messages(
                 page = await store.search(q, None, 20)
                 took.append(db.cpu_s() - started)
             assert len(page.hits) == count
-            assert min(took) < 0.5, (q, took)
+            assert min(took) < 0.5 * messages / 200_000, (q, took)

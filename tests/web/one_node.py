@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from tests.store.templates import copy_template
 from tests.support.processes import NO_LIMITS
 from zmqchat.config import Auth, Config, Limits, Node
 from zmqchat.node import RunningNode, running
@@ -32,6 +33,8 @@ def config_of(folder: Path, **settings: Any) -> Config:
 async def one_node(folder: Path, **settings: Any) -> AsyncIterator[RunningNode]:
     """Run a node while the block runs."""
     config = config_of(folder, **settings)
+    if "database" not in settings:
+        copy_template(folder / "chat.db")
     async with running(config, config.nodes[0], load_certificate(config.tls)) as node:
         await node.join()
         yield node

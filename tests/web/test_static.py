@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import shutil
 import subprocess
 from pathlib import Path
@@ -49,13 +50,23 @@ def test_version_depends_on_file_contents(tmp_path: Path, monkeypatch: pytest.Mo
     assert seen[0] == seen[2] != seen[1]
 
 
-@pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_minified_script_is_still_valid(path: Path, tmp_path: Path) -> None:
-    """Only comments and whitespace are removed."""
+PARSE_MODULES = """
+for (const [path, source] of Object.entries(JSON.parse(fs.readFileSync(0, "utf8")))) {
+  try {
+    new vm.SourceTextModule(source);
+  } catch (error) {
+    console.log(`${path}: ${error.name}`);
+  }
+}
+"""
+
+
+def test_minified_scripts_are_still_valid() -> None:
+    """A broken script is added as a negative control."""
     node = shutil.which("node")
     if node is None:
         pytest.skip("node is missing")
-    served = tmp_path / "served.mjs"
-    served.write_bytes(minified(path))
-    checked = subprocess.run([node, "--check", served], capture_output=True, text=True)
-    assert checked.returncode == 0, checked.stderr
+    sources = {str(path): minified(path).decode() for path in SCRIPTS} | {"broken.js": "let one=;"}
+    command = [node, "--experimental-vm-modules", "--eval", PARSE_MODULES]
+    checked = subprocess.run(command, input=json.dumps(sources), capture_output=True, text=True)
+    assert checked.stdout == "broken.js: SyntaxError\n", checked.stderr

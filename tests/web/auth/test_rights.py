@@ -10,10 +10,12 @@ import re
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import jwt
 import msgspec
 import pytest
+from argon2 import PasswordHasher
 from tornado.httpclient import AsyncHTTPClient, HTTPResponse
 
 from tests.support.accounts import (
@@ -39,7 +41,7 @@ from zmqchat.errors import CloseCode
 from zmqchat.node import RunningNode
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.protocol.tokens import Purpose, Ticket, Tokens, UserToken
-from zmqchat.store import accounts, audit_log, bots, models, nodes, privacy
+from zmqchat.store import accounts, audit_log, bots, models, nodes, passwords, privacy
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import open_database
 from zmqchat.web.auth import sign_in as signing_in
@@ -49,6 +51,8 @@ from zmqchat.web.routes import OPERATIONS, PARAMETER
 from zmqchat.web.server.proxies import FORWARDED_FOR
 
 SITE_SECRET = "s" * 32
+# A hash contains its cost parameters, so these passwords are also cheap to verify.
+CHEAP_HASHER = PasswordHasher(time_cost=1, memory_cost=8, parallelism=1)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -98,7 +102,10 @@ async def world(
 
 def add_people(database: str) -> None:
     """Give an agent, an admin and a customer accounts with a password, and a bot one without."""
-    with open_database(database) as transactions:
+    with (
+        mock.patch.object(passwords, "_hasher", CHEAP_HASHER),
+        open_database(database) as transactions,
+    ):
         for name, role in (("anna", Role.AGENT), ("root", Role.ADMIN), ("carl", Role.CUSTOMER)):
             accounts.add_user(transactions, name, role=role, display_name=None, password=PASSWORD)
         bots.renew(transactions, "faq", "Questions")
