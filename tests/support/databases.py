@@ -190,7 +190,11 @@ class Server(abc.ABC):
     @contextlib.contextmanager
     def connection(self, database: str | None = None) -> Iterator[pymysql.Connection[Any]]:
         connection = pymysql.connect(
-            user="root", unix_socket=str(self.socket), database=database, autocommit=True
+            user="root",
+            unix_socket=str(self.socket),
+            database=database,
+            autocommit=True,
+            ssl_disabled=True,  # otherwise every connection loads the system's CA certificates
         )
         try:
             yield connection
