@@ -141,7 +141,6 @@ async def test_database_outage_while_a_session_opens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The customer is rejected; neither side misses a message afterwards."""
-    monkeypatch.setattr(zmqchat.chat.heads, "OPEN_TIMEOUT_S", 0.05)
     monkeypatch.setattr(zmqchat.chat.heads, "RETRY_READ_S", 0.2)
     async with two_nodes(tmp_path) as (here, there, _):
         writer = await here.enter("u1")
@@ -152,8 +151,10 @@ async def test_database_outage_while_a_session_opens(
             raise StoreUnavailable("away")
 
         monkeypatch.setattr(there.store, "read", away)
-        with pytest.raises(StoreUnavailable):
-            await there.enter("u1")
+        with monkeypatch.context() as patch:
+            patch.setattr(zmqchat.chat.heads, "OPEN_TIMEOUT_S", 0.05)
+            with pytest.raises(StoreUnavailable):
+                await there.enter("u1")
         await here.say(writer, "one")
         await here.say(writer, "two")
         monkeypatch.setattr(there.store, "read", read)

@@ -15,6 +15,7 @@ import pytest
 
 from tests.support.accounts import PASSWORD
 from tests.support.client import DESK
+from tests.support.processes import PATIENCE_S
 from tests.web.auth.test_rights import SITE_SECRET, world
 from tests.web.one_node import one_node
 from zmqchat.chat import resume
@@ -129,7 +130,7 @@ async def test_send_failure_is_reported_and_blocks_nothing(tmp_path: Path) -> No
         nodes = [node.record.url, "http://127.0.0.1:1"]
         with pytest.raises(LookupError):  # noqa: PT012 - the block is what fails
             async with Client.connect(nodes, Name("u1")) as customer:
-                async with asyncio.timeout(10):
+                async with asyncio.timeout(PATIENCE_S):
                     with pytest.raises(UnicodeEncodeError):
                         await customer.send("half an emoji: \ud83d")
                     assert (await customer.send("whole")).seq == 1
@@ -207,7 +208,7 @@ async def test_same_client_id_in_many_conversations(tmp_path: Path) -> None:
     ):
         customers = [f"u{number}" for number in range(8)]
         sending = (desk.send("sale!", to=one, client_id="sale") for one in customers)
-        async with asyncio.timeout(30):
+        async with asyncio.timeout(PATIENCE_S):
             stored = await asyncio.gather(*sending)
         assert len({message.id for message in stored}) == len(customers)
         found = {

@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterator
 
 import zmq
 
+from tests.support.processes import PATIENCE_S
+
 _PORTS = (20_000, 32_000)
 HUGE = b"m/" + bytes(10_000_000)
 
@@ -39,7 +41,7 @@ def watching_losses(raw: zmq.SyncSocket) -> Iterator[Callable[[], bool]]:
 async def wait_for_subscription(publisher: zmq.SyncSocket, topic: bytes) -> None:
     """Wait until an XPUB receives a subscription to a topic."""
     heard = []
-    async with asyncio.timeout(5):
+    async with asyncio.timeout(PATIENCE_S):
         while b"\x01" + topic not in heard:
             while publisher.poll(0):
                 heard.append(publisher.recv())

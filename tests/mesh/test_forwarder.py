@@ -185,7 +185,7 @@ async def test_only_the_first_message_part_can_subscribe() -> None:
         subscriber.send_multipart([b"m/", b"\x01evil/"])
         subscriber.send(b"\x01good/")
         heard: list[bytes] = []
-        async with asyncio.timeout(5):
+        async with asyncio.timeout(PATIENCE_S):
             while b"\x01good/" not in heard:
                 while publisher.poll(0):
                     heard.append(publisher.recv())

@@ -72,7 +72,7 @@ async def test_hanging_receiver_blocks_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Other conversations and webhooks continue; a redirect counts as a failure."""
-    monkeypatch.setattr(webhooks, "REQUEST_TIMEOUT_S", 1)
+    monkeypatch.setattr(webhooks, "REQUEST_TIMEOUT_S", 3)
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 100)
     (tmp_path / "other").mkdir()
     hook, other = Hook(tmp_path), Hook(tmp_path / "other")

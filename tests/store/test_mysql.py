@@ -282,11 +282,12 @@ async def test_reconnects_after_server_closes_connections(db: TempMysql) -> None
         assert set((await store.problems()).values()) == {None}
 
 
+@pytest.mark.long
 async def test_unresponsive_server_counts_as_lost(
     tmp_path: Path, server_type: type[Server], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Reads fail; writes wait, and are stored exactly once when the server recovers."""
-    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.3)
+    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 2)
     with server_type(tmp_path / "server") as server:
         async with opened(TempMysql(server)) as store:
             await store_draft(store, draft("u1", "one"))
@@ -306,10 +307,11 @@ async def test_unresponsive_server_counts_as_lost(
             ]
 
 
+@pytest.mark.long
 def test_long_statement_is_aborted_only_if_server_hangs(
     db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 0.3)
+    monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 2)
     monkeypatch.setattr(mysql_connections, "PROBE_INTERVAL_S", 0.05)
     database = dialect_of(db.url).database(for_writing=False, no_timeout=True)
 
@@ -317,7 +319,7 @@ def test_long_statement_is_aborted_only_if_server_hangs(
         with database.connection_context():
             return database.execute_sql("SELECT SLEEP(%s)", (seconds,)).fetchone()
 
-    assert sleep(1) == (0,)
+    assert sleep(2.5) == (0,)
     sleeping = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP(600%'"
     with ThreadPoolExecutor(1) as pool:
         waiting = pool.submit(sleep, 600)

@@ -11,6 +11,7 @@ import resource
 import socket
 from collections.abc import AsyncIterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -28,12 +29,24 @@ from zmqchat.config import Limits
 from zmqchat.errors import CloseCode
 from zmqchat.node import RunningNode
 from zmqchat.web.limits import half_open
+from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server import http
 
 
 def limits(**values: Any) -> Limits:
     """Return the default limits with overrides."""
     return msgspec.convert(values, Limits)
+
+
+@pytest.fixture
+def rate_clock(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
+    """Freeze the limiter's clock, so that buckets refill only when the test advances ``now``."""
+    clock = SimpleNamespace(now=1000.0)
+    monkeypatch.setattr(
+        "zmqchat.node.Limiter",
+        lambda rules, proxies, _, total: Limiter(rules, proxies, lambda: clock.now, total),
+    )
+    return clock
 
 
 async def limited(node: RunningNode, limit: str) -> int:
@@ -97,7 +110,9 @@ async def rest_of(reader: asyncio.StreamReader) -> bytes:
 # -- events -------------------------------------------------------------------------------------
 
 
-async def test_excess_events_are_refused_and_counted(tmp_path: Path) -> None:
+async def test_excess_events_are_refused_and_counted(
+    tmp_path: Path, rate_clock: SimpleNamespace
+) -> None:
     """The error has the client id, and the session stays open."""
     few = limits(customer={"messages_per_s": 1, "message_burst": 5})
     async with one_node(tmp_path, limits=few) as node:
@@ -111,16 +126,9 @@ async def test_excess_events_are_refused_and_counted(tmp_path: Path) -> None:
         assert {error["retryable"] for error in errors} == {True}
         assert "more than 1 events per second" in errors[0]["msg"]
         assert await limited(node, "messages_per_s") == 4
-        sent = 0
-
-        async def say_again() -> None:
-            nonlocal sent
-            sent += 1
-            await client.say("again", client_id=f"d{sent}")
-
-        while len(client.of(5)) < 6:  # the earlier five, plus one
-            await say_again()
-            await asyncio.sleep(0.2)
+        rate_clock.now += 5
+        await client.say("again", client_id="d1")
+        await client.wait_for(5, 6)  # the earlier five, plus one
         await client.close()
 
 
@@ -356,6 +364,7 @@ async def test_forwarded_addresses_are_limited_instead_of_the_proxy(tmp_path: Pa
             one.close()
 
 
+@pytest.mark.usefixtures("rate_clock")
 async def test_handshakes_are_limited_per_address(tmp_path: Path) -> None:
     few = limits(handshakes_per_address_per_s=0.5)
     proxies = ["127.0.0.1"]
@@ -371,6 +380,7 @@ async def test_handshakes_are_limited_per_address(tmp_path: Path) -> None:
             one.close()
 
 
+@pytest.mark.usefixtures("rate_clock")
 async def test_handshakes_are_limited_per_node(tmp_path: Path) -> None:
     async with one_node(tmp_path, limits=limits(handshakes_per_s=1)) as node:
         first = await connect(node)
@@ -383,7 +393,15 @@ async def test_handshakes_are_limited_per_node(tmp_path: Path) -> None:
 
 # -- requests -----------------------------------------------------------------------------------
 
-DRIP_S = 0.05
+TIMEOUT_S = 10
+
+
+async def skip_time(seconds: float) -> None:
+    """Advance the event loop's clock, and let the timers that are due run."""
+    loop = asyncio.get_running_loop()
+    clock = loop.time
+    loop.time = lambda: clock() + seconds  # type: ignore[method-assign]  # the loop ends with the test
+    await asyncio.sleep(0.001)
 
 
 @pytest.mark.parametrize(
@@ -404,15 +422,16 @@ DRIP_S = 0.05
 async def test_stalled_or_trickling_request_times_out(
     tmp_path: Path, sent: bytes, limit: str, drips: bool
 ) -> None:
-    short = limits(header_timeout_s=0.5, body_timeout_s=0.5)
+    short = limits(header_timeout_s=TIMEOUT_S, body_timeout_s=TIMEOUT_S)
     async with one_node(tmp_path, limits=short) as node:
         loop = asyncio.get_running_loop()
         async with raw_connection(node) as (reader, writer):
             writer.write(sent)
             reading = loop.create_task(rest_of(reader))
-            while drips and not reading.done():
-                writer.write(b"1" if sent else b"G")
-                await asyncio.sleep(DRIP_S)
+            while not reading.done():
+                if drips:
+                    writer.write(b"1" if sent else b"G")
+                await skip_time(TIMEOUT_S / 20)
             answer = await reading
         assert answer[:12] == (b"HTTP/1.1 408" if limit == "body_timeout_s" else b"")
         assert await limited(node, limit) == 1
@@ -420,15 +439,16 @@ async def test_stalled_or_trickling_request_times_out(
 
 
 async def test_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> None:
-    short = limits(header_timeout_s=0.2, idle_timeout_s=5)
+    short = limits(header_timeout_s=TIMEOUT_S, idle_timeout_s=4 * TIMEOUT_S)
     async with one_node(tmp_path, limits=short) as node:
         async with raw_connection(node) as (reader, writer):
             for _ in range(2):
                 writer.write(b"GET /livez HTTP/1.1\r\nHost: h\r\n\r\n")
                 assert b"200 OK" in await reader.readuntil(b"\r\n\r\n")
                 await reader.readuntil(b"}")
-                await asyncio.sleep(0.4)  # longer than a first request may take
+                await skip_time(2 * TIMEOUT_S)  # longer than a first request may take
             writer.write(b"GET /livez HTTP/1.1\r\n")
+            await skip_time(4 * TIMEOUT_S)
             assert await rest_of(reader) == b""
         assert not +node.services.limiter.counts
 
@@ -517,11 +537,14 @@ async def test_oversized_chunked_body_is_refused(tmp_path: Path) -> None:
 
 async def test_request_timeouts_do_not_apply_to_websockets(tmp_path: Path) -> None:
     short = limits(
-        header_timeout_s=0.2, body_timeout_s=0.2, idle_timeout_s=0.2, answer_timeout_s=0.2
+        header_timeout_s=TIMEOUT_S,
+        body_timeout_s=TIMEOUT_S,
+        idle_timeout_s=TIMEOUT_S,
+        answer_timeout_s=TIMEOUT_S,
     )
     async with one_node(tmp_path, limits=short) as node:
         desk = await V1Client(DESK).start(node.record.url)
-        await asyncio.sleep(0.5)  # longer than any of these
+        await skip_time(TIMEOUT_S + 1)
         await desk.send({"key": 13})
         await desk.wait_for(13)
         assert not +node.services.limiter.counts

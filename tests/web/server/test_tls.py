@@ -19,7 +19,7 @@ from tornado.websocket import websocket_connect
 
 from tests.support.certificates import make_authority, openssl
 from tests.support.client import until
-from tests.support.processes import unverified_tls
+from tests.support.processes import PATIENCE_S, unverified_tls
 from tests.web.one_node import one_node
 from zmqchat.client import Client, Name
 from zmqchat.config import Limits, Tls
@@ -131,7 +131,7 @@ async def test_stalled_handshake_times_out(tmp_path: Path, tls: Tls, sent: bytes
         parts = urlsplit(node.record.url)
         reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
         writer.write(sent)
-        async with asyncio.timeout(5):
+        async with asyncio.timeout(PATIENCE_S):
             assert await reader.read() == b""
         assert node.services.limiter.counts["header_timeout_s"] == 1
         assert node.services.limiter.connections == 0
