@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import math
 import sqlite3
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
@@ -28,17 +28,12 @@ def no_periodic_recheck(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", NEVER_S)
 
 
-def run_scenario(
-    folder: Path, scenario: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]
-) -> None:
-    """Run a scenario on two nodes; the second one rechecks."""
-
-    async def main() -> None:
-        async with two_nodes(folder) as (here, there, network):
-            there.repeat(there.recovery.recheck)
-            await scenario(here, there, network)
-
-    asyncio.run(main())
+@contextlib.asynccontextmanager
+async def rechecking_nodes(folder: Path) -> AsyncIterator[tuple[Node, Node, MemoryNetwork]]:
+    """Run two nodes; the second one rechecks."""
+    async with two_nodes(folder) as (here, there, network):
+        there.repeat(there.recovery.recheck)
+        yield here, there, network
 
 
 def run_sql(folder: Path, sql: str) -> None:
@@ -55,8 +50,8 @@ async def introduce(here: Node, there: Node) -> None:
 
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_beat_reveals_a_lost_last_message(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+async def test_beat_reveals_a_lost_last_message(tmp_path: Path) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         await desk.shows(["one"])
@@ -66,12 +61,10 @@ def test_beat_reveals_a_lost_last_message(tmp_path: Path) -> None:
         there.take_beat(here)
         await desk.shows(["one", "two"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_frame_of_another_conversation_reveals_a_loss(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+async def test_frame_of_another_conversation_reveals_a_loss(tmp_path: Path) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         phone, other = await here.enter("u1"), await here.enter("u2")
         laptop = await there.enter("u1")
         await here.say(phone, "one")
@@ -82,14 +75,11 @@ def test_frame_of_another_conversation_reveals_a_loss(tmp_path: Path) -> None:
         await here.say(other, "not for the laptop")
         await laptop.shows(["one", "two"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_lost_first_frame_of_a_conversation_is_recovered(tmp_path: Path) -> None:
+async def test_lost_first_frame_of_a_conversation_is_recovered(tmp_path: Path) -> None:
     """The agent gets no older messages."""
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         old, new = await here.enter("old"), await here.enter("new")
         await here.say(old, "before the agent came")
         await asyncio.sleep(0.005)  # createTime has millisecond resolution
@@ -100,28 +90,22 @@ def test_lost_first_frame_of_a_conversation_is_recovered(tmp_path: Path) -> None
         there.take_beat(here)
         await desk.shows(["first"])
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_periodic_recheck_finds_an_unpublished_message(
+async def test_periodic_recheck_finds_an_unpublished_message(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.2)
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         await here.say(customer, "one")
         await desk.shows(["one"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_partitioned_node_polls_the_database(tmp_path: Path) -> None:
+async def test_partitioned_node_polls_the_database(tmp_path: Path) -> None:
     """Twice per second, until a link is up again."""
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         there.quiet.partitioned = True
@@ -135,14 +119,11 @@ def test_partitioned_node_polls_the_database(tmp_path: Path) -> None:
         await here.say(customer, "three")
         await desk.shows(["one", "two", "three"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_recheck_repeats_soon_after_finding_a_message(tmp_path: Path) -> None:
+async def test_recheck_repeats_soon_after_finding_a_message(tmp_path: Path) -> None:
     """Undetected loss delays messages by half a second instead of five."""
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         await here.say(customer, "one")
@@ -151,14 +132,12 @@ def test_recheck_repeats_soon_after_finding_a_message(tmp_path: Path) -> None:
         await here.say(customer, "two")
         await desk.shows(["one", "two"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_recheck_catches_up_after_a_database_outage(
+async def test_recheck_catches_up_after_a_database_outage(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         asked = 0
@@ -176,8 +155,6 @@ def test_recheck_catches_up_after_a_database_outage(
         await until("it was asked twice", lambda: asked >= 2, lambda: asked)
         monkeypatch.setattr(there.store, "read", read)
         await desk.shows(["one"])
-
-    run_scenario(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("no_periodic_recheck")
@@ -201,10 +178,9 @@ async def test_deleted_messages_do_not_block_a_feed(tmp_path: Path) -> None:
 
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_large_backlog_is_delivered_in_pages(tmp_path: Path) -> None:
+async def test_large_backlog_is_delivered_in_pages(tmp_path: Path) -> None:
     """The backlog is three times the size of an outbox."""
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "0")
         await desk.shows(["0"])
@@ -217,15 +193,14 @@ def test_large_backlog_is_delivered_in_pages(tmp_path: Path) -> None:
         assert desk.texts() == ["0", *texts]
         assert desk.ended_with is None
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_recheck_pages_through_changes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_recheck_pages_through_changes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Also if more than a page of rows has the same timestamp."""
     monkeypatch.setattr(zmqchat.chat.recovery, "BATCH_ROWS", 2)
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         desk = await there.enter(DESK)
         network.cut(1, 2)
         customers = [await here.enter(f"u{n}") for n in range(12)]
@@ -236,17 +211,14 @@ def test_recheck_pages_through_changes(tmp_path: Path, monkeypatch: pytest.Monke
         await until("all came", lambda: len(desk.texts()) == 12, desk.texts)
         assert sorted(desk.texts()) == sorted(each.session.user for each in customers)
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_followed_conversation_is_rechecked_whatever_its_timestamp(
+async def test_followed_conversation_is_rechecked_whatever_its_timestamp(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """This finds commits that took longer than the look-back period."""
     monkeypatch.setattr(zmqchat.chat.recovery, "RECHECK_S", 0.1)
     monkeypatch.setattr(zmqchat.chat.recovery, "STATES_PER_RECHECK", 1)
-
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         phone = await here.enter("u3")
         sessions = [await there.enter(user) for user in ("u1", "u2", "u3", "u4")]
         network.cut(1, 2)
@@ -254,12 +226,10 @@ def test_followed_conversation_is_rechecked_whatever_its_timestamp(
         run_sql(tmp_path, "UPDATE conversation SET updated_at = 5")
         await sessions[2].shows(["late"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+async def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
+    async with rechecking_nodes(tmp_path) as (here, there, network):
         customer = await here.enter("u1")
         there.quiet.partitioned = True
         there.recovery.recheck.soon()
@@ -270,14 +240,12 @@ def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
         await here.say(customer, "two")
         await laptop.shows(["two"])
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.usefixtures("no_periodic_recheck")
-def test_former_agent_session_does_not_widen_the_recheck(
+async def test_former_agent_session_does_not_widen_the_recheck(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def scenario(_: Node, there: Node, __: MemoryNetwork) -> None:
+    async with rechecking_nodes(tmp_path) as (_, there, __):
         there.close((await there.enter(DESK)).session)
         there.feeds._agents_since_ms -= 3_600_000
         asked: list[int] = []
@@ -293,5 +261,3 @@ def test_former_agent_session_does_not_widen_the_recheck(
         there.recovery.recheck.soon()
         await until("a recheck", lambda: bool(asked), lambda: asked)
         assert await there.store.time_ms() - asked[0] < 60_000
-
-    run_scenario(tmp_path, scenario)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
@@ -24,8 +25,6 @@ from zmqchat.store.transactions import Transactions, open_database
 
 NEVER_S = 3600.0
 PASSWORD = "correct horse"
-
-Scenario = Callable[["Site"], Awaitable[None]]
 
 
 class Site:
@@ -91,16 +90,13 @@ def _no_periodic_recheck(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zmqchat.chat.revocation, "ACCOUNT_RECHECK_S", NEVER_S)
 
 
-def run_scenario(folder: Path, scenario: Scenario) -> None:
-    """Run a scenario on two nodes that check for revoked sessions."""
-
-    async def main() -> None:
-        async with two_nodes(folder) as (here, there, _):
-            for node in (here, there):
-                node.repeat(node.revocation.recheck)
-            await scenario(Site(folder, here, there))
-
-    asyncio.run(main())
+@contextlib.asynccontextmanager
+async def running_site(folder: Path) -> AsyncIterator[Site]:
+    """Run two nodes that check for revoked sessions."""
+    async with two_nodes(folder) as (here, there, _):
+        for node in (here, there):
+            node.repeat(node.revocation.recheck)
+        yield Site(folder, here, there)
 
 
 async def wait_closed(client: Client, code: CloseCode) -> None:
@@ -115,10 +111,9 @@ def erased(client: Client) -> list[str | None]:
 # -- accounts -----------------------------------------------------------------------------------
 
 
-def test_disabling_an_account_closes_its_sessions_on_all_nodes(tmp_path: Path) -> None:
+async def test_disabling_an_account_closes_its_sessions_on_all_nodes(tmp_path: Path) -> None:
     """Each node writes an audit entry."""
-
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("Ann")
         await site.add("u1", role=Role.CUSTOMER)
         anns = [await node.enter("Ann", agent=True) for node in (site.here, site.there)]
@@ -136,11 +131,9 @@ def test_disabling_an_account_closes_its_sessions_on_all_nodes(tmp_path: Path) -
             ("n2", "Ann"),
         ]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("Ann")
         anns = [await node.enter("Ann", agent=True) for node in (site.here, site.there)]
         await site.rechecked()
@@ -149,11 +142,9 @@ def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) -> Non
         for ann in anns:
             await wait_closed(ann, CloseCode.BANNED)
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("u1", role=Role.CUSTOMER)
         customer = await site.here.enter("u1")
         with open_database(site._url) as transactions:
@@ -163,13 +154,10 @@ def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> None:
         (error,) = [event for event in customer.events if event["key"] == 6]
         assert error["data"]["code"] == "disabled"
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
+async def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
     """Except on a node that does not check passwords."""
-
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         await site.run_command(
             lambda it: accounts.add_user(it, "Ann", role=Role.AGENT, password=PASSWORD)
         )
@@ -184,11 +172,9 @@ def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
         (note,) = await site.audit_entries("session_closed")
         assert (note.subject, note.detail) == ("Ann", "the password or token has changed")
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("Ann")
         halves = (site.here, site.there)
         copies = [await node.enter("Ann", agent=True, sign_in="first") for node in halves]
@@ -207,15 +193,12 @@ def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> None:
             ("n2", "Ann", "signed out"),
         }
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_changes_during_a_database_outage_are_found_later(
+async def test_changes_during_a_database_outage_are_found_later(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     monkeypatch.setattr(zmqchat.chat.revocation, "LOOK_BACK_MS", 0)
-
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("u1", role=Role.CUSTOMER)
         customer = await site.here.enter("u1")
         site.there.revocation.recheck.soon()
@@ -237,16 +220,14 @@ def test_changes_during_a_database_outage_are_found_later(
         monkeypatch.setattr(site.here.store, "read", read)
         revocation.recheck.soon()
         await wait_closed(customer, CloseCode.BANNED)
-
-    run_scenario(tmp_path, scenario)
     assert caplog.text.count("cannot check for revoked sessions") == 1
 
 
 # -- erased users -------------------------------------------------------------------------------
 
 
-def test_erasure_notifies_pages_and_closes_sessions_on_all_nodes(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_erasure_notifies_pages_and_closes_sessions_on_all_nodes(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         desk = await site.there.enter(DESK)
         customer, other = await site.here.enter("u1"), await site.here.enter("u2")
         await site.here.say(customer, "I am u1")
@@ -266,13 +247,10 @@ def test_erasure_notifies_pages_and_closes_sessions_on_all_nodes(tmp_path: Path)
         (note,) = await site.audit_entries("session_closed")
         assert note.subject == f"erased-{site.here.store.name_hash('u1')[:8]}"
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_erasure_of_an_unknown_name_makes_agents_reload(tmp_path: Path) -> None:
+async def test_erasure_of_an_unknown_name_makes_agents_reload(tmp_path: Path) -> None:
     """The customer wrote before any agent connected, and has no session here."""
-
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         customer = await site.here.enter("u1")
         await site.here.say(customer, "one")
         customer.leave()
@@ -282,15 +260,12 @@ def test_erasure_of_an_unknown_name_makes_agents_reload(tmp_path: Path) -> None:
         await until("the desk is told", lambda: erased(desk) != [], lambda: desk.events)
         assert erased(desk) == [None]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_customer_never_appears_disabled_during_erasure(
+async def test_customer_never_appears_disabled_during_erasure(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Their page would stay blocked."""
-
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("u1", role=Role.CUSTOMER)
         customer = await site.here.enter("u1")
         await site.here.say(customer, "one")
@@ -306,13 +281,10 @@ def test_customer_never_appears_disabled_during_erasure(
         await wait_closed(customer, CloseCode.BANNED)
         assert erased(customer) == ["u1"]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_erased_agent_is_disconnected(tmp_path: Path) -> None:
+async def test_erased_agent_is_disconnected(tmp_path: Path) -> None:
     """Other agents reload their lists, and no conversation is dropped."""
-
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         await site.add("Ann")
         ann = await site.here.enter("Ann", agent=True)
         desk = await site.here.enter(DESK)
@@ -320,11 +292,9 @@ def test_erased_agent_is_disconnected(tmp_path: Path) -> None:
         await wait_closed(ann, CloseCode.BANNED)
         assert erased(desk) == [None]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         desk, customer = await site.here.enter(DESK), await site.here.enter("u1")
         await site.here.say(customer, "one")
         await site.add("u2", role=Role.CUSTOMER)
@@ -341,11 +311,9 @@ def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
         await site.rechecked()
         assert erased(desk) == ["u1"]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_late_frame_about_an_erased_user_is_dropped(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_late_frame_about_an_erased_user_is_dropped(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         desk, customer = await site.there.enter(DESK), await site.here.enter("u1")
         await site.here.say(customer, "one")
         await desk.shows(["one"])
@@ -357,13 +325,11 @@ def test_late_frame_about_an_erased_user_is_dropped(tmp_path: Path) -> None:
         assert desk.texts() == ["one"]
         assert site.there.feeds.conversations() == []
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_erasure_makes_a_running_resume_read_again(
+async def test_erasure_makes_a_running_resume_read_again(
     tmp_path: Path,
 ) -> None:
-    async def scenario(site: Site) -> None:
+    async with running_site(tmp_path) as site:
         desk, customer = await site.here.enter(DESK), await site.here.enter("u1")
         await site.here.say(customer, "one")
         behind = desk.session.resuming
@@ -372,18 +338,14 @@ def test_erasure_makes_a_running_resume_read_again(
         await wait_closed(customer, CloseCode.BANNED)
         assert behind == {"u1": True, "u2": False}
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
-    async def scenario(site: Site) -> None:
+async def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
         customer = await site.here.enter("u1")
         await site.add("u1", role=Role.CUSTOMER)
         await site.disable("u1")
         await wait_closed(customer, CloseCode.BANNED)
         assert site.there.revocation.rechecks == 0
-
-    run_scenario(tmp_path, scenario)
 
 
 def _chat(conversation: str, seq: int) -> ChatFrame:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
@@ -12,7 +11,7 @@ import pytest
 import zmqchat.chat.typing_status
 from tests.chat.two_nodes import Client, Node, two_nodes
 from tests.support.client import DESK, Event, until
-from tests.support.memory_bus import MemoryNetwork, first
+from tests.support.memory_bus import first
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Key, Typing
 from zmqchat.protocol.mesh_codec import Codec
@@ -39,18 +38,6 @@ USERS = {"customer": "u1", "agent": "anna", "desk": DESK, "stranger": "u2"}
 AGENTS = ("agent", "desk")
 
 
-def run_scenario(
-    folder: Path, scenario: Callable[[Node, Node, MemoryNetwork], Awaitable[None]]
-) -> None:
-    """Run a scenario on two nodes."""
-
-    async def main() -> None:
-        async with two_nodes(folder) as (here, there, network):
-            await scenario(here, there, network)
-
-    asyncio.run(main())
-
-
 async def settle(here: Node, there: Node) -> None:
     """Flush frames in transit, by waiting for a later message in another conversation."""
     for origin, target in ((here, there), (there, here)):
@@ -71,7 +58,7 @@ def typing_events(client: Client) -> list[Event]:
     SEEN,
     ids=[f"{sender} {'types' if typing.typing else 'looks'}" for sender, typing, *_ in SEEN],
 )
-def test_each_role_sees_only_its_fields(
+async def test_each_role_sees_only_its_fields(
     tmp_path: Path,
     sender: str,
     typing: Typing,
@@ -80,8 +67,7 @@ def test_each_role_sees_only_its_fields(
 ) -> None:
     """Legacy clients get nothing."""
     sees = {"agent": by_agents, "desk": by_agents, "customer": by_customer, "stranger": None}
-
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         by = await here.enter(USERS[sender], agent=sender in AGENTS)
         others = [
             (role, v1, await node.enter(user, agent=role in AGENTS, v1=v1))
@@ -96,11 +82,9 @@ def test_each_role_sees_only_its_fields(
             seen = sees[role] if v1 else None
             assert typing_events(client) == ([seen] if seen is not None else []), (role, v1)
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_customer_never_sees_agent_names_or_viewing(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+async def test_customer_never_sees_agent_names_or_viewing(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         customers = [await here.enter("u1"), await there.enter("u1")]
         anna = await here.enter("anna", agent=True)
         for typing in (LOOKS, TYPES, LOOKS, NOTHING, TYPES):
@@ -122,11 +106,9 @@ def test_customer_never_sees_agent_names_or_viewing(tmp_path: Path) -> None:
             )
             assert "anna" not in str(customer.events)
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_customer_types_only_in_their_own_conversation(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+async def test_customer_types_only_in_their_own_conversation(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         with pytest.raises(Refused) as refused:
             here.typing.on_typing(
@@ -137,16 +119,15 @@ def test_customer_types_only_in_their_own_conversation(tmp_path: Path) -> None:
         await settle(here, there)
         assert [event["conversation"] for event in typing_events(desk)] == ["u1"]
 
-    run_scenario(tmp_path, scenario)
-
 
 # -- timing -------------------------------------------------------------------------------------
 
 
-def test_flood_is_throttled_to_one_frame(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_flood_is_throttled_to_one_frame(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(zmqchat.chat.typing_status, "REPEAT_AFTER_S", 60.0)
-
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         customer, mates = await here.enter("u1"), [await here.enter(DESK), await there.enter(DESK)]
         sent = here.bus.counts.sent
         for _repeat in range(100):
@@ -155,11 +136,9 @@ def test_flood_is_throttled_to_one_frame(tmp_path: Path, monkeypatch: pytest.Mon
         await settle(here, there)
         assert [len(typing_events(mate)) for mate in mates] == [1, 1]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_disconnect_ends_typing(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+async def test_disconnect_ends_typing(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         customer, mate = await there.enter("u1"), await there.enter("bob", agent=True)
         anna, carl = await here.enter("anna", agent=True), await here.enter("carl", agent=True)
         here.typing.on_typing(anna.session, TYPES)
@@ -173,11 +152,9 @@ def test_disconnect_ends_typing(tmp_path: Path) -> None:
             (False, False),
         ]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_nothing_is_published_without_a_remote_audience(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+async def test_nothing_is_published_without_a_remote_audience(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         anna, mate = await here.enter("anna", agent=True), await there.enter(DESK)
         customer = await here.enter("u1")
         here.quiet.nowhere = {("u1", Audience.CUSTOMER)}
@@ -191,14 +168,12 @@ def test_nothing_is_published_without_a_remote_audience(tmp_path: Path) -> None:
         assert [event["typing"] for event in typing_events(customer)] == [True, False]
         assert [event["typing"] for event in typing_events(mate)] == [True]
 
-    run_scenario(tmp_path, scenario)
-
 
 # -- the mesh ------------------------------------------------------------------------------------
 
 
-def test_lost_typing_frame_triggers_no_recovery(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+async def test_lost_typing_frame_triggers_no_recovery(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, network):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         await desk.shows(["one"])
@@ -223,11 +198,9 @@ def test_lost_typing_frame_triggers_no_recovery(tmp_path: Path) -> None:
         there.take_beat(here)
         assert tracker.next_due < math.inf
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
-    async def scenario(here: Node, there: Node, _: MemoryNetwork) -> None:
+async def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         here.typing.on_typing(customer.session, TYPES)
@@ -236,13 +209,10 @@ def test_typing_does_not_overtake_a_message(tmp_path: Path) -> None:
         keys = [(event["key"], event["data"]["conversation"]) for event in events]
         assert keys[:2] == [(3, "u1"), (7, "u1")]
 
-    run_scenario(tmp_path, scenario)
 
-
-def test_duplicate_and_late_frames_are_dropped(tmp_path: Path) -> None:
+async def test_duplicate_and_late_frames_are_dropped(tmp_path: Path) -> None:
     """A restarted node numbers its frames from one again."""
-
-    async def scenario(_here: Node, there: Node, __: MemoryNetwork) -> None:
+    async with two_nodes(tmp_path) as (_here, there, __):
         desk = await there.enter(DESK)
 
         def come(life: int, number: int) -> None:
@@ -255,12 +225,10 @@ def test_duplicate_and_late_frames_are_dropped(tmp_path: Path) -> None:
         await asyncio.sleep(0)
         assert [event["number"] for event in typing_events(desk)] == [1, 3, 1]
 
-    run_scenario(tmp_path, scenario)
-
 
 @pytest.mark.parametrize("place", [0, 1], ids=["kind", "audience"])
-def test_unknown_kind_or_audience_is_counted_and_dropped(tmp_path: Path, place: int) -> None:
-    async def scenario(here: Node, there: Node, network: MemoryNetwork) -> None:
+async def test_unknown_kind_or_audience_is_counted_and_dropped(tmp_path: Path, place: int) -> None:
+    async with two_nodes(tmp_path) as (here, there, network):
         desk = await there.enter(DESK)
         chat = ChatFrame(ChatKind.TYPING, Audience.DESK, "u1", 1, b'{"key":7,"data":{}}')
         frame = bytearray(Codec("test", 9, 1).encode_chat(chat))
@@ -270,5 +238,3 @@ def test_unknown_kind_or_audience_is_counted_and_dropped(tmp_path: Path, place: 
         await settle(here, there)
         assert there.bus.counts.dropped == {"type": 1}
         assert len(typing_events(desk)) == 1
-
-    run_scenario(tmp_path, scenario)

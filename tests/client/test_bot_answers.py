@@ -1,6 +1,5 @@
 """Parsing of the answers file of docs/bot.py."""
 
-import asyncio
 import importlib.util
 import types
 
@@ -39,9 +38,9 @@ def bot():
         ("May I talk to a human?", None),
     ],
 )
-def test_answers_are_found(bot, tmp_path, monkeypatch, question, expected):
+async def test_answers_are_found(bot, tmp_path, monkeypatch, question, expected):
     """Case, missing spaces, kinds of commas and YAML keywords make no difference."""
     (tmp_path / "answers.yaml").write_bytes(ANSWERS.encode("utf-8-sig"))
     monkeypatch.setattr(bot, "KNOWN", bot.read_answers(tmp_path / "answers.yaml"))
     asked = types.SimpleNamespace(msg=question)
-    assert asyncio.run(bot.answer([asked])) == expected
+    assert await bot.answer([asked]) == expected

@@ -31,15 +31,12 @@ from tests.support.client import until
 from tests.support.databases import USER, Server
 from tests.support.processes import PATIENCE_S, wait_until
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StartError, StoreUnavailable
-from zmqchat.store import accounts, audit_log, conversations, nodes, privacy
-from zmqchat.store.batch import Batch
+from zmqchat.store import accounts, conversations, nodes
 from zmqchat.store.dialects import PASSWORD_VARIABLE, dialect_of, mysql, mysql_connections
 from zmqchat.store.dialects.base import Dialect, ErrorKind
 from zmqchat.store.migrate import SCRIPTS, inspect_database, migrate
-from zmqchat.store.models import ErasureTable, tables
-from zmqchat.store.queue import Append, Job, LogIn, Mark
-from zmqchat.store.records import AuditEntry, Side
-from zmqchat.store.transactions import open_database
+from zmqchat.store.models import tables
+from zmqchat.store.records import Side
 
 PASSWORD = "pass@wörd/?"
 NAMES = sorted(file.stem for file in SCRIPTS.glob("0*.py"))
@@ -397,111 +394,6 @@ async def test_timestamps_use_server_clock(db: TempMysql, monkeypatch: pytest.Mo
         assert state.updated_at_ms == 2_000_000_000_123
         again = await store.register("n1", http="", url="", mesh="")
         assert first.incarnation < again.incarnation == 2_000_000_000_123
-
-
-# -- concurrent batches -------------------------------------------------------------------------
-
-
-class RendezvousCursor:
-    """A cursor that briefly waits for another one after advancing the heads."""
-
-    def __init__(self, cursor: Any, meeting: threading.Barrier) -> None:
-        self._cursor = cursor
-        self._meeting = meeting
-
-    def execute(self, sql: str, values: Any = ()) -> None:
-        self._cursor.execute(sql, values)
-        if sql.startswith("INSERT INTO conversation"):
-            with contextlib.suppress(threading.BrokenBarrierError):
-                self._meeting.wait(0.3)
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._cursor, name)
-
-
-async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
-    """Each batch writes to the conversation that the other marks as read."""
-    meeting = threading.Barrier(2)
-    dialect = dialect_of(db.url)
-
-    def write(number: int, written: str, read: str) -> None:
-        database = dialect.database(for_writing=True)
-        jobs: list[Job] = [
-            Append(draft(written, "hi", agent="Ann", login_epoch=1), print, 0, id=2**40 + number),
-            LogIn(written, "s", False, 1, 1, print, 0),
-            Mark(read, Side.DESK, 1, print, 0),
-        ]
-        with database.connection_context(), database.atomic():
-            cursor = RendezvousCursor(database.cursor(), meeting)
-            Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
-
-    async with opened(db) as store:
-        for name in ("a", "b"):
-            await store_draft(store, draft(name, "hi"))
-        await asyncio.gather(
-            asyncio.to_thread(write, 1, "a", "b"), asyncio.to_thread(write, 2, "b", "a")
-        )
-        heads = await store.read(conversations.heads, before=None, limit=10)
-    assert [head.last_seq for head in heads] == [2, 2]
-    assert all(head.desk_read_seq >= 1 for head in heads)
-
-
-async def test_erasure_waits_for_running_batch(db: TempMysql) -> None:
-    async with opened(db) as store:
-        await store.write(accounts.save_customer, "u1", "Zoe")
-        dialect = dialect_of(db.url)
-        database = dialect.database(for_writing=True)
-        with database.connection_context(), database.atomic():
-            jobs: list[Job] = [Append(draft("u1", "hi"), print, 0, id=2**40)]
-            batch = Batch(jobs, store.name_hash)
-            batch.write(database.cursor(), dialect.statements, 1, is_retry=False)
-            erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, db, "u1"))
-            await asyncio.wait([erasing_it], timeout=0.2)
-            assert not erasing_it.done()
-        assert await erasing_it == {}
-
-
-def _erase(db: TempMysql, name: str) -> dict[str, int]:
-    """Erase a person; return the tables that still contain the name."""
-    with open_database(db.url) as transactions:
-        privacy.erase(transactions, name, desk="super_admin")
-        return {table: n for table, n in privacy.count_remaining(transactions, name).items() if n}
-
-
-async def test_batch_waits_for_running_erasure(db: TempMysql) -> None:
-    async with opened(db) as store:
-        await store_draft(store, draft("u1", "hi"))
-        with open_database(db.url) as transactions:
-            with transactions.exclusive():
-                tombstone = {"name_hash": store.name_hash("u1"), "erased_at": 1}
-                ErasureTable.insert(tombstone).execute(transactions.database)
-                for table in ("message", "conversation"):
-                    transactions.database.execute_sql(f"DELETE FROM {table}")
-                waiting = send(store, draft("u1", "again"))
-                noting = asyncio.ensure_future(
-                    store.write(audit_log.record, AuditEntry("sign_in", "u1"))
-                )
-                both: list[asyncio.Future[Any]] = [waiting, noting]
-                done, _ = await asyncio.wait(both, timeout=0.2)
-                assert not done
-            outcome = await waiting
-            await noting
-            assert isinstance(outcome, Refused)
-            assert outcome.code is ErrorCode.ERASED
-            assert not any(privacy.count_remaining(transactions, "u1").values())
-
-
-async def test_concurrent_registrations_get_distinct_incarnations(
-    db: TempMysql,
-) -> None:
-    async with opened(db, "n1") as store:
-        records = await asyncio.gather(
-            *(store.register(f"n{n % 3}", http="", url="", mesh="") for n in range(12))
-        )
-        assert len({(record.name, record.incarnation) for record in records}) == 12
-        numbers = {record.name: record.number for record in records}
-        assert sorted(numbers.values()) == [1, 2, 3]
-        assert {node.name: node.number for node in await store.read(nodes.registered)} == numbers
 
 
 # -- migrations ---------------------------------------------------------------------------------

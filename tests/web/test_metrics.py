@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import re
 from collections.abc import Iterator
@@ -19,18 +18,14 @@ NAME = re.compile(r"\b(?:zmqchat|process)_[a-z_]+")
 SUFFIXES = {"counter": ["_total"], "histogram": ["_bucket", "_sum", "_count"], "gauge": [""]}
 
 
-def exposed(folder: Path) -> set[str]:
+async def exposed(folder: Path) -> set[str]:
     """All metrics of a node, by their Prometheus names."""
-
-    async def main() -> set[str]:
-        async with one_node(folder, mail=Mail(server="127.0.0.1:1", sender="a@b.example")) as node:
-            return {
-                metric.name + suffix
-                for metric in node.services.registry.collect()
-                for suffix in SUFFIXES[metric.type]
-            }
-
-    return asyncio.run(main())
+    async with one_node(folder, mail=Mail(server="127.0.0.1:1", sender="a@b.example")) as node:
+        return {
+            metric.name + suffix
+            for metric in node.services.registry.collect()
+            for suffix in SUFFIXES[metric.type]
+        }
 
 
 def expressions() -> Iterator[str]:
@@ -49,9 +44,9 @@ def rules() -> list[dict[str, Any]]:
     return found
 
 
-def test_referenced_metrics_exist(tmp_path: Path) -> None:
+async def test_referenced_metrics_exist(tmp_path: Path) -> None:
     """Checks the dashboard and the alerts; operating.md must list exactly the existing metrics."""
-    known = exposed(tmp_path)
+    known = await exposed(tmp_path)
     named = {name for expression in expressions() for name in NAME.findall(expression)}
     assert named - known == set()
     told = set(NAME.findall((DOCS / "operating.md").read_text()))

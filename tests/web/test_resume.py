@@ -162,20 +162,20 @@ async def _resume_with_live_messages(folder: Path, monkeypatch: pytest.MonkeyPat
         return seqs(client)
 
 
-def test_live_messages_in_each_moment_of_a_resume(
+async def test_live_messages_in_each_moment_of_a_resume(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The client gets every seq in order, however live messages and reads interleave."""
-    came = asyncio.run(_resume_with_live_messages(tmp_path, monkeypatch))
+    came = await _resume_with_live_messages(tmp_path, monkeypatch)
     assert shown(came) == list(range(1, 40))
 
 
-def test_live_messages_would_leave_a_gap_if_not_held_back(
+async def test_live_messages_would_leave_a_gap_if_not_held_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Negative control: shows that the test above can fail."""
     monkeypatch.setattr(Hub, "deliver", Hub.broadcast)
-    came = asyncio.run(_resume_with_live_messages(tmp_path, monkeypatch))
+    came = await _resume_with_live_messages(tmp_path, monkeypatch)
     with pytest.raises(AssertionError, match="a hole"):
         shown(came)
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
+import contextlib
 import json
 import re
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from urllib.parse import quote
 
@@ -26,22 +26,13 @@ ACCOUNTS = Auth(
 )
 
 
-def with_node(
-    folder: Path,
-    auth: Auth,
-    test: Callable[[Callable[..., Awaitable[HTTPResponse]]], Awaitable[None]],
-) -> None:
-    """Run a test with a function that sends requests to a node."""
-
-    async def main() -> None:
-        async with one_node(folder, auth=auth) as node:
-
-            async def get(path: str, **headers: str) -> HTTPResponse:
-                return await fetch(node.record.url + path, **headers)
-
-            await test(get)
-
-    asyncio.run(main())
+@contextlib.asynccontextmanager
+async def node_getter(
+    folder: Path, auth: Auth
+) -> AsyncIterator[Callable[..., Awaitable[HTTPResponse]]]:
+    """Run a node, and yield a function that sends GET requests to it."""
+    async with one_node(folder, auth=auth) as node:
+        yield lambda path, **headers: fetch(node.record.url + path, **headers)
 
 
 def framed_by(response: HTTPResponse) -> list[str]:
@@ -65,11 +56,10 @@ def framed_by(response: HTTPResponse) -> list[str]:
         (Auth(mode="open"), "", ["https://shop.example"]),
     ],
 )
-def test_only_the_sites_own_origins_may_frame_its_chat(
+async def test_only_the_sites_own_origins_may_frame_its_chat(
     tmp_path: Path, auth: Auth, query: str, hosts: list[str]
 ) -> None:
-
-    async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
+    async with node_getter(tmp_path, auth) as get:
         page = await get(f"/chat{query}")
         assert (page.code, framed_by(page)) == (200, hosts)
         text = page.body.decode()
@@ -80,13 +70,10 @@ def test_only_the_sites_own_origins_may_frame_its_chat(
         for name, value in SECURITY_HEADERS.items():
             assert name == "Content-Security-Policy" or page.headers[name] == value
 
-    with_node(tmp_path, auth, test)
 
-
-def test_unknown_site(tmp_path: Path) -> None:
+async def test_unknown_site(tmp_path: Path) -> None:
     """The error page cannot be framed and echoes nothing from the URL."""
-
-    async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
+    async with node_getter(tmp_path, ACCOUNTS) as get:
         page = await get("/chat?site=" + quote("<b>none</b>"))
         assert page.code == 404
         assert page.headers["Content-Security-Policy"].endswith("frame-ancestors 'self'")
@@ -95,28 +82,22 @@ def test_unknown_site(tmp_path: Path) -> None:
         assert "<b>none" not in text
         assert "{{" not in text
 
-    with_node(tmp_path, ACCOUNTS, test)
-
 
 @pytest.mark.parametrize(
     ("host", "code"), [("https://shop.example", 200), ("https://blog.example", 404), ("*", 404)]
 )
-def test_origin_named_by_the_widget(tmp_path: Path, host: str, code: int) -> None:
+async def test_origin_named_by_the_widget(tmp_path: Path, host: str, code: int) -> None:
     """Any origin may frame the "not listed" notice, but only listed ones the chat."""
-
-    async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
+    async with node_getter(tmp_path, ACCOUNTS) as get:
         page = await get(f"/chat?site=shop&host={quote(host)}")
         assert page.code == code
         assert page.headers["Content-Security-Policy"].endswith(" *") is (code != 200)
         assert ("page-framed.js" in page.body.decode()) is (code == 200)
 
-    with_node(tmp_path, ACCOUNTS, test)
 
-
-def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
+async def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
     """No other file may; browsers cache it for a while and then revalidate."""
-
-    async def test(get: Callable[..., Awaitable[HTTPResponse]]) -> None:
+    async with node_getter(tmp_path, ACCOUNTS) as get:
         script = await get("/widget.js")
         assert script.code == 200
         headers = {**ASSET_HEADERS, "Cross-Origin-Resource-Policy": "cross-origin"}
@@ -131,8 +112,6 @@ def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
         assert again.headers["Cache-Control"] == caching
         module = await get("/pages/customer/host.js")
         assert "Access-Control-Allow-Origin" not in module.headers  # which a module would need
-
-    with_node(tmp_path, ACCOUNTS, test)
 
 
 async def test_conversation_head_and_read_marks(tmp_path: Path) -> None:

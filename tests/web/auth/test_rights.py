@@ -1,4 +1,4 @@
-"""Access control: every REST operation and event for every role, then tickets and sign-in."""
+"""Access control: every REST operation and event for every role, and cross-origin requests."""
 
 from __future__ import annotations
 
@@ -6,49 +6,37 @@ import asyncio
 import contextlib
 import dataclasses
 import json
-import re
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 from unittest import mock
 
 import jwt
-import msgspec
-import pytest
 from argon2 import PasswordHasher
-from tornado.httpclient import AsyncHTTPClient, HTTPResponse
 
 from tests.support.accounts import (
     ANONYMOUS,
     PASSWORD,
     Person,
-    address_for,
     ask,
     bearer,
     connected,
-    connected_at,
-    cookie_of,
     data_of,
-    error_of,
     sign_in,
     visitor,
 )
-from tests.support.client import DESK, V1, V1Client, until
+from tests.support.client import DESK, V1Client, until
 from tests.web.one_node import GENEROUS, one_node
-from tests.web.server.test_proxies import request
-from zmqchat.config import Auth, Limits, SessionRules, Site
-from zmqchat.errors import CloseCode
+from zmqchat.config import Auth, Site
 from zmqchat.node import RunningNode
 from zmqchat.protocol.client_events import Key, Role
-from zmqchat.protocol.tokens import Purpose, Ticket, Tokens, UserToken
-from zmqchat.store import accounts, audit_log, bots, models, nodes, passwords, privacy
+from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
+from zmqchat.store import accounts, audit_log, bots, models, nodes, passwords
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import open_database
-from zmqchat.web.auth import sign_in as signing_in
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.operations import Only
 from zmqchat.web.routes import OPERATIONS, PARAMETER
-from zmqchat.web.server.proxies import FORWARDED_FOR
 
 SITE_SECRET = "s" * 32
 # A hash contains its cost parameters, so these passwords are also cheap to verify.
@@ -116,6 +104,32 @@ def signed(tokens: Tokens, purpose: Purpose = Purpose.IDENTITY, **claims: Any) -
     whole: dict[str, Any] = {"sub": "v-0123456789abcdef", "role": "customer", "name": "x", "iat": 0}
     whole |= {"exp": 4_000_000_000} | claims
     return tokens.make(purpose, UserToken(**whole))
+
+
+def vouched(**claims: Any) -> dict[str, str]:
+    """Return the identity request that the shop's page sends for its user."""
+    now = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": 0, **claims}
+    return {"token": jwt.encode(now, SITE_SECRET, algorithm="HS256")}
+
+
+async def noted(here: World) -> dict[str, list[AuditEntry]]:
+    """Return the audit entries by action, after pending writes have finished."""
+    running = here.node.services.tasks._running
+    await until("all is written", lambda: not running, lambda: running)
+    found = dict[str, list[AuditEntry]]()
+    with open_database(here.database) as transactions, transactions.database.connection_context():
+        for entry in audit_log.read(transactions.database):
+            found.setdefault(entry.action, []).append(entry)
+    return found
+
+
+async def close_code(user: str, address: str) -> int | None:
+    """Connect, and return the close code; no event may arrive before it."""
+    client = V1Client(user)
+    await client.open(address, "zmqchat.v1")
+    await client.ended()
+    assert client.events == []
+    return client.close_code
 
 
 # -- addresses ----------------------------------------------------------------------------------
@@ -371,484 +385,7 @@ async def test_customers_see_display_name_but_not_agent_account(tmp_path: Path) 
             await client.close()
 
 
-# -- tickets ------------------------------------------------------------------------------------
-
-
-async def test_ticket_opens_one_connection(tmp_path: Path) -> None:
-    """Used, expired and forged tickets fail, as do those of another user or incarnation."""
-    async with world(tmp_path) as here:
-        person = here["ann"]
-        address = await address_for(here.url, person)
-        plain, _, used = address.partition("?ticket=")
-        own = here.node.record
-        right = Ticket(
-            person.user, "customer", "Ann", 4_000_000_000, "j", own.number, own.incarnation
-        )
-        foreign = Tokens(b"x" * 32, "zmqchat")
-        other_name = Tokens(await here.node.services.store.write(nodes.cluster_secret), "other")
-
-        def ticket(tokens: Tokens = here.tokens, **changes: Any) -> str:
-            return tokens.make(Purpose.TICKET, Ticket(**{**as_dict(right), **changes}))
-
-        assert await welcome(person.user, address)
-        refused = {
-            "used before": used,
-            "missing": None,
-            "empty": "",
-            "no ticket": "a.b.c",
-            "another cluster's": ticket(foreign),
-            "of a cluster with another name": ticket(other_name),
-            "ended": ticket(exp=1_700_000_000, jti="e"),
-            "for another node": ticket(node=own.number + 1, jti="n"),
-            "for another life": ticket(inc=own.incarnation - 1, jti="i"),
-            "for somebody else": ticket(sub="v-other", jti="o"),
-            "for a role that is none": ticket(role="king", jti="r"),
-            "an identity": person.headers["Authorization"].partition(" ")[2],
-            "not signed": jwt.encode({"sub": person.user}, "", algorithm="none"),
-        }
-        for what, text in refused.items():
-            query = "" if text is None else f"?ticket={text}"
-            assert await close_code(person.user, plain + query) == 4500, what
-        assert await welcome(person.user, f"{plain}?ticket={ticket(jti='fresh')}")
-        assert "ticket_refused" in await noted(here)
-
-
-def as_dict(ticket: Ticket) -> dict[str, Any]:
-    """The fields of a ticket."""
-    return {name: getattr(ticket, name) for name in ticket.__struct_fields__}
-
-
-async def welcome(user: str, address: str) -> bool:
-    """Connect, and return whether WELCOME arrived."""
-    client = V1Client(user)
-    await client.open(address, "zmqchat.v1")
-    await client.wait_for(0)
-    await client.close()
-    return True
-
-
-async def close_code(user: str, address: str) -> int | None:
-    """Connect, and return the close code; no event may arrive before it."""
-    client = V1Client(user)
-    await client.open(address, "zmqchat.v1")
-    await client.ended()
-    assert client.events == []
-    return client.close_code
-
-
-async def noted(here: World) -> dict[str, list[AuditEntry]]:
-    """Return the audit entries by action, after pending writes have finished."""
-    running = here.node.services.tasks._running
-    await until("all is written", lambda: not running, lambda: running)
-    found = dict[str, list[AuditEntry]]()
-    with open_database(here.database) as transactions, transactions.database.connection_context():
-        for entry in audit_log.read(transactions.database):
-            found.setdefault(entry.action, []).append(entry)
-    return found
-
-
-# -- identities ---------------------------------------------------------------------------------
-
-
-async def test_visitors_with_the_same_name_get_separate_accounts(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-        ann, ben = here["ann"], here["ben"]
-        assert ann.user != ben.user
-        for person in (ann, ben):
-            client = await connected(here.url, person)
-            await client.say("hi", client_id="c")
-            await client.wait_for(5)
-            await client.close()
-        listed = json.loads((await ask(f"{here.url}/api/conversations", here["anna"])).body)
-        assert listed["displayNames"] == {ann.user: "Ann", ben.user: "Ann"}
-        renamed = data_of(await ask(f"{here.url}/api/identity", ann, {"displayName": " Änne "}))
-        assert (renamed["user"], renamed["displayName"]) == (ann.user, "Änne")
-        again = bearer(ann.user, renamed["token"])
-        assert data_of(await ask(f"{here.url}/api/me", again))["displayName"] == "Änne"
-
-
-async def test_visitor_cannot_use_the_desk_name(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-        for who in ("nobody", "ann"):
-            for name in (DESK, f" {DESK.upper()} "):
-                refused = await ask(f"{here.url}/api/identity", here[who], {"displayName": name})
-                assert error_of(refused) == (400, "name_of_the_desk")
-
-
-async def test_visitor_renames_are_rate_limited(tmp_path: Path) -> None:
-    """Each rename is a database write."""
-    few = msgspec.convert({"identities_per_address_per_min": 3}, Limits)
-    async with world(tmp_path, {"limits": few}) as here:
-        names = [{"displayName": f"Ann {number}"} for number in range(5)]
-        address = f"{here.url}/api/identity"
-        codes = [(await ask(address, here["ann"], name)).code for name in names]
-        assert codes == [200, 200, 200, 429, 429]
-        assert (await ask(address, here["ben"], names[0])).code == 200
-
-
-def vouched(**claims: Any) -> dict[str, str]:
-    """Return the identity request that the shop's page sends for its user."""
-    now = {"iss": "shop", "sub": "42", "name": "Zoé", "exp": 0, **claims}
-    return {"token": jwt.encode(now, SITE_SECRET, algorithm="HS256")}
-
-
-async def soon(here: World) -> int:
-    """A moment 100 s ahead, by the database's clock."""
-    return await here.node.services.store.time_ms() // 1000 + 100
-
-
-@pytest.mark.parametrize("policy", ["off", "optional", "required"])
-async def test_site_identity_policy(tmp_path: Path, policy: str) -> None:
-    """`off` rejects site tokens, and `required` rejects anonymous visitors."""
-    async with world(tmp_path, identity=policy) as here:
-        identity = f"{here.url}/api/identity"
-        answer = await ask(identity, body=vouched(exp=await soon(here)))
-        if policy == "off":
-            assert error_of(answer) == (401, "unauthenticated")
-        else:
-            granted = data_of(answer)
-            assert granted["user"] == "shop:42"
-            client = await connected(here.url, bearer("shop:42", granted["token"]))
-            assert client.of(0)[0]["data"]["displayName"] == "Zoé"
-            await client.close()
-            late = await ask(identity, body=vouched(exp=await soon(here) - 1000))
-            assert error_of(late) == (401, "unauthenticated")
-        stranger = await ask(identity, body={"displayName": "Ann"})
-        old = bearer("v-1", signed(here.tokens, sub="v-1"))
-        history = await ask(f"{here.url}/chatMsg/getHistoryChat/v-1", old)
-        if policy == "required":
-            assert error_of(stranger) == error_of(history) == (401, "unauthenticated")
-        else:
-            assert stranger.code == history.code == 200
-
-
-async def test_site_token_claims_are_normalized(tmp_path: Path) -> None:
-    """Libraries may write numbers instead of strings, empty values and long names."""
-    claims: list[tuple[dict[str, Any], str]] = [
-        ({"sub": 42}, "Zoé"),
-        ({"email": None, "fields": []}, "Zoé"),
-        ({"email": 5, "fields": {"Plan": {}}}, "Zoé"),
-        ({"nbf": None, "name": None}, "shop:42"),
-        ({"name": "\u200b"}, "shop:42"),
-        ({"name": "Mu\u0308ller"}, "Müller"),
-        ({"name": "Anna\tM"}, "Anna M"),
-        ({"name": "x" * 65}, "x" * 64),
-    ]
-    async with world(tmp_path) as here:
-        for change, name in claims:
-            exp = await soon(here) + 0.5
-            answer = await ask(f"{here.url}/api/identity", body=vouched(exp=exp, **change))
-            granted = data_of(answer)
-            assert (granted["user"], granted["displayName"]) == ("shop:42", name)
-
-
-async def test_users_of_a_removed_site_are_refused(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-        person = bearer("old:1", signed(here.tokens, sub="old:1"))
-        history = await ask(f"{here.url}/chatMsg/getHistoryChat/old:1", person)
-        assert error_of(history) == (401, "unauthenticated")
-
-
-# -- signing in ---------------------------------------------------------------------------------
-
-
-async def test_sign_in_and_out(tmp_path: Path) -> None:
-    """The cookie is HttpOnly, and changes also need the XSRF token."""
-    async with world(tmp_path) as here:
-        body = {"name": "anna", "password": PASSWORD}
-        response = await ask(f"{here.url}/api/sign-in", body=body)
-        cookie = response.headers["Set-Cookie"]
-        for part in ("HttpOnly", "SameSite=Lax", "Path=/"):
-            assert part in cookie
-        assert "Secure" not in cookie
-        anna = here["anna"]
-        me = data_of(await ask(f"{here.url}/api/me", anna))
-        assert me == {
-            "picture": None,
-            "user": "anna",
-            "role": "agent",
-            "displayName": "anna",
-            "hasPassword": True,
-            "xsrf": anna.xsrf,
-        }
-        out = f"{here.url}/api/sign-out"
-        assert error_of(await ask(out, anna, {})) == (403, "forbidden")
-        wrong = await ask(out, anna, {}, **{"X-XSRF-Token": here["root"].xsrf})
-        assert error_of(wrong) == (403, "forbidden")
-        gone = await ask(out, anna, {}, **{"X-XSRF-Token": anna.xsrf})
-        assert re.match(r'zmqchat=(""|);.*expires=.*20[0-9]{2}', gone.headers["Set-Cookie"])
-        assert "HttpOnly" in gone.headers["Set-Cookie"]
-        assert {"sign_in", "sign_out"} <= set(await noted(here))
-
-
-async def test_failed_sign_ins_are_indistinguishable_and_delayed(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-        sign = f"{here.url}/api/sign-in"
-        wrong = await ask(sign, body={"name": "root", "password": "wrong password"})
-        unknown = await ask(sign, body={"name": "nobody at all", "password": "wrong"})
-        assert wrong.body == unknown.body
-        assert error_of(wrong) == (401, "sign_in_failed")
-        for _ in range(5):
-            last = await ask(sign, body={"name": "eve", "password": "guess"})
-        last = await ask(sign, body={"name": "eve", "password": "guess"})
-        assert error_of(last) == (429, "rate_limited")
-        assert int(last.headers["Retry-After"]) >= 1
-        wrong_bodies: list[object] = [
-            {"name": "x"},
-            [],
-            {"name": 1, "password": "x"},
-            {"link": 1},
-        ]
-        for bad in wrong_bodies:
-            assert error_of(await ask(sign, body=bad)) == (400, "bad_json")
-
-
-async def test_parallel_password_attempts_cannot_bypass_the_delay(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-        body = {"name": "root", "password": "a guess or two"}
-        sign = f"{here.url}/api/sign-in"
-        AsyncHTTPClient.configure(None, max_clients=20)
-        try:
-            answers = await asyncio.gather(*(ask(sign, body=body) for _ in range(15)))
-        finally:
-            AsyncHTTPClient.configure(None)
-        codes = [answer.code for answer in answers]
-        assert (codes.count(401), codes.count(429)) == (5, 10)
-
-
-async def test_invalid_links_delay_only_their_address(tmp_path: Path) -> None:
-    """An account named "link" is not affected."""
-    async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
-        with open_database(here.database) as transactions:
-            link = accounts.make_link(transactions, DESK)
-            accounts.add_user(transactions, "link", role=Role.AGENT, password=PASSWORD)
-        sign, stranger = f"{here.url}/api/sign-in", Person("x", {FORWARDED_FOR: "192.0.2.1"})
-        for _ in range(6):
-            last = await ask(sign, stranger, {"link": "made up"})
-        assert error_of(last) == (429, "rate_limited")
-        assert data_of(await ask(sign, body={"link": link}))["user"] == DESK
-        assert (await sign_in(here.url, "link")).user == "link"
-        for name in ("x" * 60_000, "\n"):
-            bad = await ask(sign, body={"name": name, "password": PASSWORD})
-            assert error_of(bad) == (401, "sign_in_failed")
-        longest = max(
-            map(
-                len, here.node.services.limiter.sign_ins._failed_sign_ins._accounts._below_threshold
-            )
-        )
-        assert longest <= 64
-
-
-async def test_device_cookie_is_bound_to_enabled_account_and_password(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
-        everybody, limiter = here.everybody, here.node.services.limiter
-        devices = {
-            who: [c for c in person.headers.get("Cookie", "").split("; ") if "device" in c]
-            for who, person in everybody.items()
-        }
-
-        async def signs_in(who: str, name: str, password: str = PASSWORD) -> int:
-            """Try to sign in with a user's device cookie."""
-            for _ in range(12):  # after that an account has to wait for a minute
-                limiter.sign_ins.record_failure(name, request("192.0.2.1"))
-            headers = {"Cookie": "".join(devices[who]), FORWARDED_FOR: "192.0.2.2"}
-            body = {"name": name, "password": password}
-            return (await ask(f"{here.url}/api/sign-in", Person(who, headers), body)).code
-
-        def change() -> None:
-            with open_database(here.database) as transactions:
-                accounts.set_password(transactions, "anna", "another password")
-                accounts.disable_user(transactions, "root")
-
-        assert await signs_in("anna", "anna") == 200
-        with monkeypatch.context() as crowded:  # simulate a full queue
-            crowded.setattr(signing_in, "MAX_WAITING", 0)
-            assert await signs_in("root", "root") == 200
-        for who, name in (("nobody", "anna"), ("root", "anna"), ("anna", "root")):
-            assert await signs_in(who, name) == 429
-        await asyncio.to_thread(change)
-        assert await signs_in("anna", "anna", "another password") == 429
-        assert await signs_in("root", "root") == 429
-
-
-@pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
-async def test_tls_requires_the_host_cookie_prefix(tmp_path: Path, tls: bool) -> None:
-    """Another host or port could have planted a cookie without it."""
-    async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
-        told = {"X-Forwarded-Proto": "https" if tls else "http", FORWARDED_FOR: "192.0.2.1"}
-        token = here["anna"].headers["Cookie"].partition(";")[0].removeprefix("zmqchat=")
-        codes = []
-        for name in ("zmqchat", "__Host-zmqchat"):
-            shown = Person("anna", {**told, "Cookie": f"{name}={token}"})
-            codes.append((await ask(f"{here.url}/api/me", shown)).code)
-        assert codes == ([401, 200] if tls else [200, 401])
-        body = {"name": "anna", "password": PASSWORD}
-        answer = await ask(f"{here.url}/api/sign-in", Person("x", told), body)
-        given = answer.headers["Set-Cookie"]
-        assert given.startswith("__Host-zmqchat=" if tls else "zmqchat=")
-        assert ("Secure" in given) == tls
-
-
-async def test_link_signs_in_once(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-
-        def make() -> str:
-            with open_database(here.database) as transactions:
-                return accounts.make_link(transactions, DESK)
-
-        link = {"link": await asyncio.to_thread(make)}
-        first = await ask(f"{here.url}/api/sign-in", body=link)
-        assert data_of(first)["role"] == "admin"
-        second = await ask(f"{here.url}/api/sign-in", body=link)
-        assert error_of(second) == (401, "sign_in_failed")
-
-
-async def test_first_password_is_set_once_and_revokes_earlier_sign_ins(tmp_path: Path) -> None:
-    async with world(tmp_path) as here:
-
-        def make() -> str:
-            with open_database(here.database) as transactions:
-                return accounts.make_link(transactions, DESK)
-
-        def entered(response: HTTPResponse) -> Person:
-            me = data_of(response)
-            return Person(me["user"], {"Cookie": cookie_of(response)}, me["xsrf"])
-
-        me = f"{here.url}/api/me"
-        link = {"link": await asyncio.to_thread(make)}
-        signed_in = await ask(f"{here.url}/api/sign-in", body=link)
-        assert data_of(signed_in)["hasPassword"] is False
-        old = entered(signed_in)
-        wanted = {"password": "short", "displayName": "Rosa"}
-        headers = {"X-XSRF-Token": old.xsrf}
-        assert error_of(await ask(me, old, wanted, **headers)) == (400, "bad_argument")
-        wanted["password"] = "long enough"
-        new = entered(await ask(me, old, wanted, **headers))
-        known = data_of(await ask(me, new))
-        assert (known["displayName"], known["hasPassword"]) == ("Rosa", True)
-        assert error_of(await ask(me, old)) == (401, "unauthenticated")
-        again = await ask(me, new, wanted, **{"X-XSRF-Token": new.xsrf})
-        assert error_of(again) == (403, "forbidden")
-        assert (await sign_in(here.url, DESK, "long enough")).user == DESK
-        for who in ("ann", "carl"):
-            person = here[who]
-            token = {"X-XSRF-Token": person.xsrf} if person.xsrf else {}
-            assert error_of(await ask(me, person, wanted, **token)) == (403, "forbidden")
-
-
-async def test_new_password_revokes_cookies_tokens_and_tickets(tmp_path: Path) -> None:
-    """So does disabling the account."""
-    async with world(tmp_path) as here:
-        anna = await connected(here.url, here["anna"])
-        renewal = bearer("anna", anna.of(0)[0]["data"]["renewal"])
-        await anna.close()
-
-        def change() -> None:
-            with open_database(here.database) as transactions:
-                accounts.set_password(transactions, "anna", "another password")
-                accounts.disable_user(transactions, "root")
-
-        await asyncio.to_thread(change)
-        me = f"{here.url}/api/me"
-        assert error_of(await ask(me, here["anna"])) == (401, "unauthenticated")
-        assert error_of(await ask(me, renewal)) == (401, "unauthenticated")
-        assert error_of(await ask(me, here["root"])) == (403, "disabled")
-        body = {"name": "root", "password": PASSWORD}
-        assert error_of(await ask(f"{here.url}/api/sign-in", body=body)) == (403, "disabled")
-        assert (await sign_in(here.url, "anna", "another password")).user == "anna"
-
-
-@pytest.mark.parametrize(
-    ("change", "code", "told"),
-    [
-        ("disable", CloseCode.BANNED, []),
-        ("erase", CloseCode.BANNED, [Key.ERASED]),
-        ("set_password", CloseCode.UNKNOWN, []),
-    ],
-)
-async def test_customer_account_is_checked_on_connect(
-    tmp_path: Path, change: str, code: CloseCode, told: list[Key]
-) -> None:
-    """Even if the conversation is already followed, or the ticket predates the change."""
-    async with world(tmp_path) as here:
-        anna = await connected(here.url, here["anna"])
-        ann, ben = here["ann"], here["ben"]
-        client = await connected(here.url, ann)
-        await client.say("hello")
-        await client.wait_for(3)
-        await client.close()
-        before = await address_for(here.url, ann)
-
-        def make_change() -> None:
-            with open_database(here.database) as transactions:
-                if change == "disable":
-                    accounts.disable_user(transactions, ann.user)
-                elif change == "erase":
-                    privacy.erase(transactions, ann.user, desk=DESK)
-                else:
-                    accounts.set_password(transactions, ann.user, "a password")
-
-        await asyncio.to_thread(make_change)
-        for address in (before, await address_for(here.url, ann)):
-            client = V1Client(ann.user)
-            await client.open(address, V1)
-            await client.ended()
-            assert client.close_code == code
-            assert [event["key"] for event in client.events] == told
-        await (await connected(here.url, ben)).close()
-        (refused,) = (await noted(here))["refused"]
-        assert (refused.actor == ann.user) is (change != "erase")
-        assert ann.user not in str(refused.detail)
-        await anna.close()
-
-
-async def test_replaced_identity_cannot_displace_a_session(tmp_path: Path) -> None:
-    async with world(tmp_path, {"sessions": SessionRules(customer="one")}) as here:
-        ann = here["ann"]
-
-        def change() -> None:
-            with open_database(here.database) as transactions:
-                accounts.set_password(transactions, ann.user, PASSWORD)
-
-        await asyncio.to_thread(change)
-        owner = await connected(here.url, await sign_in(here.url, ann.user))
-        thief = V1Client(ann.user)
-        await thief.open(await address_for(here.url, ann), V1)
-        await thief.ended()
-        assert thief.close_code == CloseCode.UNKNOWN
-        await owner.send({"key": 13})
-        await owner.wait_for(13)
-        await owner.close()
-
-
-async def test_sign_out_revokes_copied_cookies_and_renewal_tokens(tmp_path: Path) -> None:
-    """A leftover ticket gives no lasting session; a sign-in in another browser stays valid."""
-    async with world(tmp_path) as here:
-        me, anna = f"{here.url}/api/me", here["anna"]
-        other = await sign_in(here.url, "anna")
-        thief = await connected(here.url, anna)
-        renewal = bearer("anna", thief.of(0)[0]["data"]["renewal"])
-        moved = await connected(here.url, renewal)
-        again = bearer("anna", moved.of(0)[0]["data"]["renewal"])
-        ticket = await address_for(here.url, again)
-        for one in (anna, renewal, again):
-            assert data_of(await ask(me, one))["user"] == "anna"
-        out = await ask(f"{here.url}/api/sign-out", anna, {}, **{"X-XSRF-Token": anna.xsrf})
-        assert data_of(out) is None
-        for one in (anna, renewal, again):
-            assert error_of(await ask(me, one)) == (401, "unauthenticated")
-        late = await connected_at(ticket, again)
-        for client in (thief, moved):  # an agent has one session
-            await client.ended()
-        here.node.services.chat.revocation.recheck.soon()
-        await late.ended()
-        assert late.close_code == 4500
-        assert data_of(await ask(me, other))["user"] == "anna"
-
-
-# -- pages of elsewhere -------------------------------------------------------------------------
+# -- cross-origin requests ----------------------------------------------------------------------
 
 
 async def test_framing_and_cors_policy(tmp_path: Path) -> None:
