@@ -21,7 +21,10 @@ from zmqchat.errors import CloseCode
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Audience
+from zmqchat.protocol.mesh_frames import Announced, Audience
+from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
@@ -104,7 +107,9 @@ class Node(Chat):
 
     def __init__(self, config: Config, store: Store, bus: MemoryBus, record: NodeRecord) -> None:
         self.quiet = QuietCluster(store, bus, record)
-        super().__init__(config, store, bus, self.quiet, SECRET, random.Random(1))
+        sources = SettingsSources(config, read_file_secrets(config), SecretCipher(SECRET))
+        settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
+        super().__init__(settings, store, bus, self.quiet, SECRET, random.Random(1))
         self.store = store
         self.bus = bus
         self._record = record
