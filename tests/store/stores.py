@@ -246,22 +246,25 @@ class ReusedMysql:
         self._create()
 
     def emptied(self) -> TempMysql:
-        """Return the database without data, or a new one if a test has changed its schema."""
+        """Return the database as just migrated, or a new one if a test has changed its schema."""
         if self._schema() != self._migrated:
             self._create()
         with self._server.connection(self._db.name) as connection, connection.cursor() as cursor:
             cursor.execute("SET foreign_key_checks = 0")
-            for table in self._tables:
+            for table, rows in self._initial_rows.items():
                 cursor.execute(f"SHOW CREATE TABLE `{table}`")
                 has_used_ids = "AUTO_INCREMENT=" in cursor.fetchall()[0][1]
                 if has_used_ids or cursor.execute(f"SELECT 1 FROM `{table}` LIMIT 1"):
                     cursor.execute(f"TRUNCATE `{table}`")
+                for row in rows:
+                    cursor.execute(f"INSERT INTO `{table}` VALUES %s", (row,))
         return self._db
 
     def _create(self) -> None:
         self._db = TempMysql(self._server)
         migrate(dialect_of(self._db.url))
-        self._tables = [name for (name,) in self._db.run("SHOW TABLES") if name not in TABLES]
+        tables = [name for (name,) in self._db.run("SHOW TABLES") if name not in TABLES]
+        self._initial_rows = {name: self._db.run(f"SELECT * FROM `{name}`") for name in tables}
         self._migrated = self._schema()
 
     def _schema(self) -> list[object]:

@@ -327,10 +327,10 @@ async def test_leftover_row_is_detected_in_every_table(db: TempDatabase) -> None
     assert looked_into == PLANTED.keys(), "a table with names needs a planted row here"
 
 
-def test_read_only_command_does_not_create_database(db: TempDatabase) -> None:
+def test_read_only_command_does_not_create_database(unmigrated_db: TempDatabase) -> None:
     with (
         pytest.raises(StartError, match=r"does not exist yet|its schema is pending"),
-        open_database(db.url),
+        open_database(unmigrated_db.url),
     ):
         pass
 
