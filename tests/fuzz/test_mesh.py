@@ -119,7 +119,7 @@ async def test_faulty_peer_does_not_disrupt_clients(
         async def go_on(frames: list[bytes]) -> None:
             nonlocal said
             for frame in frames:
-                here._bus._dispatcher.take(frame)  # type: ignore[attr-defined]
+                here._bus._dispatcher.dispatch(frame)  # type: ignore[attr-defined]
             said += 1
             await bystander.say("still here", client_id=f"c{said}")
             await bystander.wait_for(Key.ACK, said)
