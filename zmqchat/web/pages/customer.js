@@ -37,7 +37,7 @@ const goneNotice = () => ({
   key: "gone",
   kind: /** @type {const} */ ("act"),
   text: t("name.gone"),
-  moment: new Date(),
+  date: new Date(),
 });
 
 const form = byId("sign-in", HTMLFormElement);
@@ -149,7 +149,7 @@ function startChat({ user, displayName }, chosenName = "") {
     authorOf: ({ agent }) => agent ?? t("service.name"),
     onOpen: () => chat.composer.focus(),
   });
-  const availability = new Availability(() => chat.asidesChanged());
+  const availability = new Availability(() => chat.extraRowsChanged());
   const { chat, connection } = startSession(user, {
     handlers: {
       [KEY.WELCOME]: ({ data }) => {
@@ -183,7 +183,7 @@ function startChat({ user, displayName }, chosenName = "") {
         else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
-    asides: () => [greeting(), ...goneNotices, ...availability.asides],
+    extraRows: () => [greeting(), ...goneNotices, ...availability.extraRows],
     onRead: (_conversation, seq) => markRead(seq),
     onEnded: (kind, cause) => {
       // A site's user gets their conversation back once the site identifies them again.
@@ -212,7 +212,7 @@ function startChat({ user, displayName }, chosenName = "") {
     contactForm.setAway(!isAvailable);
   }
 
-  /** Disable writing. Keep the identity, or a reload would lift the block. */
+  /** Disable the composer. Keep the identity; otherwise a reload would bypass the block. */
   function showBlocked() {
     clearLocalData(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;
@@ -260,7 +260,7 @@ function confirmForget(hasUnsent) {
 /**
  * Remove the user's data from this browser and reload the page.
  * @param {string} user
- * @param {boolean} isGone whether the conversation is gone too
+ * @param {boolean} isGone whether the conversation was deleted too
  */
 async function startOver(user, isGone) {
   await forget(user);

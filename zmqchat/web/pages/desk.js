@@ -68,7 +68,7 @@ const entries = new CaseEntries(
   api,
   (user) => team?.nameOf(user) ?? user,
   () => {
-    chat.asidesChanged();
+    chat.extraRowsChanged();
     render();
   },
 );
@@ -190,7 +190,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       else forget(data.conversation);
     },
   },
-  asides: () => entries.asides,
+  extraRows: () => entries.extraRows,
   onErased: forget,
   onRead: readByDesk,
   onDisconnected: () => {
@@ -215,7 +215,7 @@ if (panes.savedConversation !== null) openConversation(panes.savedConversation);
 
 /**
  * Load missing display names and latest messages, which only the conversation list provides.
- * @param {string[]} conversations those named in an event
+ * @param {string[]} conversations the conversations named in an event
  */
 function catchUp(conversations) {
   const nameless = accounts ? conversations.filter((name) => !names.has(name)) : [];
@@ -241,7 +241,8 @@ function onCase(change) {
 
 /**
  * @param {string} conversation
- * @param {import("./net/protocol.js").CaseEntry} entry that a colleague addressed to this agent
+ * @param {import("./net/protocol.js").CaseEntry} entry an entry that a colleague addressed to this
+ *   agent
  */
 function onMention(conversation, entry) {
   const msg = entry.msg || entryText(entry, (user) => team?.nameOf(user) ?? user);
@@ -256,7 +257,7 @@ function reloadAll() {
   chat.reopen();
 }
 
-/** @param {string} conversation of an erased customer */
+/** @param {string} conversation the erased customer's account */
 function forget(conversation) {
   if (chat.name === conversation) {
     panes.saveConversation(null);
@@ -317,7 +318,7 @@ function openConversation(name, from) {
 
 /**
  * @param {string} name
- * @param {number} seq of the message to show, 0 for the default position
+ * @param {number} seq the message to show; 0 for the default position
  */
 function jump(name, seq) {
   if (name === chat.name && seq > 0) chat.goTo(seq);

@@ -87,7 +87,8 @@ async function runHosted(host) {
 }
 
 /**
- * @param {import("./customer/appearance.js").Appearance} look from the widget; overrides the site's
+ * @param {import("./customer/appearance.js").Appearance} look the widget's appearance, which
+ *   overrides the site's
  * @param {readonly string[]} visitorLanguages
  */
 async function applySiteSettings(look, visitorLanguages) {
@@ -137,7 +138,7 @@ function addCloseButton(host) {
 /** @param {HTMLElement} fallback */
 function focusInput(fallback) {
   const fields = ["text", "name", "reach-name", "reach-email"].map((id) => byId(id, HTMLElement));
-  const field = fields.find((one) => one.getClientRects().length > 0);
+  const field = fields.find((input) => input.getClientRects().length > 0);
   const target = field === undefined || matchMedia(TOUCH).matches ? fallback : field;
   // Hide the focus ring, which appears for programmatic focus in a new page even after a tap.
   target.classList.toggle("tapped", target === fallback);

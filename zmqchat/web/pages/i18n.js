@@ -65,7 +65,7 @@ export function currentLocale() {
 /**
  * Translate a key.
  * @param {Key} key
- * @param {Values} [values] for the placeholders; `count` also selects the plural form
+ * @param {Values} [values] placeholder values; `count` also selects the plural form
  */
 export function t(key, values = {}) {
   const phrase = overrides[key]?.[language] || phrases[key];
@@ -75,7 +75,7 @@ export function t(key, values = {}) {
 
 /**
  * Override phrases with a site's custom texts.
- * @param {Partial<Record<Key, Record<string, string>>>} texts by language
+ * @param {Partial<Record<Key, Record<string, string>>>} texts custom texts by language
  */
 export function overridePhrases(texts) {
   overrides = texts;
@@ -92,9 +92,9 @@ export function translateIfKnown(key) {
 }
 
 /**
- * Create a date formatter for the current language. Formats are slow to create, so it is cached.
+ * Create a date formatter for the current language. It is cached because creating one is slow.
  * @param {Intl.DateTimeFormatOptions} options
- * @returns {(moment: Date) => string}
+ * @returns {(date: Date) => string}
  */
 export function dateFormatter(options) {
   let format = new Intl.DateTimeFormat(locale, options);
@@ -133,7 +133,7 @@ async function loadLanguage(code) {
     DICTIONARIES[code](),
     document.getElementById("settings-texts") && SETTINGS_DICTIONARIES[code](),
   ]);
-  if (requested !== code) return; // another one was chosen meanwhile
+  if (requested !== code) return; // another language was chosen in the meantime
   phrases = { ...common.phrases, ...settings?.phrases };
   language = code;
   locale = navigator.languages.find((tag) => languageOf(tag) === code) ?? fallbackLocale(code);
@@ -144,8 +144,8 @@ async function loadLanguage(code) {
 }
 
 /**
- * Choose the locale when the browser lists only other languages: the American order of day and
- * month would mislead most of those users.
+ * Choose a fallback locale for browsers that list only other languages. The US month-day order
+ * would confuse most of those users.
  * @param {string} code
  */
 function fallbackLocale(code) {

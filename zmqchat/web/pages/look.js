@@ -4,7 +4,7 @@ import { byId, setText } from "./ui/dom.js";
 import "./ui/theme.js";
 import { t, currentLanguage } from "./i18n.js";
 
-const PAUSE_MS = 400; // typing pause before the preview updates
+const PAUSE_MS = 400; // debounce delay for preview updates
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "right", theme: "" };
 
 const form = byId("look", HTMLFormElement);
@@ -20,7 +20,7 @@ form.addEventListener("input", () => {
 form.querySelector("select[name=site]")?.addEventListener("change", fill);
 form.addEventListener("submit", (event) => event.preventDefault());
 byId("copy", HTMLButtonElement).addEventListener("click", async () => {
-  getSelection()?.selectAllChildren(tag); // for manual copying, needed without HTTPS
+  getSelection()?.selectAllChildren(tag); // allows manual copying on plain HTTP
   await navigator.clipboard?.writeText(tag.textContent ?? "");
   setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
 });
@@ -59,15 +59,15 @@ function show() {
 function scriptTag({ site, ...look }) {
   const known = { ...DEFAULTS, ...siteAppearance() };
   const custom = Object.entries(look).filter(([name, value]) => value !== Reflect.get(known, name));
-  const given = [["site", site || "shop"], ...custom];
+  const entries = [["site", site || "shop"], ...custom];
   const attributes = [["src", `${location.origin}/widget.js`]].concat(
-    given.map(([name, value]) => [`data-${name}`, value]),
+    entries.map(([name, value]) => [`data-${name}`, value]),
   );
   const written = attributes.map(([name, value]) => `${name}="${escaped(value)}"`).join("\n  ");
   return `<script async ${written}></script>`;
 }
 
-/** @param {string} value of an attribute */
+/** @param {string} value an attribute value */
 function escaped(value) {
   return value.replaceAll("&", "&amp;").replaceAll('"', "&quot;").replaceAll("<", "&lt;");
 }

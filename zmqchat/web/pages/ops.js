@@ -25,7 +25,7 @@ import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 1000;
 const FULL_POLL_EVERY = 5; // expensive or slow-changing data is loaded on every nth poll
-const MAX_SESSIONS = 100; // sessions
+const MAX_SESSIONS = 100; // maximum rows in the session table
 const MIB = 2 ** 20;
 
 /** @type {Readonly<Record<ProblemKind, Key>>} */
@@ -126,7 +126,7 @@ async function read(everything) {
 
 /** Link to this page on the other nodes, since this node may be down. */
 function showOtherNodes() {
-  const answering = (status?.nodes ?? []).filter((one) => one.status !== null);
+  const answering = (status?.nodes ?? []).filter((node) => node.status !== null);
   const others = answering.filter(({ url }) => new URL(url).origin !== location.origin);
   const links = others.map(({ name, url }) => {
     const link = make("a", "", name);
@@ -142,11 +142,11 @@ function show() {
   if (status === null) return;
   byId("ops", HTMLElement).hidden = false;
   const reports = status.nodes;
-  const statuses = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
+  const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
   problems.show(status.troubles);
   byId("well", HTMLElement).hidden = status.troubles.length > 0;
   const sum = (/** @type {"customers" | "agents"} */ of) => {
-    return String(statuses.reduce((total, one) => total + one[of], 0));
+    return String(statuses.reduce((total, status) => total + status[of], 0));
   };
   byId("totals", HTMLElement).replaceChildren(
     card("ops.nodes", `${statuses.length}/${reports.length}`),
@@ -209,7 +209,7 @@ function showTableHeaders() {
 
 /**
  * @param {string} name
- * @param {number} cells between the name and the button
+ * @param {number} cells the cells between the name and the button
  * @param {() => void} act
  */
 function makeRow(name, cells, act) {
@@ -240,24 +240,24 @@ function fill(row, texts, act, label) {
  * @param {HTMLElement} row
  * @param {NodeReport} report
  */
-function updateNode(row, { name, since, status: one }) {
+function updateNode(row, { name, since, status }) {
   const started = relativeTime(new Date(since));
   const texts =
-    one === null
+    status === null
       ? [t("ops.is_silent"), "", started, "", "", "", "", "", ""]
       : [
-          t(STATES[one.state] ?? "ops.draining"),
-          one.version,
+          t(STATES[status.state] ?? "ops.draining"),
+          status.version,
           started,
-          String(one.customers),
-          String(one.agents),
-          one.memoryBytes === null ? "–" : `${Math.round(one.memoryBytes / MIB)} MiB`,
-          `${Math.round(100 * one.cpu)} %`,
-          milliseconds(one.loopLag),
-          one.commitP95 === null ? "–" : milliseconds(one.commitP95),
+          String(status.customers),
+          String(status.agents),
+          status.memoryBytes === null ? "–" : `${Math.round(status.memoryBytes / MIB)} MiB`,
+          `${Math.round(100 * status.cpu)} %`,
+          milliseconds(status.loopLag),
+          status.commitP95 === null ? "–" : milliseconds(status.commitP95),
         ];
-  row.classList.toggle("silent", one === null);
-  /** @type {HTMLElement} */ (row.querySelector("button")).hidden = one === null;
+  row.classList.toggle("silent", status === null);
+  /** @type {HTMLElement} */ (row.querySelector("button")).hidden = status === null;
   fill(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
 }
 
@@ -266,10 +266,10 @@ function showSessions() {
   const found = connected.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */
   const counts = new Map();
-  const rows = found.slice(0, MAX_SESSIONS).map((one) => {
-    const identity = `${one.node} ${one.since} ${one.user}`;
+  const rows = found.slice(0, MAX_SESSIONS).map((session) => {
+    const identity = `${session.node} ${session.since} ${session.user}`;
     counts.set(identity, (counts.get(identity) ?? 0) + 1);
-    return { ...one, key: `${identity} ${counts.get(identity)}` };
+    return { ...session, key: `${identity} ${counts.get(identity)}` };
   });
   sessions.show(rows);
 }

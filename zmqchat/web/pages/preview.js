@@ -4,15 +4,16 @@
  * @typedef {object} Preview The message from the parent page.
  * @property {Record<string, any>} values the site's settings by path, as typed
  * @property {boolean} [open]
- * @property {string} [language] of the imagined visitor
+ * @property {string} [language] the simulated visitor's language
  * @property {boolean} [away] show the chat as if no agent were available
- * @property {boolean} [contact] show the contact question even if it follows the first message
+ * @property {boolean} [contact] show the contact form even if it normally appears only after the
+ *   first message
  */
 
 import { byId, make, setText } from "./ui/dom.js";
 import { browserStorage } from "./ui/storage.js";
 
-// Neither use nor change the admin's language and theme. The next modules read them as they load.
+// Isolate the preview from the admin's language and theme, which the modules below read on import.
 browserStorage.delegateTo({}, () => {});
 const { chooseLanguage, languages, t } = await import("./i18n.js");
 const { Thread } = await import("./chat/thread.js");
@@ -35,7 +36,7 @@ const thread = new Thread({
   onOlder: ignore,
   actions: {},
 });
-let colour = ""; // the last valid one
+let colour = ""; // the last valid colour
 let rendered = Promise.resolve(); // keeps updates in order while a language loads
 
 addCloseButton();
@@ -67,8 +68,9 @@ async function show({ values, open = true, language, away = false, contact = fal
   showContactForm(contact, away);
   setOpen(open);
   availability.update(!away);
+  const extraRows = [greeting(), ...availability.extraRows];
   thread.show(
-    [greeting(), ...availability.asides].map((aside) => ({ kind: "aside", key: aside.key, aside })),
+    extraRows.map((extra) => ({ kind: "extra", key: extra.key, extra })),
     { hasOlder: false, loaded: true },
     0,
   );

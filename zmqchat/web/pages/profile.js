@@ -147,13 +147,14 @@ function wrongPassword(field) {
 /**
  * Create a form with a hidden account name for password managers.
  * @param {Field[]} fields
- * @param {string} label of its button
+ * @param {string} label the submit button's label
  * @param {() => Promise<void>} submit
  */
 function form(fields, label, submit) {
   const user = input({ autocomplete: "username", value: account.user, hidden: true });
   const send = make("button", "light", label);
-  const element = make("form", "form-stack", user, ...fields.map((one) => one.element), row(send));
+  const controls = fields.map((item) => item.element);
+  const element = make("form", "form-stack", user, ...controls, row(send));
   element.addEventListener("submit", (event) => {
     event.preventDefault();
     if (send.hasAttribute("aria-disabled")) return;
@@ -165,7 +166,7 @@ function form(fields, label, submit) {
 }
 
 /**
- * Send a change and show the outcome at its field.
+ * Send a change and show the result next to its field.
  * @param {Field} field
  * @param {() => Promise<void>} send
  * @param {Record<string, () => void>} [onRefusal] handlers by error code

@@ -69,7 +69,7 @@ async function signInByPassword() {
   }
 }
 
-/** @param {Account} account that has just signed in */
+/** @param {Account} account the account that has just signed in */
 async function proceed(account) {
   const destination = await destinationFor(account);
   if (account.hasPassword) await leave(destination);
@@ -221,7 +221,8 @@ function leave(destination) {
 }
 
 /**
- * Return the requested page, else the first start for the admin of a new shop, else the desk.
+ * Return the requested page, if any. Otherwise return the setup wizard for the admin of a new
+ * installation, or the desk.
  * @param {Account} account
  */
 async function destinationFor({ role }) {

@@ -14,13 +14,13 @@ import { activateAppHeader } from "./ui/app-header.js";
 import { dateFormatter, t, watchLanguage } from "./i18n.js";
 
 const PATH = "/api/numbers";
-const SPANS = Object.freeze([1, 7, 30, 90]); // days up to today
+const SPANS = Object.freeze([1, 7, 30, 90]); // preset ranges in days, ending today
 const READ_EVERY_MS = 60_000;
-const DEADLINE_MS = 30_000; // a range of years is slow
+const DEADLINE_MS = 30_000; // queries that span years are slow
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const MAX_DATES = 7; // below the chart
-const MAX_VALUES = 14; // above its columns
+const MAX_DATES = 7; // date labels below the chart
+const MAX_VALUES = 14; // value labels above the columns
 const MAX_LINES = 4;
 const DAY_FIRST = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/;
 const YEAR_FIRST = /^(\d{4})[-/.]?(\d{1,2})[-/.]?(\d{1,2})$/;
@@ -87,9 +87,9 @@ function setRange(first, last) {
 
 /** @param {number} days */
 function daysAgo(days) {
-  const moment = new Date();
-  moment.setDate(moment.getDate() - days);
-  const parts = [moment.getFullYear(), moment.getMonth() + 1, moment.getDate()];
+  const date = new Date();
+  date.setDate(date.getDate() - days);
+  const parts = [date.getFullYear(), date.getMonth() + 1, date.getDate()];
   return parts.map((part) => String(part).padStart(2, "0")).join("-");
 }
 
@@ -150,7 +150,7 @@ function show() {
   );
 }
 
-/** @param {number} count of days */
+/** @param {number} count the number of days */
 function spanButton(count) {
   const text = count === 1 ? t("day.today") : t("numbers.days", { count });
   const button = make("button", "light", text);

@@ -80,8 +80,8 @@ async function poll() {
 }
 
 function show() {
-  const gone = colleagues.filter((one) => one.disabled);
-  working.show(colleagues.filter((one) => !one.disabled));
+  const gone = colleagues.filter((member) => member.disabled);
+  working.show(colleagues.filter((member) => !member.disabled));
   disabled.show(gone);
   byId("disabled", HTMLElement).hidden = gone.length === 0;
 }
@@ -89,9 +89,12 @@ function show() {
 /** @param {Colleague} colleague */
 function makeRow({ user }) {
   const name = make("bdi", "name");
-  name.id = `name-${++rowCount}`; // an account's name may have spaces
+  name.id = `name-${++rowCount}`; // account names may contain spaces
   const actions = make("div", "acts");
-  const add = (/** @type {string} */ className, /** @type {(one: Colleague) => void} */ action) => {
+  const add = (
+    /** @type {string} */ className,
+    /** @type {(member: Colleague) => void} */ action,
+  ) => {
     const button = make("button", `quiet ${className}`);
     button.type = "button";
     button.setAttribute("aria-describedby", name.id);
@@ -140,7 +143,7 @@ function updateRow(row, colleague) {
 
 /** @param {string} user */
 function colleagueOf(user) {
-  return /** @type {Colleague} */ (colleagues.find((one) => one.user === user));
+  return /** @type {Colleague} */ (colleagues.find((member) => member.user === user));
 }
 
 /** @param {Colleague | null} colleague null for an invitation */
@@ -233,7 +236,7 @@ function showLink({ user, link, expiresAt }) {
 
 async function copyLink() {
   const address = byId("link-address", HTMLInputElement);
-  address.select(); // for manual copying, needed without HTTPS
+  address.select(); // allows manual copying on plain HTTP
   await navigator.clipboard?.writeText(address.value);
   setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
 }

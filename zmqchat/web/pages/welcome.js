@@ -1,5 +1,5 @@
 /**
- * The first start: four optional questions, then the code for the website.
+ * The setup wizard: four optional questions, then the embed code.
  *
  * @typedef {object} Answer
  * @property {HTMLElement} element

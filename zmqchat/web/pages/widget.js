@@ -38,8 +38,8 @@
   let frame = null;
   /** @type {any} */
   let opener; // the previously focused element
-  let ready = false; // whether the frame has answered
-  let isBlank = false; // whether it has nothing to show yet
+  let ready = false; // whether the frame has responded
+  let isBlank = false; // whether the frame is still blank
   let isOpen = false;
   let unread = 0;
   let tries = 0;
@@ -343,7 +343,7 @@
       else closer.focus();
       post("open");
       emit("open");
-      // Reported only on opening: the page's reaction would end the chat in the other tab.
+      // Report this only on opening: the host's error handler could end the chat in the other tab.
       if (former) emit("error", { code: "unauthenticated", message: "another tab ended it" });
       former = null;
     },
@@ -354,7 +354,7 @@
       isOpen = false;
       back.leave();
       render();
-      if (hadFocus) for (const one of [launcher, opener]) one.focus();
+      if (hadFocus) for (const el of [launcher, opener]) el.focus();
       post("close");
       emit("close");
     },
@@ -374,7 +374,7 @@
     },
 
     off(event, listener) {
-      listeners[event] = (listeners[event] || []).filter((one) => one !== listener);
+      listeners[event] = (listeners[event] || []).filter((fn) => fn !== listener);
     },
   };
 

@@ -9,7 +9,7 @@
  * @typedef {object} Attachment
  * @property {SentFile} file
  * @property {(() => Promise<Blob>) | null} load null if the content is unavailable
- * @property {number | null} fraction uploaded so far, from 0 to 1; null if not uploading
+ * @property {number | null} fraction upload progress from 0 to 1; null if not uploading
  *
  * @typedef {object} FileSource Provides the content of files.
  * @property {(conversation: string, id: string) => Promise<Blob>} stored
@@ -46,7 +46,8 @@ export function unsentAttachment({ clientId, file, state }, source) {
 }
 
 /**
- * Return the caption. Without one, `msg` holds the file name for text-only clients.
+ * Return the caption, if any. A file without a caption has its name in `msg`, for text-only
+ * clients.
  * @param {{msg: string, file?: SentFile | null}} message
  */
 export function captionOf({ msg, file }) {

@@ -24,13 +24,14 @@
  * @property {boolean} own whether it was written on this side of the conversation
  * @property {string} text "" for a file without a caption
  * @property {import("./attachment.js").Attachment | null} attachment
- * @property {number} seq 0 while it is not stored
- * @property {Date} moment when it was stored, or written
+ * @property {number} seq 0 until the message is stored
+ * @property {Date} date when the message was stored or, if unsent, written
  * @property {DeliveryState | "stored"} state
  * @property {boolean} read whether this side wrote it and the other side has read it
  * @property {string} note delivery status text
- * @property {string} clientId "" when it is stored
- * @property {number | null} after seq of the message that an unsent one follows; null for the end
+ * @property {string} clientId "" once the message is stored
+ * @property {number | null} after seq of the message to show this unsent message after; null to
+ *   show it last
  */
 
 import {
@@ -90,7 +91,7 @@ export function storedEntry(message, { side, desk, names, files, otherRead }) {
     text: captionOf(message),
     attachment: storedAttachment(message, files),
     seq: message.seq,
-    moment: new Date(message.createTime),
+    date: new Date(message.createTime),
     state: "stored",
     read: message.sender === side && message.seq <= otherRead,
     note: "",
@@ -116,7 +117,7 @@ export function unsentEntry(unsent, { desk, agent, names, files }) {
     text: unsent.msg,
     attachment: unsentAttachment(unsent, files),
     seq: 0,
-    moment: new Date(unsent.writtenAt),
+    date: new Date(unsent.writtenAt),
     state,
     read: false,
     note: STATUS_TEXTS[state](unsent),
@@ -160,7 +161,7 @@ const MAX_CHARS = 4000;
 
 /**
  * @param {string} text
- * @returns {HTMLElement[]} the text, and a button for the rest of it if there is one
+ * @returns {HTMLElement[]} the text, plus an expand button if it is collapsed
  */
 function makeText(text) {
   const end = collapseAt(text);
@@ -216,7 +217,7 @@ export function updateBubble(bubble, entry, continued) {
   const author = part(bubble, ".author");
   setText(author, entry.author);
   author.title = entry.account;
-  if (entry.seq > 0) showTime(bubble, entry.moment);
+  if (entry.seq > 0) showTime(bubble, entry.date);
   const more = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
   if (more) setText(more, t("message.more"));
   const failed = ["unanswered", "refused", "lost"].includes(entry.state);
@@ -242,8 +243,8 @@ const renderKeys = new WeakMap();
  * @param {boolean} continued
  */
 function renderKey(entry, continued) {
-  const { account, author, byDesk, clientId, moment, note, own, read, seq, state } = entry;
-  const values = [byDesk, own, read, continued, seq, moment.getTime(), entry.picture];
+  const { account, author, byDesk, clientId, date, note, own, read, seq, state } = entry;
+  const values = [byDesk, own, read, continued, seq, date.getTime(), entry.picture];
   return [currentLanguage(), state, clientId, account, author, note, ...values].join("\n");
 }
 
@@ -273,13 +274,13 @@ function buttonFor(action) {
 
 /**
  * @param {HTMLElement} bubble
- * @param {Date} moment
+ * @param {Date} date
  */
-function showTime(bubble, moment) {
+function showTime(bubble, date) {
   const time = /** @type {HTMLTimeElement} */ (part(bubble, "time"));
-  time.dateTime = moment.toISOString();
-  setText(time, timeOfDay(moment));
-  bubble.title = dayAndTime(moment);
+  time.dateTime = date.toISOString();
+  setText(time, timeOfDay(date));
+  bubble.title = dayAndTime(date);
 }
 
 const timeOfDay = dateFormatter({ timeStyle: "short" });

@@ -35,7 +35,7 @@ export class Chat {
   #onProblem;
   /** @type {ReadReporter} */
   #readReporter;
-  #asides;
+  #extraRows;
   #outgoing;
   #attachments;
   #watermarks;
@@ -60,7 +60,7 @@ export class Chat {
    *   failed
    * @param {(text: string) => void} options.onProblem
    * @param {(conversation: string, seq: number) => void} [options.onRead] a read mark was sent
-   * @param {() => import("./timeline.js").Aside[]} [options.asides] extra rows for the thread
+   * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] extra rows for the thread
    */
   constructor(options) {
     const { user, agent, side, desk, names, api, send, onRefused, onProblem } = options;
@@ -84,7 +84,7 @@ export class Chat {
       },
     };
     this.#onProblem = onProblem;
-    this.#asides = options.asides ?? (() => []);
+    this.#extraRows = options.extraRows ?? (() => []);
     this.#outgoing = new Outgoing({
       user,
       api,
@@ -133,7 +133,7 @@ export class Chat {
     });
   }
 
-  /** @returns {string | null} the conversation that is open */
+  /** @returns {string | null} the open conversation */
   get name() {
     return this.#open?.name ?? null;
   }
@@ -168,7 +168,7 @@ export class Chat {
   }
 
   /**
-   * Show a message of the conversation that is open.
+   * Scroll to a message in the open conversation.
    * @param {number} seq
    */
   goTo(seq) {
@@ -292,7 +292,7 @@ export class Chat {
   #edit(clientId) {
     const { file } = this.#outgoing.uploadOf(clientId);
     const queued = this.#outgoing.messagesIn(this.name ?? "");
-    const unsent = queued.find((one) => one.clientId === clientId);
+    const unsent = queued.find((item) => item.clientId === clientId);
     if (unsent?.file && !file) return this.#attachments.choose(() => this.#restoreText(clientId));
     this.#restoreText(clientId);
     if (file) this.#attachments.add([file]);
@@ -330,8 +330,8 @@ export class Chat {
     return this.#outgoing.draftOf(conversation) !== "";
   }
 
-  /** Render again after the asides have changed. */
-  asidesChanged() {
+  /** Render again after the extra rows have changed. */
+  extraRowsChanged() {
     this.#render();
   }
 
@@ -351,11 +351,11 @@ export class Chat {
     const unsent = this.#outgoing
       .messagesIn(name)
       .filter(({ after }) => !oldest || typeof after !== "number" || after >= oldest.seq - 1)
-      .map((one) => unsentEntry(one, view));
+      .map((item) => unsentEntry(item, view));
     const { unread } = this.#watermarks;
     if (unread !== null && !this.#thread.isPositioned) this.#scrollToUnread(unread, stored);
-    const asides = loaded ? this.#asides() : [];
-    const inRange = asides.filter(({ moment }) => !oldest || moment >= oldest.moment);
+    const extraRows = loaded ? this.#extraRows() : [];
+    const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
     const rows = timeline(interleave(stored, unsent), this.#answered ? null : unread, inRange);
     this.#thread.show(rows, this.#open.state, unread?.after ?? Infinity);
     this.#readReporter.report();

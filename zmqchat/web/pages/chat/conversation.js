@@ -62,8 +62,8 @@ export class Conversation {
   }
 
   /**
-   * Merge the history page after `upTo`. The last page is authoritative: a seq up to `seen` that it
-   * lacks does not exist.
+   * Merge the history page after `upTo`. The last page is authoritative: any seq up to `seen` that
+   * is still missing does not exist.
    * @param {Message[]} page
    * @param {boolean} hasNewer
    * @param {number} seen the newest seq known before the request
@@ -96,7 +96,7 @@ export class Conversation {
     return this.messages[this.messages.length - 1]?.seq ?? 0;
   }
 
-  /** @returns {Message[]} in order */
+  /** @returns {Message[]} the messages, sorted by seq */
   get messages() {
     this.#sorted ??= [...this.#bySeq.values()].sort((left, right) => left.seq - right.seq);
     return this.#sorted;

@@ -8,21 +8,21 @@ const thisYear = dateFormatter({ weekday: "long", day: "numeric", month: "long" 
 const otherYear = dateFormatter({ weekday: "long", day: "numeric", month: "long", year: "numeric" });
 
 /**
- * @param {Date} moment
- * @returns {string} as 2025-11-07, in the viewer's zone
+ * @param {Date} date
+ * @returns {string} the date as YYYY-MM-DD, in the viewer's time zone
  */
-export function dayOf(moment) {
-  const options = [moment.getFullYear(), moment.getMonth() + 1, moment.getDate()];
+export function dayOf(date) {
+  const options = [date.getFullYear(), date.getMonth() + 1, date.getDate()];
   return options.map((part) => String(part).padStart(2, "0")).join("-");
 }
 
-/** @param {Date} moment */
-export function formatDay(moment) {
+/** @param {Date} date */
+export function formatDay(date) {
   const now = new Date();
   const yesterday = new Date(now.getFullYear(), now.getMonth(), now.getDate() - 1);
-  if (dayOf(moment) === dayOf(now)) return t("day.today");
-  if (dayOf(moment) === dayOf(yesterday)) return t("day.yesterday");
-  return moment.getFullYear() === now.getFullYear() ? thisYear(moment) : otherYear(moment);
+  if (dayOf(date) === dayOf(now)) return t("day.today");
+  if (dayOf(date) === dayOf(yesterday)) return t("day.yesterday");
+  return date.getFullYear() === now.getFullYear() ? thisYear(date) : otherYear(date);
 }
 
 /** @param {() => void} changed called at midnight, when "today" becomes "yesterday" */

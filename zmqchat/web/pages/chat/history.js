@@ -32,13 +32,13 @@ export class History {
     this.#from = from;
   }
 
-  /** The conversation is no longer shown. */
+  /** Stop loading because the conversation is no longer shown. */
   close() {
     this.#closed = true;
     this.#newerLoad.stop();
   }
 
-  /** Load the newest page (or everything from `from`) at first, and missed messages afterwards. */
+  /** Load the newest page (or everything starting at `from`). Later calls load missed messages. */
   loadNewer() {
     return this.#newerLoad.request();
   }

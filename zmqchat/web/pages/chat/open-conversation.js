@@ -28,7 +28,7 @@ export class OpenConversation {
    * @param {object} options
    * @param {Api} options.api
    * @param {(event: object) => boolean} options.send
-   * @param {(messages: Message[]) => void} options.onPage gets each history page after merging
+   * @param {(messages: Message[]) => void} options.onPage called with each merged history page
    * @param {() => void} options.onChanged
    * @param {(refused: Refused, conversation: string) => void} options.onRefused loading history
    *   failed

@@ -45,10 +45,11 @@ export const observers = [];
  *
  * @typedef {object} SessionOptions
  * @property {string | null} [agent] display name of the signed-in agent
- * @property {Record<number, (event: any) => void>} [handlers] by key
- * @property {(conversation: string) => void} [onErased] a node reported it as erased
+ * @property {Record<number, (event: any) => void>} [handlers] event handlers by event key
+ * @property {(conversation: string) => void} [onErased] called when a node reports that the
+ *   conversation was erased
  * @property {(conversation: string, seq: number) => void} [onRead]
- * @property {() => import("./timeline.js").Aside[]} [asides]
+ * @property {() => import("./timeline.js").ExtraRow[]} [extraRows]
  * @property {() => void} [onDisconnected]
  * @property {(kind: CloseKind, cause: string) => void} [onEnded] the connection closed permanently
  * @property {() => void} [onSignIn]
@@ -107,7 +108,7 @@ export function startSession(user, options = {}) {
     onRefused,
     onProblem: status.showError.bind(status),
     onRead: options.onRead,
-    asides: options.asides,
+    extraRows: options.extraRows,
   });
   /** @type {Record<number, (event: any) => void>} */
   const handlers = {

@@ -65,7 +65,7 @@ export class Thread {
     this.#listenForActions(actions);
   }
 
-  /** Whether the thread follows the newest message and is visible (a phone may show the lists). */
+  /** Whether the thread is scrolled to the end and visible (on phones, the lists may hide it). */
   get atEnd() {
     return this.#following && this.#target === "" && this.#log.clientHeight > 0;
   }
@@ -269,7 +269,7 @@ export class Thread {
 function makeRow(row) {
   if (row.kind === "message") return makeBubble(row.entry);
   if (row.kind === "day") return make("li", "day", make("time"));
-  if (row.kind === "aside") return make("li", "aside", make("span", "title"), make("bdi", "text"));
+  if (row.kind === "extra") return make("li", "aside", make("span", "title"), make("bdi", "text"));
   return make("li", "new");
 }
 
@@ -279,29 +279,29 @@ function makeRow(row) {
  */
 function updateRow(item, row) {
   if (row.kind === "message") updateBubble(item, row.entry, row.continued);
-  else if (row.kind === "aside") showAside(item, row.aside);
-  else if (row.kind === "day") showDay(/** @type {HTMLTimeElement} */ (item.firstChild), row.moment);
+  else if (row.kind === "extra") showExtraRow(item, row.extra);
+  else if (row.kind === "day") showDay(/** @type {HTMLTimeElement} */ (item.firstChild), row.date);
   else setText(item, t("chat.new"));
 }
 
 /**
  * @param {HTMLElement} item
- * @param {import("./timeline.js").Aside} aside
+ * @param {import("./timeline.js").ExtraRow} extra
  */
-function showAside(item, { kind, title, text, moment }) {
+function showExtraRow(item, { kind, title, text, date }) {
   const [heading, body] = /** @type {HTMLElement[]} */ ([...item.children]);
   item.dataset.kind = kind;
-  setText(heading, title === "" ? "" : `${title} · ${timeOfDay(moment)}`);
+  setText(heading, title === "" ? "" : `${title} · ${timeOfDay(date)}`);
   setText(body, text);
 }
 
 /**
  * @param {HTMLTimeElement} element
- * @param {Date} moment
+ * @param {Date} date
  */
-function showDay(element, moment) {
-  element.dateTime = dayOf(moment);
-  setText(element, formatDay(moment));
+function showDay(element, date) {
+  element.dateTime = dayOf(date);
+  setText(element, formatDay(date));
 }
 
 /** @param {string} className */

@@ -4,17 +4,17 @@
  *
  * @typedef {import("./bubble.js").Entry} Entry
  *
- * @typedef {{kind: "day", key: string, moment: Date}
+ * @typedef {{kind: "day", key: string, date: Date}
  *   | {kind: "new", key: string}
- *   | {kind: "aside", key: string, aside: Aside}
+ *   | {kind: "extra", key: string, extra: ExtraRow}
  *   | {kind: "message", key: string, entry: Entry, continued: boolean}} Row
  *
- * @typedef {object} Aside A row that is not a message, such as a note or the greeting.
+ * @typedef {object} ExtraRow A row that is not a message, such as a note or the greeting.
  * @property {string} key
  * @property {"act" | "note" | "greeting"} kind
  * @property {string} title "" for none
  * @property {string} text
- * @property {Date} moment determines its position
+ * @property {Date} date determines its position
  */
 
 import { dayOf } from "./days.js";
@@ -24,7 +24,7 @@ const GROUP_WINDOW_MS = 5 * 60_000;
 /**
  * Interleave unsent and stored messages. A stuck message stays where it was written, so that it
  * does not hide later ones.
- * @param {Entry[]} stored in order
+ * @param {Entry[]} stored stored messages, sorted by seq
  * @param {Entry[]} unsent in the order they were written
  * @returns {Entry[]}
  */
@@ -34,9 +34,9 @@ export function interleave(stored, unsent) {
   for (const entry of unsent) {
     const after = entry.after ?? Infinity;
     while (next < stored.length && stored[next].seq <= after) entries.push(stored[next++]);
-    // The clock of this device may be ahead of the database's.
-    const latest = stored[next]?.moment ?? entry.moment;
-    entries.push(latest < entry.moment ? { ...entry, moment: latest } : entry);
+    // This device's clock may be ahead of the database clock.
+    const latest = stored[next]?.date ?? entry.date;
+    entries.push(latest < entry.date ? { ...entry, date: latest } : entry);
   }
   return [...entries, ...stored.slice(next)];
 }
@@ -44,10 +44,10 @@ export function interleave(stored, unsent) {
 /**
  * @param {Entry[]} entries in order
  * @param {import("./watermarks.js").UnreadRange | null} unread
- * @param {Aside[]} [asides] in order
+ * @param {ExtraRow[]} [extraRows] in order
  * @returns {Row[]}
  */
-export function timeline(entries, unread, asides = []) {
+export function timeline(entries, unread, extraRows = []) {
   /** @type {Row[]} */
   const rows = [];
   /** @type {Entry | null} */
@@ -55,30 +55,30 @@ export function timeline(entries, unread, asides = []) {
   let day = "";
   const isAllNew = !unread?.after; // no divider is needed then
   const firstNew = isAllNew ? null : firstUnread(unread, entries);
-  let next = 0; // index into `asides`
-  const beginDay = (/** @type {Date} */ moment) => {
-    if (dayOf(moment) === day) return false;
-    day = dayOf(moment);
-    rows.push({ kind: "day", key: `day ${day}`, moment });
+  let next = 0; // index into `extraRows`
+  const beginDay = (/** @type {Date} */ date) => {
+    if (dayOf(date) === day) return false;
+    day = dayOf(date);
+    rows.push({ kind: "day", key: `day ${day}`, date });
     return true;
   };
-  const asidesUntil = (/** @type {number} */ time) => {
-    for (; next < asides.length && asides[next].moment.getTime() < time; next += 1) {
-      const aside = asides[next];
-      if (aside.kind !== "greeting") beginDay(aside.moment); // the greeting has no date
-      rows.push({ kind: "aside", key: aside.key, aside });
+  const addExtraRowsUntil = (/** @type {number} */ time) => {
+    for (; next < extraRows.length && extraRows[next].date.getTime() < time; next += 1) {
+      const extra = extraRows[next];
+      if (extra.kind !== "greeting") beginDay(extra.date); // the greeting has no date
+      rows.push({ kind: "extra", key: extra.key, extra });
       last = null;
     }
   };
   for (const entry of entries) {
-    asidesUntil(entry.moment.getTime());
-    const isNewDay = entry.seq > 0 && beginDay(entry.moment);
+    addExtraRowsUntil(entry.date.getTime());
+    const isNewDay = entry.seq > 0 && beginDay(entry.date);
     if (entry === firstNew) rows.push({ kind: "new", key: "new" });
     const continued = !isNewDay && entry !== firstNew && last !== null && isSameGroup(last, entry);
     rows.push({ kind: "message", key: entry.key, entry, continued });
     last = entry;
   }
-  asidesUntil(Infinity);
+  addExtraRowsUntil(Infinity);
   return rows;
 }
 
@@ -97,5 +97,5 @@ export function firstUnread({ after, upTo }, entries) {
  */
 function isSameGroup(left, right) {
   const same = left.account === right.account && left.author === right.author;
-  return same && right.moment.getTime() - left.moment.getTime() < GROUP_WINDOW_MS;
+  return same && right.date.getTime() - left.date.getTime() < GROUP_WINDOW_MS;
 }

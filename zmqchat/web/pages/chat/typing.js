@@ -31,8 +31,8 @@ export class TypingReporter {
 
   /**
    * @param {object} options
-   * @param {(event: object) => boolean} options.send false if there is no connection
-   * @param {HTMLTextAreaElement} options.field where messages are written
+   * @param {(event: object) => boolean} options.send returns false if disconnected
+   * @param {HTMLTextAreaElement} options.field the message input
    * @param {() => boolean} [options.isViewing] whether the user is viewing the conversation
    */
   constructor({ send, field, isViewing = () => false }) {
@@ -113,7 +113,10 @@ export class TypingReporter {
 export class TypingTracker {
   #ownUser;
   #changed;
-  /** @type {Map<string, Map<string, UserActivity & {timer: number}>>} by conversation, user */
+  /**
+   * @type {Map<string, Map<string, UserActivity & {timer: number}>>} activity by conversation and
+   *   user
+   */
   #hints = new Map();
 
   /**

@@ -7,7 +7,7 @@
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
  *
- * @typedef {{after: number, upTo: number}} UnreadRange seqs; empty if `upTo` <= `after`
+ * @typedef {{after: number, upTo: number}} UnreadRange A range of seqs; empty if `upTo` <= `after`.
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";

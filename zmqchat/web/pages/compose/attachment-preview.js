@@ -24,7 +24,7 @@ export class AttachmentPreview {
   #rows;
   #onChanged;
   #choose;
-  /** @type {Map<string, SelectedFile[]>} by conversation */
+  /** @type {Map<string, SelectedFile[]>} selected files by conversation */
   #selected = new Map();
   /** @type {string | null} */
   #conversation = null;
@@ -116,7 +116,7 @@ export class AttachmentPreview {
   /** @param {SelectedFile} selected */
   #remove(selected) {
     URL.revokeObjectURL(selected.url);
-    const remaining = this.#current.filter((one) => one !== selected);
+    const remaining = this.#current.filter((item) => item !== selected);
     this.#selected.set(this.#conversation ?? "", remaining);
     this.#problem.textContent = "";
     this.#changed();

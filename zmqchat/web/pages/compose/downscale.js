@@ -54,7 +54,7 @@ async function downscale(picture) {
     canvas.width = Math.max(1, Math.round(width * scale));
     canvas.height = Math.max(1, Math.round(height * scale));
     const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
-    context.fillStyle = "#fff"; // a JPEG has no transparent parts
+    context.fillStyle = "#fff"; // JPEG does not support transparency
     context.fillRect(0, 0, canvas.width, canvas.height);
     context.drawImage(picture, 0, 0, canvas.width, canvas.height);
     /** @type {Blob | null} */

@@ -36,8 +36,8 @@ export class Drafts {
 
   /**
    * Watch for drafts changed by other tabs, except those with unsaved changes in this tab.
-   * @param {(conversation: string, before: string, after: string) => void} onChange gets the old
-   *   and the new text; the new text is "" once sent
+   * @param {(conversation: string, before: string, after: string) => void} onChange called with the
+   *   old and new text; the new text is "" once the draft is sent
    */
   watch(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
@@ -49,7 +49,7 @@ export class Drafts {
 
   /**
    * @param {string} conversation
-   * @param {(clientId: string) => boolean} isUnsent whether a message waits to be stored
+   * @param {(clientId: string) => boolean} isUnsent whether a message is still unacknowledged
    * @returns {string} the text for the composer, "" if there is no draft
    */
   get(conversation, isUnsent) {

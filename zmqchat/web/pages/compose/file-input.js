@@ -66,7 +66,7 @@ function watchDrops(zone, hint, onFiles) {
     if (event.dataTransfer) event.dataTransfer.dropEffect = inside ? "copy" : "none";
   });
   addEventListener("dragleave", ({ relatedTarget }) => {
-    if (relatedTarget === null) hint.hidden = true; // it left the window
+    if (relatedTarget === null) hint.hidden = true; // the drag left the window
   });
   addEventListener("drop", (event) => {
     hint.hidden = true;

@@ -15,7 +15,7 @@ const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
 const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
 
-/** Types of files that only the node can recognise, by their first bytes. */
+/** File types that only the node can detect, from their magic bytes. */
 const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
 
 /** @type {Readonly<Record<string, string>>} fallback media types by file extension */

@@ -5,10 +5,10 @@
 
 import { metaContent } from "../ui/dom.js";
 
-/** UTF-8 bytes of one message's text. */
+/** Maximum message length, in UTF-8 bytes. */
 export const MAX_MESSAGE_BYTES = Number(metaContent("zmqchat-message-bytes"));
 
-/** Bytes of one file. */
+/** Maximum file size, in bytes. */
 export const MAX_FILE_BYTES = Number(metaContent("zmqchat-file-bytes"));
 
 /** Allowed file types; empty if uploads are disabled. */
@@ -18,7 +18,7 @@ const encoder = new TextEncoder();
 
 /**
  * @param {string} text
- * @returns {number} in UTF-8
+ * @returns {number} the length in UTF-8 bytes
  */
 export function byteLength(text) {
   return encoder.encode(text).length;

@@ -111,7 +111,7 @@ export class Outgoing {
   /**
    * Handle an ERROR event.
    * @param {import("../net/protocol.js").Failure} failure
-   * @returns {boolean} whether it was about one of these messages
+   * @returns {boolean} whether the error refers to an unsent message
    */
   failed(failure) {
     return this.#unsent.failed(failure);
@@ -133,7 +133,7 @@ export class Outgoing {
   /**
    * Remove a stored or discarded message, with its draft and upload.
    * @param {string} clientId
-   * @param {number} [seq] of the stored message
+   * @param {number} [seq] the stored message's seq
    * @returns {Unsent | undefined} undefined if the client id is unknown
    */
   drop(clientId, seq) {

@@ -12,7 +12,7 @@
  * @property {string} msg
  * @property {import("../net/protocol.js").SentFile | null} file the attachment
  * @property {number} writtenAt milliseconds since 1970
- * @property {number | null} [after] seq of the message that it follows; null for the end
+ * @property {number | null} [after] seq of the preceding message; null to show it last
  * @property {string} refusal code of the ERROR that rejected it permanently, or ""
  * @property {string} refusalText text of that ERROR
  */

@@ -48,7 +48,7 @@ export class UnsentMessages {
 
   /**
    * @param {string} user
-   * @param {(event: object) => boolean} send false if there is no connection
+   * @param {(event: object) => boolean} send returns false if disconnected
    * @param {() => void} changed
    */
   constructor(user, send, changed) {
@@ -99,7 +99,7 @@ export class UnsentMessages {
   /**
    * Remove a message that was stored or discarded.
    * @param {string} clientId
-   * @param {number} [seq] of the stored message; messages written later stay below it
+   * @param {number} [seq] the stored message's seq; messages written later stay below it
    * @returns {Unsent | undefined} undefined if the client id is unknown
    */
   remove(clientId, seq = 0) {
@@ -132,7 +132,7 @@ export class UnsentMessages {
   /**
    * Handle an ERROR event.
    * @param {Failure} failure
-   * @returns {boolean} whether it was about one of these messages
+   * @returns {boolean} whether the error refers to an unsent message
    */
   failed(failure) {
     const unsent = this.#byClientId.get(failure.clientId ?? "");
@@ -198,7 +198,7 @@ export class UnsentMessages {
 
   /**
    * @param {string} clientId
-   * @param {SentFile} file as stored by the node
+   * @param {SentFile} file the file metadata returned by the node
    */
   uploaded(clientId, file) {
     const unsent = this.#byClientId.get(clientId);
@@ -213,7 +213,7 @@ export class UnsentMessages {
    * @returns {Unsent[]} in the order they were written
    */
   messagesIn(conversation) {
-    return this.#inOrder().filter((one) => one.conversation === conversation);
+    return this.#inOrder().filter((unsent) => unsent.conversation === conversation);
   }
 
   /**
@@ -259,8 +259,8 @@ export class UnsentMessages {
   #sendWaiting(conversation) {
     clearTimeout(this.#retries.get(conversation));
     this.#retries.delete(conversation);
-    for (const one of this.messagesIn(conversation)) {
-      if (one.state === "waiting" && maySend(one)) this.#trySend(one);
+    for (const unsent of this.messagesIn(conversation)) {
+      if (unsent.state === "waiting" && maySend(unsent)) this.#trySend(unsent);
     }
   }
 

@@ -21,11 +21,11 @@ import { RateLimited, Refused, Unreachable } from "../net/rest.js";
 export class Uploads {
   #upload;
   #listener;
-  /** @type {Map<string, Upload>} by client id, in upload order */
+  /** @type {Map<string, Upload>} uploads by client id, oldest first */
   #uploads = new Map();
   /** @type {{clientId: string, abort: AbortController} | null} the active upload */
   #current = null;
-  #failures = 0; // in a row
+  #failures = 0; // consecutive failures
   /** @type {number | undefined} retry timer */
   #timer;
 
@@ -55,7 +55,7 @@ export class Uploads {
   /**
    * Restart an upload from the beginning.
    * @param {string} clientId
-   * @returns {boolean} false if this page does not have it
+   * @returns {boolean} false if this page does not have the file
    */
   restart(clientId) {
     const upload = this.#uploads.get(clientId);
@@ -88,7 +88,7 @@ export class Uploads {
 
   /**
    * @param {string} clientId
-   * @returns {number} from 0 to 1
+   * @returns {number} upload progress from 0 to 1
    */
   progressOf(clientId) {
     return this.#uploads.get(clientId)?.fraction ?? 0;

@@ -8,10 +8,10 @@
  * @property {string} [colour] "#rrggbb"
  * @property {string} [name]
  * @property {string} [logo] image URL
- * @property {Record<string, string>} [greeting] by language
+ * @property {Record<string, string>} [greeting] greeting texts by language
  * @property {"system" | "light" | "dark"} [theme]
  *
- * @typedef {number[]} Rgb 0 to 255
+ * @typedef {number[]} Rgb Colour channels, each from 0 to 255.
  */
 
 import { setDefaultTheme } from "../ui/theme.js";
@@ -49,7 +49,7 @@ function cssUrl(url) {
 /**
  * Set properties of `:root` in an existing style sheet: iOS before 16.4 cannot construct sheets,
  * and the Content-Security-Policy forbids inline styles.
- * @param {string} id of the sheet's link
+ * @param {string} id id of the style sheet's link element
  * @param {string} declarations
  */
 function setRule(id, declarations) {
@@ -57,7 +57,7 @@ function setRule(id, declarations) {
   const link = /** @type {HTMLLinkElement} */ (document.getElementById(id));
   const { sheet } = link;
   if (!sheet) {
-    // An inactive dark sheet loads late.
+    // Browsers defer loading the dark style sheet while it is inactive.
     link.addEventListener("load", () => setRule(id, declarations), { once: true });
     return;
   }

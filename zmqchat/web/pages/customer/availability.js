@@ -1,7 +1,7 @@
 /**
  * Shows whether an agent is available and, if not, when the desk opens next.
  *
- * @typedef {import("../chat/timeline.js").Aside} Aside
+ * @typedef {import("../chat/timeline.js").ExtraRow} ExtraRow
  */
 
 import { byId, metaContent, setText } from "../ui/dom.js";
@@ -16,7 +16,7 @@ const RECHECK_MS = 30_000; // the text depends on the current time
 
 const timeOfDay = dateFormatter({ timeStyle: "short" });
 const weekday = dateFormatter({ weekday: "long" });
-const date = dateFormatter({ day: "numeric", month: "long" });
+const dayAndMonth = dateFormatter({ day: "numeric", month: "long" });
 
 export class Availability {
   #line = byId("availability", HTMLElement);
@@ -30,7 +30,7 @@ export class Availability {
   #wroteAt = null;
   #changed;
 
-  /** @param {() => void} changed called when `asides` may have changed */
+  /** @param {() => void} changed called when `extraRows` may have changed */
   constructor(changed) {
     this.#changed = changed;
     watchLanguage(() => this.#show());
@@ -53,7 +53,7 @@ export class Availability {
     this.#changed();
   }
 
-  /** @param {string} createTime of the customer's message */
+  /** @param {string} createTime timestamp of the customer's message */
   onCustomerMessage(createTime) {
     this.#wroteAt = new Date(new Date(createTime).getTime() + 1);
     this.#changed();
@@ -65,20 +65,20 @@ export class Availability {
     this.#changed();
   }
 
-  /** @returns {Aside[]} if no agent is available: the away message, and when to expect a reply */
-  get asides() {
+  /** @returns {ExtraRow[]} the away message and expected reply time, if no agent is available */
+  get extraRows() {
     if (this.#isAvailable !== false) return [];
-    /** @type {Aside[]} */
-    const asides = [];
+    /** @type {ExtraRow[]} */
+    const extraRows = [];
     const away = siteText(site.awayMessage);
     if (away) {
-      asides.push({ key: "away", kind: "greeting", title: "", text: away, moment: this.#since });
+      extraRows.push({ key: "away", kind: "greeting", title: "", text: away, date: this.#since });
     }
     if (this.#wroteAt !== null) {
       const text = t("here.promise", { back: nextOpeningText(this.#openings) });
-      asides.push({ key: "promise", kind: "act", title: "", text, moment: this.#wroteAt });
+      extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#wroteAt });
     }
-    return asides;
+    return extraRows;
   }
 
   /** Fetch the page again to get the current opening hours. */
@@ -89,7 +89,7 @@ export class Availability {
       this.#openings = JSON.parse(OPENINGS.exec(page)?.[1] ?? JSON.stringify(this.#openings));
     } catch (error) {
       if (!(error instanceof TypeError)) throw error;
-      this.#isOutdated = true; // no node answered
+      this.#isOutdated = true; // no node responded
     }
     this.#show();
   }
@@ -108,9 +108,9 @@ export class Availability {
 export function nextOpeningText(openings, now = Date.now()) {
   const next = openings.find(([, end]) => end > now)?.[0];
   if (next === undefined || next <= now) return t("here.soon");
-  const moment = new Date(next);
-  const time = timeOfDay(moment);
-  if (dayOf(moment) === dayOf(new Date(now))) return t("here.today", { time });
-  const day = next - now < WEEK_MS ? weekday(moment) : date(moment);
+  const date = new Date(next);
+  const time = timeOfDay(date);
+  if (dayOf(date) === dayOf(new Date(now))) return t("here.today", { time });
+  const day = next - now < WEEK_MS ? weekday(date) : dayAndMonth(date);
   return t("here.later", { day, time });
 }

@@ -48,7 +48,7 @@ export class ContactForm {
    * @param {object} options
    * @param {string} options.name the name already chosen, or ""
    * @param {() => string} options.currentName returns the name that agents see
-   * @param {boolean} options.canRename whether that can be changed
+   * @param {boolean} options.canRename whether the customer can change that name
    * @param {(changed: {name?: string, email?: string}) => Promise<void>} options.save
    */
   constructor({ name, currentName, canRename, save }) {
@@ -60,7 +60,8 @@ export class ContactForm {
     this.#name.required = this.#isRequired && canRename;
     this.#email.required = this.#isRequired;
     this.#hasName = name !== "";
-    // In a frame, the browser may drop the identity within days, leaving only e-mail as a contact.
+    // In a frame, the browser may delete the identity within days. E-mail is then the only way to
+    // reach the customer.
     const isEnough = this.#hasName && !browserStorage.isDelegated;
     if (isEnough && !browserStorage.get(STATE_KEY)) browserStorage.set(STATE_KEY, ASKED_NAME);
     this.#form.addEventListener("submit", (event) => {

@@ -21,7 +21,7 @@ export class HostEvents {
   #desk;
   #unread;
   #user = "";
-  #since = 0; // when the connection began
+  #since = 0; // when the connection opened
   #newest = 0; // seq of the newest message handled
   #reportedCount = 0;
   /** @type {Record<number, (data: any) => void>} */

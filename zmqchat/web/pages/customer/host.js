@@ -7,7 +7,8 @@
  *
  * @typedef {object} Start
  * @property {string} lang "en" or "zh"
- * @property {string[]} [languages] of the tag, the page and the browser, for the site's own texts
+ * @property {string[]} [languages] languages from the script tag, the page and the browser; used to
+ *   select the site's custom texts
  * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept
  * @property {HostUser | null} who
  * @property {boolean} isOpen whether the frame is shown
@@ -63,7 +64,7 @@ export class Host {
   }
 
   /**
-   * Notify the host that this page is loaded, and blank until it sends "filled".
+   * Notify the host that this page has loaded. It stays blank until it sends "filled".
    * @returns {Promise<Start>} the host's reply, which precedes all its other messages
    */
   start() {

@@ -1,6 +1,6 @@
 /**
- * Lets the customer rate a finished conversation with a thumb and an optional comment. The node
- * stores the rating and sends it to all of the customer's pages.
+ * Lets the customer rate a closed conversation with a thumbs up or down and an optional comment.
+ * The node stores the rating and sends it to all of the customer's pages.
  */
 
 import { byId, setText } from "../ui/dom.js";
@@ -28,7 +28,7 @@ export class RatingForm {
   /** @type {string | null} */
   #rating = null;
   #stored = ""; // the comment stored on the node
-  #isCommenting = false; // the customer has opened the comment, and not sent it since
+  #isCommenting = false; // whether the comment field is open and not yet submitted
   #unsent = ""; // the chosen rating, until a node confirms it
   #hasAsked = false; // the form was shown on this page, so it also shows the result
   #isLost = false; // whether the rating may have been lost with a connection

@@ -10,7 +10,7 @@ import { storeIdentity, storedIdentity } from "./visitor.js";
 
 export const SITE_SEPARATOR = ":"; // separates site and user in an account name
 
-/** Whether a fresh site identity is stored. (The host deletes those of other users.) */
+/** Whether a fresh site identity is stored. (The host deletes other users' identities.) */
 export function hasSiteIdentity() {
   const identity = storedIdentity();
   if (identity === null) return false;

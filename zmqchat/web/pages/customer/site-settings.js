@@ -1,8 +1,8 @@
 /**
- * A site's own texts and its contact question. Texts can be in any language, including those that
- * the pages are not translated into.
+ * A site's custom texts and contact form settings. Texts can be in any language, even if the pages
+ * are not translated into it.
  *
- * @typedef {Record<string, string>} Texts by language tag
+ * @typedef {Record<string, string>} Texts Translations by language tag.
  *
  * @typedef {object} SiteSettings
  * @property {Texts} [greeting]
@@ -17,13 +17,13 @@ import { currentLanguage, languages, t } from "../i18n.js";
 /** @type {SiteSettings} the defaults apply to the chat without a site */
 export const site = { contact: {}, language: "en", visitorLanguages: navigator.languages };
 
-/** @type {() => import("../chat/timeline.js").Aside} the first row of a conversation */
+/** @type {() => import("../chat/timeline.js").ExtraRow} the first row of a conversation */
 export const greeting = () => ({
   key: "greeting",
   kind: "greeting",
   title: "",
   text: siteText(site.greeting) || t("composer.greeting"),
-  moment: new Date(0),
+  date: new Date(0),
 });
 
 /**

@@ -15,7 +15,7 @@ const formatTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
 /**
  * Load the complete history and save it as a download.
  * @param {Api} api
- * @param {{user: string, displayName: string}} person whose conversation it is
+ * @param {{user: string, displayName: string}} person the customer
  */
 export async function downloadTranscript(api, { user, displayName }) {
   /** @type {Message[]} */

@@ -30,6 +30,6 @@ export class Unread {
   /** @param {number} seq the customer's read mark, from any tab */
   read(seq) {
     this.#readUpTo = Math.max(this.#readUpTo, seq);
-    for (const one of this.#seqs) if (one <= this.#readUpTo) this.#seqs.delete(one);
+    for (const unread of this.#seqs) if (unread <= this.#readUpTo) this.#seqs.delete(unread);
   }
 }

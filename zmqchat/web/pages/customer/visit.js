@@ -13,7 +13,7 @@ import { wellFormed } from "../net/protocol.js";
 import { metaContent, truncate } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 
-const MAX_FIELD_LENGTH = 64; // characters
+const MAX_FIELD_LENGTH = 64; // in characters
 const MAX_TITLE_LENGTH = 200;
 const MAX_URL_LENGTH = 1000;
 
@@ -31,7 +31,10 @@ export const hostPage = {
   onExpired: () => {},
 };
 
-/** @type {readonly [RegExp, string][]} first match wins, since user agents name several */
+/**
+ * @type {readonly [RegExp, string][]} the first match wins, since user agent strings list several
+ *   browsers
+ */
 const BROWSERS = Object.freeze([
   [/MicroMessenger/, "WeChat"],
   [/Edg(e|A|iOS)?\//, "Edge"],
@@ -65,7 +68,7 @@ export class VisitReporter {
   /**
    * @param {Api} api
    * @param {string} user
-   * @param {(email: string) => void} onEmail gets the e-mail address on record, or ""
+   * @param {(email: string) => void} onEmail called with the stored e-mail address, or ""
    */
   constructor(api, user, onEmail) {
     this.#api = api;

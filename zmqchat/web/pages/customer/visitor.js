@@ -17,7 +17,7 @@ import { metaContent } from "../ui/dom.js";
 import { browserStorage } from "../ui/storage.js";
 
 const IDENTITY = "zmqchat-identity";
-const DROPPED = "zmqchat-identity-dropped"; // the cookie must not bring it back
+const DROPPED = "zmqchat-identity-dropped"; // prevents restoring the identity from the cookie
 const FRAMED_PATH = "/chat"; // only on this page is the `site` parameter validated
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
 

@@ -103,7 +103,7 @@ export function watchSignOut({ user }, work) {
     } catch (error) {
       if (error instanceof Unreachable) {
         button.disabled = false;
-        openPreferencesMenu(); // answering the question closes it
+        openPreferencesMenu(); // the confirmation dialog closed the menu
         problem.textContent = t("desk.still_signed_in");
         return;
       }

@@ -1,6 +1,6 @@
 /**
  * The agent's away status, set manually or after an idle timeout. Input on any of the agent's pages
- * ends an idle absence.
+ * clears a status that was set by the timeout.
  *
  * @typedef {import("../net/api.js").Api} Api
  */
@@ -51,7 +51,7 @@ export class AwayStatus {
   }
 
   /**
-   * Adopt a status set on another of the agent's pages; the next input here ends the absence.
+   * Adopt a status that the agent set on another page; the next input here clears it.
    * @param {string[]} here accounts of the available agents
    */
   onTeamEvent(here) {

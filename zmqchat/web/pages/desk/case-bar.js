@@ -26,7 +26,7 @@ export class CaseBar {
   #name = "";
   /** @type {Case | null} */
   #case = null;
-  #seq = 0; // of the newest known message
+  #seq = 0; // seq of the newest known message
   #colleagues = ""; // the rendered options, to detect changes
 
   /**
@@ -45,7 +45,7 @@ export class CaseBar {
     // The second click of a double click would undo the first.
     this.#take.addEventListener("click", ({ detail }) => detail > 1 || this.takeOrRelease());
     this.#done.addEventListener("click", ({ detail }) => detail > 1 || this.closeOrReopen());
-    // Arrow keys change the value of a closed select, so only Enter or Tab assigns.
+    // Arrow keys change the value of a closed <select>, so assign only on Enter or Tab.
     let byKey = false;
     this.#give.addEventListener("keydown", (event) => {
       byKey = !(event.altKey || ["Enter", " "].includes(event.key)); // these open the list
@@ -59,9 +59,9 @@ export class CaseBar {
   }
 
   /**
-   * @param {string | null} name of the open conversation
+   * @param {string | null} name the open conversation's name
    * @param {Case | null} current
-   * @param {number} seq of the newest known message
+   * @param {number} seq the newest known message's seq
    */
   show(name, current, seq) {
     if (name !== this.#name) this.#give.value = ""; // chosen for another conversation

@@ -12,14 +12,14 @@ import { PendingResume } from "../net/pending-resume.js";
 import { KEY } from "../net/protocol.js";
 
 export class Changes {
-  #since = 0; // by the database's clock; 0 before the first connection
+  #since = 0; // database time of the last sync; 0 before the first connection
   #asking;
   #onHeads;
   #onReadAll;
 
   /**
    * @param {object} parts
-   * @param {(event: object) => boolean} parts.send false if there is no connection
+   * @param {(event: object) => boolean} parts.send returns false if disconnected
    * @param {(heads: ChangedHead[]) => void} parts.onHeads
    * @param {() => void} parts.onReadAll reloads the full list
    */

@@ -1,4 +1,4 @@
-/** An admin's first steps on the empty desk, shown until all are done or the admin hides them. */
+/** The setup checklist on an admin's empty desk, shown until it is completed or dismissed. */
 
 import { byId, setText } from "../ui/dom.js";
 import { browserStorage } from "../ui/storage.js";

@@ -1,6 +1,6 @@
 /**
- * Shows the profile of the open conversation's customer, and whether they are blocked. Data signed
- * by the site is listed separately from unverified data.
+ * Shows the selected customer's profile and whether they are blocked. Data signed by the site is
+ * listed separately from unverified data.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details
@@ -51,13 +51,13 @@ export class CustomerDetails {
     return this.#details?.visit?.language ?? "";
   }
 
-  /** @param {string} name of the open conversation */
+  /** @param {string} name the open conversation's name */
   open(name) {
     [this.#name, this.#details] = [name, null];
     return this.#reading.request();
   }
 
-  /** @param {string} name of a customer whose profile changed */
+  /** @param {string} name the customer whose profile changed */
   async onProfileChanged(name) {
     if (name === this.#name) await this.#reading.request();
   }

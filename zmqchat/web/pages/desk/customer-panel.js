@@ -1,5 +1,5 @@
 /**
- * The summary of the open conversation's customer: name, presence and message statistics.
+ * A summary of the selected customer: name, presence and message statistics.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
@@ -46,7 +46,7 @@ export class CustomerPanel {
     byId("customer-face", HTMLElement).append(this.#avatar);
   }
 
-  /** @param {string | null} name of the account, null if none is selected */
+  /** @param {string | null} name the customer's account; null if none is selected */
   show(name) {
     byId("customer-known", HTMLElement).hidden = name === null;
     if (name === null) return;

@@ -5,7 +5,7 @@
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
- * @typedef {import("../chat/timeline.js").Aside} Aside
+ * @typedef {import("../chat/timeline.js").ExtraRow} ExtraRow
  * @typedef {import("./team.js").Team} Team
  */
 
@@ -60,7 +60,7 @@ export class CaseEntries {
     this.#changed = changed;
   }
 
-  /** @param {string | null} name of the open conversation */
+  /** @param {string | null} name the open conversation's name */
   open(name) {
     this.#name = name ?? "";
     this.case = null;
@@ -77,7 +77,7 @@ export class CaseEntries {
     // A changed rating counts as another entry.
     if (entry && (before?.kind !== entry.kind || before.msg !== entry.msg)) {
       this.#count += 1;
-      const others = known.filter((one) => one !== before);
+      const others = known.filter((other) => other !== before);
       this.#entries = [...others, entry].sort((left, right) => left.id - right.id);
       this.#changed();
     }
@@ -95,14 +95,14 @@ export class CaseEntries {
     return this.case?.status === "done" ? ended.slice(1) : ended;
   }
 
-  /** @returns {Aside[]} as the thread shows them, oldest first */
-  get asides() {
+  /** @returns {ExtraRow[]} the entries as thread rows, oldest first */
+  get extraRows() {
     return this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (entry.kind === "note" ? "note" : "act"),
       title: entryText(entry, this.#nameOf),
       text: entry.msg,
-      moment: new Date(entry.createTime),
+      date: new Date(entry.createTime),
     }));
   }
 

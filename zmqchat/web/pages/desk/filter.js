@@ -43,7 +43,7 @@ export class Filter {
     this.#update();
   }
 
-  /** @param {...string} names of one person */
+  /** @param {...string} names all the names that one person is known by */
   accepts(...names) {
     return this.isEmpty || this.#matches(...names);
   }

@@ -3,7 +3,7 @@
 import { make } from "../ui/dom.js";
 import { matchRanges } from "../ui/search-text.js";
 
-const BEFORE_CHARS = 30; // of an excerpt, before the first hit
+const BEFORE_CHARS = 30; // characters of context before the first match
 
 /**
  * @param {string} text

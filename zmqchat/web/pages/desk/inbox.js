@@ -11,10 +11,10 @@
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
 
-const BATCH_SIZE = 2000; // conversations
+const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;
 const CATCH_UP_PAGE_SIZE = 50; // rows likely to contain the missing data
-const MAX_CATCH_UP_ROWS = 1000; // rows; the same limit as RESUME
+const MAX_CATCH_UP_ROWS = 1000; // the same limit as for RESUME
 
 export class Inbox {
   #api;
@@ -98,7 +98,7 @@ export class Inbox {
   }
 
   /**
-   * Load every page of a list: no waiting customer may be missing, however old the conversation.
+   * Load every page of a list, so that waiting customers appear however old their conversation is.
    * @param {"waiting" | "mine"} list
    */
   async #readAllPages(list) {

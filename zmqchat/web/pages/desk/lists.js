@@ -140,7 +140,7 @@ export class Lists {
 
   /**
    * Whether another customer has the same display name.
-   * @param {string} name of the account
+   * @param {string} name the customer's account
    */
   hasDuplicateName(name) {
     return (this.#nameCounts.get(this.#sources.names.get(name)) ?? 0) > 1;
@@ -173,7 +173,8 @@ export class Lists {
 
   /**
    * @param {string | null} current the open conversation
-   * @returns {string | null} the next waiting one that is this agent's or that no colleague views
+   * @returns {string | null} the next waiting conversation that is assigned to this agent or that
+   *   no colleague is viewing
    */
   nextWaiting(current) {
     const { waiting } = this;
@@ -203,7 +204,7 @@ export class Lists {
     return team?.isMine(roster.summary(name).case) ?? false;
   }
 
-  /** Return the waiting customers, and how many more wait for available colleagues. */
+  /** Return the waiting customers, and how many more are waiting for available colleagues. */
   #waiting() {
     const { roster, team } = this.#sources;
     const since = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? "";

@@ -29,7 +29,7 @@ export class Mentions {
   #shown;
   #changed;
   #key;
-  /** @type {Map<string, CaseEntry[]>} by conversation, oldest first */
+  /** @type {Map<string, CaseEntry[]>} mentions by conversation, oldest first */
   #unopened = new Map();
   #last = ""; // the open conversation, if it had a mention
   #isCurrent = false;
@@ -38,7 +38,7 @@ export class Mentions {
 
   /**
    * @param {Api} api
-   * @param {Account} account of the agent
+   * @param {Account} account the signed-in agent
    * @param {object} parts
    * @param {() => Colleague[]} parts.colleagues
    * @param {() => string | null} parts.shown the conversation on the screen
@@ -62,7 +62,7 @@ export class Mentions {
     this.#isCurrent = false;
   }
 
-  /** Read the list if events may have been missed; the names of the colleagues must be known. */
+  /** Load the list if events may have been missed. Call after the colleagues' names have loaded. */
   async update() {
     if (!this.#isCurrent) await this.#reading.request();
   }
@@ -94,7 +94,7 @@ export class Mentions {
     if (shown !== null && isPageVisible() && isUserActive()) this.open(shown);
   }
 
-  /** @param {string} conversation the one that the agent is viewing */
+  /** @param {string} conversation the conversation that the agent is viewing */
   open(conversation) {
     const entries = this.#unopened.get(conversation);
     if (conversation !== this.#last) this.#last = entries ? conversation : "";
@@ -114,8 +114,8 @@ export class Mentions {
 
   /**
    * @param {string} conversation
-   * @returns {boolean} whether it belongs in "mine" regardless of its assignee, which lasts until
-   *   the agent opens another conversation or it is closed
+   * @returns {boolean} whether to list the conversation under "mine" regardless of its assignee;
+   *   true until it is closed or the agent opens another conversation
    */
   isListed(conversation) {
     return this.#unopened.has(conversation) || conversation === this.#last;
@@ -129,7 +129,7 @@ export class Mentions {
     setText(label, t("desk.mentions", { count }));
   }
 
-  /** @param {string} conversation of an erased customer */
+  /** @param {string} conversation the erased customer's account */
   forget(conversation) {
     this.#unopened.delete(conversation);
   }
@@ -137,7 +137,7 @@ export class Mentions {
   async #read() {
     this.#isCurrent = true;
     const found = await this.#fetch();
-    const oldest = found[0]?.entry.id ?? 0; // an older one is never listed again
+    const oldest = found[0]?.entry.id ?? 0; // older entries are never listed again
     const opened = this.#opened();
     const kept = opened.filter((id) => id >= oldest);
     if (kept.length < opened.length) this.#saveOpened(kept);
@@ -175,7 +175,7 @@ export class Mentions {
     this.#changed();
   }
 
-  /** @returns {number[]} ids of entries */
+  /** @returns {number[]} the ids of the opened entries */
   #opened() {
     return browserStorage.get(this.#key).split(" ").filter(Boolean).map(Number);
   }
@@ -188,7 +188,7 @@ export class Mentions {
 
 /**
  * @param {CaseEntry} entry
- * @param {string} name display name of the customer
+ * @param {string} name the customer's display name
  * @param {() => void} onOpen
  */
 export function showMention({ kind, agent }, name, onOpen) {

@@ -6,7 +6,8 @@
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {import("../net/protocol.js").Colleague} Colleague
  *
- * @typedef {{name: string, candidates: string[]}} Unresolved matches zero or several colleagues
+ * @typedef {{name: string, candidates: string[]}} Unresolved A mention that matches no colleague,
+ *   or more than one.
  */
 
 import { Drafts, NOTES } from "../compose/drafts.js";
@@ -62,7 +63,7 @@ export class NoteForm {
     });
   }
 
-  /** @param {string} name of the open conversation */
+  /** @param {string} name the open conversation's name */
   open(name) {
     this.#name = name;
     this.#field.value = this.#draftOf(name);
@@ -74,7 +75,7 @@ export class NoteForm {
     return name !== this.#name && this.#draftOf(name).trim() !== "";
   }
 
-  /** @param {string} conversation of an erased customer */
+  /** @param {string} conversation the erased customer's account */
   forget(conversation) {
     this.#drafts.forget(conversation);
     if (conversation === this.#name) this.#field.value = "";
@@ -126,10 +127,10 @@ export class NoteForm {
    */
   #confirm(conversation, msg) {
     const { mentioned, unresolved } = mentionsIn(msg, this.#colleagues());
-    const here = mentioned.filter((one) => one.here);
-    const away = mentioned.filter((one) => !one.here);
+    const here = mentioned.filter((person) => person.here);
+    const away = mentioned.filter((person) => !person.here);
     /** @type {[string, "good" | "bad"][]} */
-    const results = unresolved.map((one) => [warningText(one), "bad"]);
+    const results = unresolved.map((mention) => [warningText(mention), "bad"]);
     if (here.length > 0) results.push([t("note.told", { names: namesOf(here) }), "good"]);
     if (away.length > 0) results.push([t("note.away", { names: namesOf(away) }), "bad"]);
     for (const [text, kind] of results) showToast(text, kind);
@@ -142,12 +143,12 @@ export class NoteForm {
     const text = this.#field.value;
     const finished = text.replace(/[^\s@＠]+$/, ""); // the last word is being typed
     const colleagues = this.#colleagues();
-    const [now, before] = [text, finished].map((one) => mentionsIn(one, colleagues).unresolved);
+    const [now, before] = [text, finished].map((part) => mentionsIn(part, colleagues).unresolved);
     const names = before.map(({ name }) => name);
     this.#hint(...now.filter(({ name }) => names.includes(name)).map(warningText));
   }
 
-  /** @param {...string} sentences none for the usual hint */
+  /** @param {...string} sentences empty to show the default hint */
   #hint(...sentences) {
     const text = sentences.length > 0 ? sentences.join(" ") : t("note.hint");
     setText(byId("note-hint", HTMLElement), text);
@@ -172,7 +173,7 @@ export function mentionsIn(msg, people) {
     if (name === "" || ADDRESS.test(fold(msg.slice(0, index)).slice(-1))) continue;
     const exact = longestMatches(text, people, ({ user, displayName }) => [user, displayName]);
     const found = exact.length > 0 ? exact : longestMatches(text, people, firstName);
-    if (exact.length > 0 || found.length === 1) for (const one of found) mentioned.add(one);
+    if (exact.length > 0 || found.length === 1) for (const person of found) mentioned.add(person);
     else unresolved.push({ name, candidates: found.map(({ displayName }) => displayName) });
   }
   return { mentioned: [...mentioned], unresolved };
@@ -183,14 +184,14 @@ export function mentionsIn(msg, people) {
  * @param {string} text
  * @param {Person[]} people
  * @param {(one: Person) => string[]} getNames
- * @returns {Person[]} those with the longest name that the text begins with
+ * @returns {Person[]} the colleagues whose name is the longest prefix of the text
  */
 function longestMatches(text, people, getNames) {
   const folded = fold(text);
   const begins = (/** @type {string} */ name) =>
     name !== "" && folded.startsWith(name) && !LETTER.test(folded.slice(name.length)[0] ?? "");
-  const lengths = people.map((one) =>
-    Math.max(0, ...getNames(one).map(fold).filter(begins).map(({ length }) => length)),
+  const lengths = people.map((person) =>
+    Math.max(0, ...getNames(person).map(fold).filter(begins).map(({ length }) => length)),
   );
   const longest = Math.max(1, ...lengths);
   return people.filter((_one, index) => lengths[index] === longest);

@@ -13,9 +13,9 @@ export class Panes {
   /**
    * @param {HTMLElement} desk
    * @param {object} buttons navigation on small screens
-   * @param {HTMLButtonElement} buttons.back from the conversation to the lists
-   * @param {HTMLButtonElement} buttons.details from the conversation to the customer
-   * @param {HTMLButtonElement} buttons.close from there back to the conversation
+   * @param {HTMLButtonElement} buttons.back returns from the conversation to the lists
+   * @param {HTMLButtonElement} buttons.details opens the customer panel
+   * @param {HTMLButtonElement} buttons.close closes the customer panel
    * @param {object} parts
    * @param {() => void} parts.focusList
    * @param {() => void} parts.changed called when another pane is shown
@@ -36,7 +36,7 @@ export class Panes {
     return history.state?.conversation ?? null;
   }
 
-  /** @param {string | null} conversation the open one, to restore after a reload */
+  /** @param {string | null} conversation the open conversation, to restore after a reload */
   saveConversation(conversation) {
     history.replaceState({ ...history.state, conversation, pane: this.#desk.dataset.pane }, "");
   }

@@ -2,7 +2,7 @@
  * A selectable list of customers with name, presence, latest message and unread count.
  *
  * @typedef {object} Person
- * @property {string} name of the account
+ * @property {string} name the customer's account
  * @property {string} shownName
  * @property {boolean} hasDuplicateName whether another customer has the same display name
  * @property {"online" | "unknown" | "offline"} presence
@@ -10,7 +10,7 @@
  * @property {boolean} selected
  * @property {string} line preview of the latest message
  * @property {boolean} isFile whether it has an attachment
- * @property {string} time of that message, ISO 8601, "" for none
+ * @property {string} time ISO 8601 timestamp of the latest message; "" if there is none
  * @property {string} waitingSince ISO 8601, "" if not waiting
  * @property {boolean} isDone
  * @property {boolean} isUrgent
@@ -63,11 +63,11 @@ export class PeopleList {
   }
 
   /**
-   * @param {string[]} names in order
+   * @param {string[]} names account names in display order
    * @param {object} how
    * @param {string | null} how.selected
    * @param {string} how.footer text below the rows
-   * @param {boolean} how.hasMore whether there are more than these
+   * @param {boolean} how.hasMore whether more rows can be loaded
    */
   show(names, { selected, footer, hasMore }) {
     const shown = this.#order.arrange(names);

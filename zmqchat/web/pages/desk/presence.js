@@ -8,7 +8,7 @@
  *
  * @typedef {object} OnlineList
  * @property {string[]} names all accounts that are not offline
- * @property {string[]} unknown those of them whose node may be dead
+ * @property {string[]} unknown the subset whose node may be down
  * @property {import("../net/protocol.js").Names} displayNames
  * @property {number} listVersion
  */
@@ -18,9 +18,9 @@ import { CoalescedLoad } from "../net/coalesced-load.js";
 export class Presence {
   /** Status by account: "online", or "unknown" if its node may be down. */
   people = /** @type {Map<string, "online" | "unknown">} */ (new Map());
-  known = false; // whether a list was ever read
+  known = false; // whether the list has been loaded at least once
   #node = "";
-  /** @type {number | null} the version of `people`, null while the list is read */
+  /** @type {number | null} the version of `people`; null while the list is loading */
   #version = null;
   /** @type {PresenceChange[]} */
   #buffered = [];
@@ -67,7 +67,7 @@ export class Presence {
     }
   }
 
-  /** @param {string} name of an erased customer */
+  /** @param {string} name the erased customer's account */
   forget(name) {
     this.people.delete(name);
   }

@@ -33,7 +33,7 @@ export function waitingTime(since) {
 /**
  * @param {HTMLTimeElement} element
  * @param {string} time ISO 8601, "" for none
- * @param {(moment: Date) => string} format
+ * @param {(date: Date) => string} format
  */
 export function showTime(element, time, format = relativeTime) {
   const date = new Date(time);

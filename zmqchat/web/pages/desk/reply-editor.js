@@ -17,7 +17,7 @@ const NEW = Object.freeze({ name: "", texts: {} });
 /**
  * @param {Api} api
  * @param {string} [initial] name of the reply to start with; by default a new one
- * @returns {Promise<void>} when it is closed
+ * @returns {Promise<void>} resolves when the dialog closes
  */
 export async function editReplies(api, initial) {
   const problem = make("p", "problem");

@@ -16,7 +16,7 @@ const SCRIPTS = [
 
 /**
  * Narrow the languages down to the script of the message, then prefer the browser's, then English.
- * @param {Record<string, string>} texts by language tag
+ * @param {Record<string, string>} texts translations by language tag
  * @param {{message: string, language: string}} customer latest message and browser language
  */
 export function chooseText(texts, { message, language }) {

@@ -5,7 +5,7 @@ import { knownLanguages, languageName } from "../ui/languages.js";
 import { t } from "../i18n.js";
 
 export class ReplyTexts {
-  /** @type {Map<string, HTMLTextAreaElement>} by language tag */
+  /** @type {Map<string, HTMLTextAreaElement>} text fields by language tag */
   #fields = new Map();
   #adder = make("div", "add-language");
   element = make("div", "reply-texts", this.#adder);

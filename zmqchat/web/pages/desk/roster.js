@@ -15,7 +15,7 @@
  * @property {number | null} deskReadSeq null until a list or a read marker provides it
  * @property {string} lastTime ISO 8601
  * @property {Message | null} newest the newest known message
- * @property {number} newestOf the `lastSeq` at which it was the newest
+ * @property {number} newestOf the value of `lastSeq` when `newest` was recorded
  * @property {Case | null} case null until known
  */
 
@@ -63,7 +63,7 @@ export class Roster {
     return removed;
   }
 
-  /** @param {string} name of an erased customer */
+  /** @param {string} name the erased customer's account */
   forget(name) {
     this.#summaries.delete(name);
     this.#received?.delete(name);
@@ -97,7 +97,7 @@ export class Roster {
   /** @param {Message} message */
   onMessage(message) {
     const { conversation, seq, createTime } = message;
-    const before = seq === 1 ? 0 : null; // before the first one there is nothing to read
+    const before = seq === 1 ? 0 : null; // nothing precedes the first message
     const deskReadSeq = isByDesk(message) ? seq : before;
     const newest = { newest: message, newestOf: seq };
     this.#update(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
@@ -128,7 +128,7 @@ export class Roster {
 
   /**
    * @param {string} name
-   * @returns {number} how many messages the desk has not read; one until more is known
+   * @returns {number} the desk's unread count; 1 until the read mark is known
    */
   unread(name) {
     const { lastSeq, deskReadSeq } = this.summary(name);
@@ -139,7 +139,7 @@ export class Roster {
   /** Whether any conversation lacks data that only the list provides. */
   get hasGaps() {
     const summaries = [...this.#summaries.values()];
-    return summaries.some((one) => one.deskReadSeq === null || one.newestOf < one.lastSeq);
+    return summaries.some((row) => row.deskReadSeq === null || row.newestOf < row.lastSeq);
   }
 
   /** @returns {string[]} sorted by latest message, newest first */

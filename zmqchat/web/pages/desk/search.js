@@ -21,7 +21,7 @@ const EXCERPT_CHARS = 140;
 /** @type {Readonly<Record<string, (at: number, count: number) => number>>} */
 const MOVES = Object.freeze({
   ArrowDown: (at, count) => Math.min(at + 1, count - 1),
-  ArrowUp: (at) => at - 1, // above the first one is the field
+  ArrowUp: (at) => at - 1, // moving up from the first result focuses the search field
 });
 
 export class Search {
@@ -77,7 +77,7 @@ export class Search {
     this.#field.select();
   }
 
-  /** @param {string} conversation of an erased customer */
+  /** @param {string} conversation the erased customer's account */
   forget(conversation) {
     for (const item of this.#list.querySelectorAll("li")) {
       const button = item.querySelector("button");
@@ -159,13 +159,13 @@ export class Search {
    * @param {FoundCustomer[]} customers
    */
   #showCustomers(customers) {
-    const shown = [...this.#list.querySelectorAll("button")].map((one) => one.dataset.conversation);
+    const shown = [...this.#list.querySelectorAll("button")].map((hit) => hit.dataset.conversation);
     const others = customers.filter(({ user }) => !shown.includes(user));
     this.#list.append(...others.map(({ user, email }) => this.#person(user, email || user)));
   }
 
   /**
-   * @param {string} name of a customer
+   * @param {string} name the customer's account
    * @param {string} detail distinguishes customers with the same name
    */
   #person(name, detail) {
@@ -217,7 +217,7 @@ export class Search {
 
 /**
  * @param {string} conversation
- * @param {number} seq of the message that was found, 0 for the newest
+ * @param {number} seq the matching message's seq; 0 for the newest message
  * @param {...HTMLElement} parts
  */
 function makeHit(conversation, seq, ...parts) {

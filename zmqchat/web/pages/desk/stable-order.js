@@ -30,7 +30,7 @@ export class StableOrder {
     panel.addEventListener("pointerdown", () => this.#hold(Infinity));
     for (const name of /** @type {const} */ (["pointerup", "pointercancel"])) {
       panel.addEventListener(name, ({ pointerType }) => {
-        // The click of a tap fires after this event; only then may rows move.
+        // A tap fires its click after this event, and rows must not move until then.
         this.#hold(pointerType === "mouse" ? HELD_MS : 0);
       });
     }

@@ -11,7 +11,7 @@
 import { t } from "../i18n.js";
 
 export class Team {
-  /** @type {Map<string, Colleague>} by account */
+  /** @type {Map<string, Colleague>} colleagues by account */
   #colleagues = new Map();
   /** @type {Set<string>} */
   #here = new Set();

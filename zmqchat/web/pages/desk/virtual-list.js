@@ -35,9 +35,9 @@ export class VirtualList {
 
   /**
    * @param {HTMLElement} panel the scrolling element
-   * @param {HTMLElement} list in it
+   * @param {HTMLElement} list the list element inside the panel
    * @param {object} row
-   * @param {(key: string) => HTMLElement} row.make a list item with one button
+   * @param {(key: string) => HTMLElement} row.make creates a list item with one button
    * @param {(item: HTMLElement, key: string) => void} row.update
    */
   constructor(panel, list, { make, update }) {
@@ -59,7 +59,7 @@ export class VirtualList {
   }
 
   /**
-   * @param {string[]} keys of all rows, in order
+   * @param {string[]} keys all row keys, in display order
    * @param {string | null} chosen the row that gets the focus first
    */
   show(keys, chosen) {
@@ -78,7 +78,7 @@ export class VirtualList {
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#focus();
   }
 
-  /** @param {string} key of the row to scroll into view */
+  /** @param {string} key the row to scroll into view */
   reveal(key) {
     const index = this.#indexes.get(key);
     if (index === undefined || this.#panel.clientHeight === 0) return;

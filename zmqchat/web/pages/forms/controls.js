@@ -33,7 +33,7 @@ export function input(properties = {}) {
 
 /**
  * @param {Partial<HTMLInputElement>} [properties]
- * @returns {Control} its value is null while it is empty
+ * @returns {Control} a control whose value is null when it is empty
  */
 export function textControl(properties = {}) {
   const element = input(properties);
@@ -80,7 +80,7 @@ export function menuControl(choices, describe) {
 }
 
 /**
- * Create radio buttons that look like one divided button.
+ * Create radio buttons styled as a segmented control.
  * @param {Options} options
  * @returns {Control}
  */
@@ -96,7 +96,7 @@ export function segmentedControl(options) {
 
 /**
  * @param {Options} options
- * @returns {Control} its value lists the checked options
+ * @returns {Control} a control whose value lists the checked options
  */
 export function checklistControl(options) {
   return optionGroup("checkbox", "form-checklist", options);

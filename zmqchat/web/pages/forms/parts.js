@@ -102,7 +102,7 @@ export function button(label, action, style = "light") {
 }
 
 /**
- * @param {string} name of the icon
+ * @param {string} name the icon's name
  * @param {string} label
  * @param {() => unknown} action
  */
@@ -117,7 +117,7 @@ export function codeBlock(text) {
 
 /**
  * @param {string} label
- * @param {HTMLElement} source its text is copied
+ * @param {HTMLElement} source the element whose text is copied
  * @param {"" | "light" | "quiet"} [style]
  */
 export function copyButton(label, source, style = "light") {

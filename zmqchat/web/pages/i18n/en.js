@@ -1,5 +1,5 @@
 /**
- * English texts of the pages.
+ * English UI strings.
  *
  * `{name}` is a placeholder. A phrase that depends on a number has one form per plural category,
  * selected by `{count}`. All languages have exactly the same keys.

@@ -1,4 +1,4 @@
-/** English texts of the settings and the first start. See en.js for the format. */
+/** English strings for the settings and the setup wizard. See en.js for the format. */
 
 export const phrases = Object.freeze({
   "pages.title": "Settings",

@@ -1,5 +1,5 @@
 /**
- * Chinese texts of the settings and the first start.
+ * Chinese strings for the settings and the setup wizard.
  *
  * @type {Readonly<Record<keyof typeof import("./settings-en.js").phrases, string>>}
  */

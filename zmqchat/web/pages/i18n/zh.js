@@ -1,5 +1,5 @@
 /**
- * Chinese texts of the pages.
+ * Chinese UI strings.
  *
  * @type {Readonly<Record<keyof typeof import("./en.js").phrases, import("../i18n.js").Phrase>>}
  */

@@ -30,7 +30,7 @@ export async function signIn(credentials) {
 }
 
 /**
- * @param {Account} account that has no password yet
+ * @param {Account} account an account that has no password yet
  * @param {{password: string, displayName: string, email?: string}} fields
  * @throws {import("./rest.js").Refused} if the password is not acceptable
  */

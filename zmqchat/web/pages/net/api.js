@@ -83,7 +83,7 @@ export class Api {
   /**
    * Set, read or delete the identity cookie at the node that served the page.
    * @param {"keep" | "use" | "drop"} act
-   * @returns {Promise<Identity | null>} for `use`
+   * @returns {Promise<Identity | null>} the identity, if the action is `use`
    */
   async visitorCookie(act) {
     const headers = this.#credentials.for(location.origin)?.headers ?? {};
@@ -111,7 +111,7 @@ export class Api {
   }
 
   /**
-   * Read the newest page of a conversation, or the next one beyond a seq.
+   * Fetch the newest page of a conversation, or the page before or after a seq.
    * @param {string} conversation
    * @param {{before?: number, after?: number}} [range]
    * @param {number} [limit]
@@ -134,8 +134,8 @@ export class Api {
   /**
    * List all online users from one node, since list versions are specific to a node.
    * @param {string} node
-   * @returns {Promise<import("../desk/presence.js").OnlineList>} with the lowest version of any
-   *   page
+   * @returns {Promise<import("../desk/presence.js").OnlineList>} the combined list, with the lowest
+   *   version among its pages
    */
   async online(node) {
     const names = [];
@@ -157,9 +157,9 @@ export class Api {
   }
 
   /**
-   * Read a page of conversations: all (newest first), waiting (longest wait first), or the agent's
-   * own open ones.
-   * @param {string | undefined} before the cursor of the last row that is known
+   * Fetch a page of conversations: all (newest first), waiting (longest wait first), or open and
+   * assigned to this agent.
+   * @param {string | undefined} before the cursor of the last loaded row
    * @param {number} limit
    * @param {"all" | "waiting" | "mine"} [list]
    * @returns {Promise<HeadPage>}
@@ -193,14 +193,14 @@ export class Api {
 
   /**
    * @param {string} conversation
-   * @returns {Promise<{entries: CaseEntry[], case: Case | null}>} the oldest first
+   * @returns {Promise<{entries: CaseEntry[], case: Case | null}>} the case entries, oldest first
    */
   async entries(conversation) {
     const result = await this.#request({ path: `${pathOf(conversation)}/entries` });
     return { entries: result.data, case: result.case };
   }
 
-  /** @returns {Promise<Reply[]>} by name */
+  /** @returns {Promise<Reply[]>} the saved replies, sorted by name */
   async replies() {
     /** @type {{name: string, en: string, zh: string, texts?: Reply["texts"]}[]} */
     const rows = (await this.#request({ path: "/api/replies" })).data;
@@ -211,8 +211,8 @@ export class Api {
   }
 
   /**
-   * Save a reply; one without any text is deleted.
-   * @param {Reply & {insteadOf?: string}} reply `insteadOf`: its previous name
+   * Save a reply, or delete it if it has no text.
+   * @param {Reply & {insteadOf?: string}} reply `insteadOf` holds its previous name
    */
   async saveReply(reply) {
     const { en, zh, ...others } = reply.texts;
@@ -258,7 +258,7 @@ export class Api {
   /**
    * @param {string} conversation
    * @param {string} id
-   * @returns {Promise<Blob>} the bytes of a file
+   * @returns {Promise<Blob>} the file's content
    */
   file(conversation, id) {
     return this.#withFailover(

@@ -4,13 +4,13 @@
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").RestRequest} RestRequest
  *
- * @typedef {object} NodeStatus A node as it sees itself; times are in seconds.
+ * @typedef {object} NodeStatus A node's self-reported status; times are in seconds.
  * @property {string} version
  * @property {string} state
  * @property {number} customers
  * @property {number} agents
  * @property {number | null} memoryBytes
- * @property {number} cpu 1 is a whole core
+ * @property {number} cpu CPU usage; 1 means one full core
  * @property {number} loopLag
  * @property {number | null} commitP95
  * @property {number | null} deliveryP95
@@ -34,7 +34,7 @@
  * @property {string} detail
  *
  * @typedef {object} ClusterStatus
- * @property {ClusterProblem[]} troubles the worst first
+ * @property {ClusterProblem[]} troubles problems, most severe first
  * @property {NodeReport[]} nodes
  *
  * @typedef {object} OpenSession

@@ -23,7 +23,8 @@ export class CoalescedLoad {
 
   /**
    * Load now, or again after the current load.
-   * @throws {import("./rest.js").Refused} to the caller that started the load, if a node refuses
+   * @throws {import("./rest.js").Refused} if a node rejects the request; thrown only to the caller
+   *   that started the load
    */
   async request() {
     this.#requested = true;

@@ -184,7 +184,7 @@ export class Connection {
   }
 
   /**
-   * A ticket lasts only seconds, and a node forgets all of them when it restarts.
+   * Tickets expire within seconds and do not survive a node restart.
    * @param {number} code
    */
   #mayTryNewTicket(code) {

@@ -34,7 +34,7 @@ export class Credentials {
   }
 
   /**
-   * @param {string} origin of a node
+   * @param {string} origin the node's origin
    * @returns {Auth | null} null if there are no credentials for this node
    */
   for(origin) {

@@ -22,11 +22,11 @@ const BODY_TIMEOUT_MS = 120_000;
 const STALLED_MS = 30_000; // abort an upload that makes no progress for this long
 
 /**
- * @param {string} node origin
+ * @param {string} node the node's origin
  * @param {Auth} auth
  * @param {UploadRequest} payload
  * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
- * @returns {Promise<SentFile>} as stored by the node
+ * @returns {Promise<SentFile>} the file metadata returned by the node
  */
 export function upload(node, auth, payload, { onProgress, signal }) {
   return new Promise((resolve, reject) => {
@@ -56,7 +56,7 @@ export function upload(node, auth, payload, { onProgress, signal }) {
 }
 
 /**
- * @param {string} node origin
+ * @param {string} node the node's origin
  * @param {Auth} auth
  * @param {string} conversation
  * @param {string} id

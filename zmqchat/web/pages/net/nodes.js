@@ -1,7 +1,7 @@
 /**
  * The known nodes, in the order to try them.
  *
- * A node that failed goes to the end and is never forgotten: it may come back.
+ * A failed node moves to the end of the list but is never removed, since it may recover.
  */
 
 export class NodeList {
@@ -21,7 +21,7 @@ export class NodeList {
     this.#origins = unique([...urls, ...this.#origins]);
   }
 
-  /** @param {string} origin a node that did not answer */
+  /** @param {string} origin a node that did not respond */
   failed(origin) {
     this.#origins = [...this.#origins.filter((other) => other !== origin), origin];
   }

@@ -14,7 +14,7 @@ export class PendingResume {
   #timer;
 
   /**
-   * @param {(event: object) => boolean} send false if there is no connection
+   * @param {(event: object) => boolean} send returns false if disconnected
    * @param {() => void} onTimeout
    */
   constructor(send, onTimeout) {

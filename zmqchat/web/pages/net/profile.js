@@ -49,8 +49,8 @@ export async function canResetPassword() {
 }
 
 /**
- * @param {string} name of the account, or its e-mail address
- * @param {string} language of the e-mail
+ * @param {string} name the account name or e-mail address
+ * @param {string} language the language to send the e-mail in
  */
 export async function requestResetLink(name, language) {
   await call(RESET, { name, language });

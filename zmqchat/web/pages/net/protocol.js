@@ -3,13 +3,13 @@
  *
  * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
- * @typedef {object} Message One stored message, as key 3 and the history carry it.
+ * @typedef {object} Message A stored message, as sent in key 3 events and history pages.
  * @property {string} id
  * @property {number} seq 1, 2, 3 … in the conversation, without gaps
  * @property {string} conversation the customer's name
  * @property {string} sender
  * @property {string} receiver
- * @property {string | null} agent display name of the agent who wrote, if one did
+ * @property {string | null} agent the author's display name, if the author is an agent
  * @property {string} msg
  * @property {string} createTime ISO 8601
  * @property {string | null} clientId
@@ -17,14 +17,14 @@
  * @property {SentFile} [file] the attachment; without a caption, `msg` is its name
  *
  * @typedef {object} SentFile A message's attachment.
- * @property {string} id "" while it is not uploaded
+ * @property {string} id "" until the file is uploaded
  * @property {string} name
  * @property {string} type
  * @property {number} bytes
  *
  * @typedef {object} Welcome `data` of WELCOME.
  * @property {string} node
- * @property {string[]} nodes urls of live nodes, the connected one first
+ * @property {string[]} nodes URLs of live nodes, starting with the connected node
  * @property {string} session
  * @property {string | null} continue token for continuing this login after a reconnect
  * @property {string} user
@@ -32,8 +32,8 @@
  * @property {"customer" | "agent" | "admin"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
  * @property {number} pingIntervalMs
- * @property {string} databaseEpoch the database's incarnation; seqs are valid only within one
- * @property {number} time of the database, milliseconds since 1970
+ * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
+ * @property {number} time database time, in milliseconds since 1970
  *
  * @typedef {object} Ack `data` of ACK.
  * @property {string} clientId
@@ -65,7 +65,7 @@
  *
  * @typedef {object} ChangedHead A conversation with newer messages.
  * @property {string} conversation
- * @property {number} seq of its newest message
+ * @property {number} seq the newest message's seq
  * @property {number} customerRead
  * @property {number} deskRead
  * @property {string} updatedAt ISO 8601
@@ -82,8 +82,8 @@
  * @typedef {object} CaseEntry An action on a case, or an internal note.
  * @property {number} id
  * @property {"take" | "give" | "give_back" | "done" | "reopen" | "wait" | "block" | "unblock" | "urgent" | "not_urgent" | "note" | "good" | "bad"} kind
- * @property {string} author the account
- * @property {string} agent its display name
+ * @property {string} author the author's account
+ * @property {string} agent the author's display name
  * @property {string | null} to the new assignee
  * @property {string} msg
  * @property {string} createTime
@@ -95,7 +95,7 @@
  *
  * @typedef {object} Rated `data` of RATE.
  * @property {boolean} mayRate whether the customer may give or change a rating
- * @property {"good" | "bad" | null} rating so far
+ * @property {"good" | "bad" | null} rating the current rating
  * @property {string} msg
  *
  * @typedef {object} Announcement `data` of ANNOUNCEMENT.
@@ -111,9 +111,9 @@
  * @property {number} bad
  *
  * @typedef {object} Statistics Response statistics for a range of days.
- * @property {number} waiting now
+ * @property {number} waiting customers currently waiting
  * @property {number | null} longestMs
- * @property {number | null} medianMs from the first unanswered message to the reply
+ * @property {number | null} medianMs median time from the first unanswered message to the reply
  * @property {number | null} mostMs 90th percentile
  * @property {number} unanswered
  * @property {Counts} total
@@ -136,7 +136,7 @@
  *
  * @typedef {object} Reply A saved reply.
  * @property {string} name
- * @property {Record<string, string>} texts by language tag
+ * @property {Record<string, string>} texts translations by language tag
  *
  * @typedef {object} Colleague
  * @property {string} user
@@ -148,15 +148,15 @@
  * @typedef {object} PresenceChange OPEN or CLOSE; the fields are next to `key`, not in `data`.
  * @property {string[]} opened
  * @property {string[]} closed
- * @property {string[]} unknown users of nodes that may be dead
+ * @property {string[]} unknown users on nodes that may be down
  * @property {Names} [displayNames]
  * @property {number} online
  * @property {number} listVersion per-node counter, incremented with each change
  *
  * @typedef {object} Erased `data` of ERASED.
- * @property {string | null} conversation the one to drop; null if the node does not know which
+ * @property {string | null} conversation the erased conversation; null if unknown
  *
- * @typedef {object} Head A row of the desk's list of conversations.
+ * @typedef {object} Head A row in the desk's conversation list.
  * @property {string} conversation
  * @property {number} lastSeq
  * @property {number} customerReadSeq
@@ -177,7 +177,7 @@
  * @property {string} conversation
  * @property {string} cursor
  *
- * @typedef {object} FoundCustomer A customer that a search has found by name or address.
+ * @typedef {object} FoundCustomer A customer whose name or e-mail address matches a search.
  * @property {string} user
  * @property {string} email "" if none is known
  *

@@ -13,7 +13,7 @@
  * @typedef {object} RestRequest
  * @property {string} path
  * @property {Record<string, string | number | undefined>} [query]
- * @property {object} [body] makes it a POST
+ * @property {object} [body] if present, the request is a POST
  * @property {number} [deadlineMs]
  * @property {string} [timeoutCode] on timeout, throw `Refused` with this code, so that failover
  *   does not add database load
@@ -54,7 +54,7 @@ export class QueryTimeout extends Unreachable {}
 export const NO_AUTH = Object.freeze({ credentials: "omit", headers: {} });
 
 /**
- * @param {string} node origin
+ * @param {string} node the node's origin
  * @param {RestRequest} request
  * @param {Auth} auth
  * @returns {Promise<any>} the response body
@@ -70,7 +70,7 @@ export async function sendRequest(node, request, auth) {
 
 /**
  * Throw the matching error unless the response is successful.
- * @param {string} node origin
+ * @param {string} node the node's origin
  * @param {number} status
  * @param {any} result
  * @param {Headers} headers

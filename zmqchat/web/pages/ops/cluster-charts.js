@@ -21,11 +21,11 @@ const charts = [
 
 /** @param {ClusterStatus} status */
 export function recordSamples({ nodes: reports }) {
-  const statuses = reports.flatMap((one) => (one.status === null ? [] : [one.status]));
+  const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
   const newest = [
-    statuses.reduce((sum, one) => sum + one.messagesPerSecond, 0),
-    Math.max(0, ...statuses.map((one) => one.deliveryP95 ?? 0)),
-    Math.max(0, ...statuses.map((one) => one.loopLag)),
+    statuses.reduce((sum, status) => sum + status.messagesPerSecond, 0),
+    Math.max(0, ...statuses.map((status) => status.deliveryP95 ?? 0)),
+    Math.max(0, ...statuses.map((status) => status.loopLag)),
   ];
   for (const [index, { values }] of charts.entries()) {
     values.push(newest[index]);
@@ -51,19 +51,19 @@ function chart({ name, values, format }) {
 function showMap(reports) {
   const forwarders = new Map();
   const lines = [];
-  for (const { name, status: one } of reports) {
-    for (const [forwarder, isUp] of Object.entries(one?.forwarders ?? {})) {
+  for (const { name, status } of reports) {
+    for (const [forwarder, isUp] of Object.entries(status?.forwarders ?? {})) {
       forwarders.set(forwarder, forwarders.get(forwarder) || isUp);
       lines.push({ from: name, to: forwarder, isHealthy: isUp });
     }
   }
-  for (const { name, status: one } of reports) {
-    for (const [other, how] of Object.entries(one?.hears ?? {})) {
+  for (const { name, status } of reports) {
+    for (const [other, how] of Object.entries(status?.hears ?? {})) {
       const isHealthy = how === "alive";
       if (forwarders.size === 0 || !isHealthy) lines.push({ from: name, to: other, isHealthy });
     }
   }
-  const outer = reports.map(({ name, status: one }) => ({ name, isHealthy: one !== null }));
+  const outer = reports.map(({ name, status }) => ({ name, isHealthy: status !== null }));
   const inner = [...forwarders].map(([name, isHealthy]) => ({ name, isHealthy }));
   byId("map", HTMLElement).replaceChildren(network(outer, inner, lines));
 }

@@ -20,7 +20,10 @@ export function showSighting(line, sighting, otherwise) {
   setText(line, sighting ? t("website.seen", { time: timeAgo(sighting.seenAt) }) : otherwise);
 }
 
-/** @param {string[]} addresses with commas instead of dots, or several in one field */
+/**
+ * @param {string[]} addresses raw input, which may have commas instead of dots, or several
+ *   addresses in one field
+ */
 export function correctAddresses(addresses) {
   return addresses.flatMap((text) => text.split(/,\s+/)).map((text) => text.replaceAll(",", "."));
 }
@@ -60,7 +63,7 @@ export function addressesControl() {
   }
 
   /**
-   * @param {string[]} origins the stored ones
+   * @param {string[]} origins the stored origins
    * @param {Sighting[]} sightings
    */
   function showSightings(origins, sightings) {

@@ -1,4 +1,6 @@
-/** Requests of the settings pages. They go to the node that served the page, with its cookie. */
+/**
+ * API client for the settings pages. Requests go to the node that served the page, with its cookie.
+ */
 
 import { signedInAgent, staySignedIn } from "../desk/agent.js";
 import { Credentials } from "../net/credentials.js";
@@ -21,7 +23,7 @@ let lastWrite = Promise.resolve();
 
 /**
  * @param {string} path
- * @param {object} [body] makes it a POST
+ * @param {object} [body] if present, the request is a POST
  * @returns {Promise<any>} the response's data
  */
 export async function request(path, body, deadlineMs = TIMEOUT_MS) {
@@ -61,7 +63,7 @@ export async function attempt(problem, action) {
  * Load a resource now, and periodically while the page is visible.
  * @param {string} path
  * @param {(data: any) => void} show
- * @returns {() => Promise<void>} reloads it at once
+ * @returns {() => Promise<void>} a function that reloads it immediately
  */
 export function poll(path, show) {
   const load = async () => {

@@ -1,7 +1,7 @@
 /**
- * The server's settings, in cards: a site, a webhook, or a section of nodes.yaml.
+ * Server settings, grouped into cards. A card is a site, a webhook or a section of nodes.yaml.
  *
- * @typedef {Record<string, any>} Values by dotted path
+ * @typedef {Record<string, any>} Values Setting values by dotted path.
  */
 
 import { setText } from "../ui/dom.js";
@@ -58,7 +58,7 @@ export class Card {
   }
 
   /**
-   * @param {string} [value] without it, the server generates one
+   * @param {string} [value] if omitted, the server generates a secret
    * @returns {Promise<string>} the generated secret
    */
   async setSecret(value) {
@@ -74,7 +74,7 @@ export class Card {
 }
 
 /**
- * Load all cards, retrying until the node answers.
+ * Load all cards, retrying until the node responds.
  * @param {HTMLElement} problem
  * @returns {Promise<boolean>} false if the user is not an admin
  */
@@ -99,7 +99,7 @@ export function cardsOf(section) {
   return cards.filter((card) => card.section === section);
 }
 
-/** @param {string} section one that always has exactly one card */
+/** @param {string} section a section that always has exactly one card */
 export function cardOf(section) {
   return cardsOf(section)[0];
 }

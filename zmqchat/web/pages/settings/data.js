@@ -1,4 +1,4 @@
-/** The page "Data": retention periods, and the data that the chat accepts. */
+/** The "Data" page: retention periods, and the data that the chat accepts. */
 
 import { checklistControl, menuControl, switchControl } from "../forms/controls.js";
 import { formCard, hint } from "../forms/parts.js";

@@ -1,4 +1,4 @@
-/** The script tag that embeds the chat, and ways to pass it on. */
+/** The script tag that embeds the chat, and ways to share it. */
 
 import { codeBlock, hint, link } from "../forms/parts.js";
 import { t } from "../i18n.js";

@@ -1,5 +1,5 @@
 /**
- * The page "Opening hours": the common hours, or those of one site.
+ * The "Opening hours" page: the default hours, or the hours for one site.
  *
  * @typedef {import("./cards.js").Card} Card
  * @typedef {{openings: [number, number][], agentAvailable: boolean}} Status

@@ -1,4 +1,4 @@
-/** A logo control: an uploaded picture, or the address of one. */
+/** A logo control that accepts an uploaded picture or an image URL. */
 
 import { input, notifyChange, VERBATIM } from "../forms/controls.js";
 import { button, labelled, liveRegion, row } from "../forms/parts.js";

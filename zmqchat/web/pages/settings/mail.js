@@ -1,5 +1,5 @@
 /**
- * The page "E-mail": the mail server, the sender and a test message.
+ * The "E-mail" page: the mail server, the sender and a test message.
  *
  * @typedef {import("./cards.js").Card} Card
  */
@@ -88,7 +88,7 @@ function passwordField(card) {
       } catch (error) {
         if (!(error instanceof Unreachable)) return field.showProblem(describeProblem(error));
         field.showPending(t("form.offline"));
-        // The server goes first: changing it deletes the password.
+        // Save the mail server first, because changing it deletes the password.
         setTimeout(() => saveAll().then(() => save(password)), RETRY_MS);
       }
     });

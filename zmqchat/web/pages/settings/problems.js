@@ -36,7 +36,7 @@ export function conflictPanel({ changedBy, changedAt }, before, theirs, choices)
 }
 
 /**
- * Show what a mail server or a webhook answered.
+ * Show the response from a mail server or a webhook.
  * @param {{ok: boolean, status?: number | null, response: string, reason?: string | null}} result
  * @param {string} [title]
  */

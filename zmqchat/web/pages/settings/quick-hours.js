@@ -1,4 +1,4 @@
-/** Opening hours for the first start: the same shift on each selected day. */
+/** Opening hours in the setup wizard: the same shift on each selected day. */
 
 import { checklistControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";

@@ -15,7 +15,7 @@ import { navigate } from "./setting.js";
 const STORAGE_KEY = "zmqchat-settings-site";
 const FIRST_SITE = "shop";
 const MAX_ID_CHARS = 30;
-/** The values of the first site until its first change creates it. */
+/** Default values for the first site, which is created when it is first edited. */
 const DEFAULTS = Object.freeze({
   origins: [],
   language: "en",

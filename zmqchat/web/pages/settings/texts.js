@@ -1,5 +1,5 @@
 /**
- * The page "Texts": greeting, away message, contact question and saved replies, in any language.
+ * The "Texts" page: greeting, away message, contact form and saved replies, in any language.
  *
  * @typedef {import("./cards.js").Card} Card
  * @typedef {import("../net/protocol.js").Reply} Reply

@@ -6,7 +6,7 @@ import { languageName } from "../ui/languages.js";
 
 /**
  * @param {string} label
- * @param {string[]} languages those to show; texts in others are preserved
+ * @param {string[]} languages the languages to show; texts in other languages are preserved
  * @param {string} placeholder the built-in text
  */
 export function translationsControl(label, languages, placeholder) {

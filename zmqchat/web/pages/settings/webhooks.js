@@ -1,4 +1,4 @@
-/** The page "Webhooks": add, test, pause and delete them, and list their deliveries. */
+/** The "Webhooks" page: add, test, pause and delete webhooks, and list their deliveries. */
 
 import { guardUnload } from "../compose/unload-guard.js";
 import { fullTime } from "../desk/relative-time.js";

@@ -1,5 +1,5 @@
 /**
- * The page "Your website": addresses, appearance, embed code and signed-in customers.
+ * The "Your website" page: addresses, appearance, embed code and signed-in customers.
  *
  * @typedef {import("./cards.js").Card} Card
  */

@@ -26,7 +26,7 @@ export function hasHours({ values }) {
 /**
  * @param {Card} card
  * @param {string} day
- * @returns {string} the hours of a day that has none of its own
+ * @returns {string} the default hours for a day
  */
 export function inheritedHours({ values }, day) {
   return (WORKDAYS.includes(day) && values[WEEKDAYS]) || CLOSED;
@@ -62,8 +62,8 @@ export function shiftControl() {
 }
 
 /**
- * @param {string} name of the day
- * @param {string} inherited its hours while it has none of its own
+ * @param {string} name the day's name
+ * @param {string} inherited the hours that apply unless the day overrides them
  * @returns {import("../forms/controls.js").Control}
  */
 export function dayControl(name, inherited) {

@@ -3,7 +3,7 @@
 import { byId, make } from "./dom.js";
 import { t } from "../i18n.js";
 
-/** @type {Set<number>} one may arrive again after a failover to another node */
+/** @type {Set<number>} used to skip announcements that are repeated after a failover */
 const shownIds = new Set();
 
 /** @param {import("../net/protocol.js").Announcement} announcement */

@@ -12,7 +12,7 @@ import { activatePreferencesMenu } from "./preferences-menu.js";
 /**
  * Fill in the header, and reveal the page's `.for-admins` elements to an admin.
  * @param {Account | null} account null in open mode
- * @param {import("../desk/agent.js").OpenWork} [work] on the desk
+ * @param {import("../desk/agent.js").OpenWork} [work] passed only by the desk page
  */
 export function activateAppHeader(account, work) {
   activatePreferencesMenu();

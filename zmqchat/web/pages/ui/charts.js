@@ -44,7 +44,7 @@ export function lineChart(values, capacity) {
 }
 
 /**
- * Draw points on a circle, the `inner` ones within, and lines between them.
+ * Draw a network graph: points on a circle, `inner` points inside it, and the links between them.
  * @param {Point[]} outer
  * @param {Point[]} inner
  * @param {Line[]} lines

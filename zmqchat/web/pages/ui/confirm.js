@@ -5,7 +5,7 @@ import { make } from "./dom.js";
 /**
  * @param {string} text
  * @param {{yes: string, no: string}} answers button labels
- * @returns {Promise<boolean>} false also for Escape
+ * @returns {Promise<boolean>} whether the user confirmed; Escape cancels
  */
 export function confirmDialog(text, { yes, no }) {
   const form = make(

@@ -33,19 +33,19 @@ export class DisplayNames {
     this.#bots = team.filter(({ role }) => role === "bot").map(({ displayName }) => displayName);
     this.#pictures.clear();
     for (const { displayName, picture = null } of team) {
-      // Messages carry only the display name, so namesakes get no picture.
+      // Messages carry only the display name, so agents who share a name get no picture.
       this.#pictures.set(displayName, this.#pictures.has(displayName) ? null : picture);
     }
     for (const changed of this.#watchers) changed();
   }
 
-  /** @param {string | null} shownName of an agent */
+  /** @param {string | null} shownName an agent's display name */
   agentPicture(shownName) {
     return this.#pictures.get(shownName ?? "") ?? null;
   }
 
   /**
-   * @param {string} shownName of an agent
+   * @param {string} shownName an agent's display name
    * @returns {string} the name, with a label if it belongs to a known bot
    */
   agentLabel(shownName) {
@@ -65,7 +65,7 @@ export class DisplayNames {
     return this.#names.has(account);
   }
 
-  /** @param {string} account of an erased customer */
+  /** @param {string} account the erased customer's account */
   forget(account) {
     this.#names.delete(account);
   }

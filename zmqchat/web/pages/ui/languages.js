@@ -20,7 +20,7 @@ export function languageName(tag) {
   }
 }
 
-/** @returns {{tag: string, name: string}[]} the languages that the browser can name, by name */
+/** @returns {{tag: string, name: string}[]} the languages that the browser knows, sorted by name */
 export function knownLanguages() {
   const pairs = LETTERS.flatMap((first) => LETTERS.map((second) => first + second));
   return [...pairs, ...LONGER_TAGS]

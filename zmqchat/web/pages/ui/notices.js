@@ -29,7 +29,7 @@ export class Notices {
   #isOpen;
   #authorOf;
   #onOpen;
-  #since = Infinity; // milliseconds since 1970, by the database's clock
+  #since = Infinity; // database time at which the connection opened, in milliseconds since 1970
   /** @type {Map<string, number>} seq of the newest message of each conversation */
   #newest = new Map();
   #chimedAt = -Infinity;

@@ -31,7 +31,7 @@ export async function notify(title, options, onClick) {
  */
 async function notifyByWorker(title, options, onClick) {
   const { serviceWorker } = navigator;
-  if (!serviceWorker) return; // as in private windows of some browsers
+  if (!serviceWorker) return; // unavailable in some browsers' private windows
   if (clicks.size === 0) {
     serviceWorker.addEventListener("message", ({ data }) => clicks.get(data.clicked)?.());
     serviceWorker.startMessages();

@@ -69,7 +69,7 @@ function show(shown) {
 }
 
 /**
- * @param {string} id of the fieldset
+ * @param {string} id the fieldset's id
  * @param {Readonly<Record<string, string>>} choices labels by value
  * @param {string} chosen
  * @param {(value: string) => void} onChoose

@@ -47,7 +47,7 @@ function compactPhoneNumber(number) {
 
 /**
  * @param {string} query
- * @returns {string[]} the words that a folded text must all contain, at any position
+ * @returns {string[]} the search terms, all of which must occur in the folded text
  */
 export function wordsOf(query) {
   return [...new Set(foldLetters(query).match(/[\p{L}\p{M}\p{N}\p{So}]+/gu) ?? [])];
@@ -55,7 +55,7 @@ export function wordsOf(query) {
 
 /**
  * @param {string} query
- * @returns {(...texts: string[]) => boolean} whether one of the texts has all words of the query
+ * @returns {(...texts: string[]) => boolean} whether any one text contains every word of the query
  */
 export function matcher(query) {
   const words = wordsOf(query);

@@ -5,7 +5,7 @@
  * @property {boolean} restoreHold
  * @property {string[]} oldNodes names of nodes that run an older release
  * @property {boolean} isNew
- * @property {Record<string, boolean>} steps whether each first step is done
+ * @property {Record<string, boolean>} steps whether each setup step is complete
  */
 
 import { describeError } from "../net/failures.js";
@@ -37,7 +37,7 @@ export class SetupStatus {
     byId("restore-confirm", HTMLElement).addEventListener("click", () => this.#confirmRestore());
   }
 
-  /** Load the status; on failure, the last one stays on show. */
+  /** Load the status. On failure, keep showing the previous status. */
   async refresh() {
     try {
       await this.#request({ path: "/api/setup" });
@@ -56,7 +56,7 @@ export class SetupStatus {
     }
   }
 
-  /** @param {import("../net/rest.js").RestRequest} request that returns the status */
+  /** @param {import("../net/rest.js").RestRequest} request a request that returns the status */
   async #request(request) {
     const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
     const { data } = await sendRequest(location.origin, request, auth);

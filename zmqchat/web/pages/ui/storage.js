@@ -77,7 +77,7 @@ class SafeStorage {
     return [...keys].filter((key) => key.startsWith(prefix));
   }
 
-  /** @param {string} prefix of the keys to delete */
+  /** @param {string} prefix the prefix of the keys to delete */
   removeAll(prefix) {
     for (const key of this.keys(prefix)) this.set(key, "");
   }

@@ -1,6 +1,6 @@
 /**
- * Toasts: short messages that disappear automatically. They are purely visual, so the same
- * information must be available elsewhere, for later and for screen readers.
+ * Toasts: short messages that disappear automatically. Screen readers do not announce them and
+ * users may miss them, so the same information must be available elsewhere.
  */
 
 import { byId, make } from "./dom.js";
@@ -30,7 +30,7 @@ export function showToast(text, kind, onClick) {
 }
 
 /**
- * Report an error that is shown nowhere else, to screen readers as well.
+ * Show an error that appears nowhere else, and announce it to screen readers.
  * @param {string} text
  */
 export function showError(text) {

@@ -3,7 +3,7 @@
  * active.
  */
 
-const ACTIVE_MS = 60_000; // since the last input
+const ACTIVE_MS = 60_000; // how long the user counts as active after an input
 const INPUT_EVENTS = ["click", "keydown", "touchmove", "wheel"];
 
 let shown = true;

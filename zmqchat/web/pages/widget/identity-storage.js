@@ -2,7 +2,7 @@
 class HostStorage {
   /**
    * @param {() => Storage} open may throw
-   * @param {string} prefix of the keys
+   * @param {string} prefix the storage key prefix
    */
   constructor(open, prefix) {
     this.open = open;

@@ -22,7 +22,7 @@ function parseSettings(raw) {
     const text = typeof value === "object" ? value || "" : toText(value);
     const [choices, lower] = [CHOICES[key], `${text}`.toLowerCase()];
     settings[key] = text;
-    if (choices) settings[key] = choices.find((one) => lower.startsWith(one)) || "";
+    if (choices) settings[key] = choices.find((choice) => lower.startsWith(choice)) || "";
     if (key === "colour") settings[key] = toHex(lower);
     if (text && !settings[key]) {
       const expected = choices ? choices.join(" or ") : "a CSS colour";
@@ -33,8 +33,8 @@ function parseSettings(raw) {
 }
 
 /**
- * Load the site's current appearance, which also reports the page's origin. It is a script because
- * the documented Content-Security-Policy allows no connections.
+ * Load the site's current appearance; the request also reports the page's origin. Uses a script tag
+ * because the documented Content-Security-Policy does not allow fetch.
  * @param {HTMLScriptElement} script the widget's tag
  * @param {string} site
  * @param {(looks?: object) => void} done
