@@ -46,7 +46,8 @@ _ROWS = Decoder(RestResponse[list[_Row]])
 class Backfill:
     """Delivers each message once and in order, across reconnects.
 
-    ``since_ms`` is the time of the first message to deliver; None: from the first connection on.
+    ``since_ms`` is the time of the first message to deliver. If it is None, delivery starts with
+    the first connection.
     """
 
     def __init__(
@@ -62,10 +63,10 @@ class Backfill:
 
     def connected(self, welcome: Welcome) -> None:
         """Handle a new connection, which now receives live messages."""
-        if self._epoch != welcome.database_epoch:  # seqs of another database are invalid
+        if self._epoch != welcome.database_epoch:  # seqs from a different database are invalid
             self._order.forget()
             self._epoch = welcome.database_epoch
-            if self._since_ms is not None:  # received messages are unknown, too
+            if self._since_ms is not None:  # the record of delivered messages is lost too
                 self._since_ms = max(self._since_ms, self._confirmed_ms - LOOK_BACK_MS)
         self._order.start_backfill()
 
@@ -93,7 +94,7 @@ class Backfill:
                 heads = await self._changed_conversations(session, self._since_ms)
             for conversation, seq in heads.items():
                 await self._recover(session, conversation, seq)
-            # Not later: the node may have been disconnected from the others.
+            # Advance no further: the node may have been cut off from its peers.
             self._since_ms = max(self._since_ms, welcome.time - LOOK_BACK_MS)
         self._deliver(self._order.end_backfill())
         try:

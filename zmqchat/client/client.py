@@ -30,7 +30,7 @@ from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, 
 from zmqchat.protocol.client_frames import Receipt, ToCome, Welcome
 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
-MAX_UNREAD = 1000  # events that are queued while the program reads none
+MAX_UNREAD = 1000  # maximum events queued while the program is not reading
 SCHEDULED_PATH = "/api/messages/scheduled"
 
 _SCHEDULED_LIST = Decoder(RestResponse[list[ToCome]])
@@ -50,7 +50,7 @@ _ENTRIES = Decoder(_Entries)
 
 
 class Options(TypedDict, total=False):
-    """Options of every message."""
+    """Options accepted for every message."""
 
     to: str | None
     client_id: str | None
@@ -91,7 +91,7 @@ class Client:
         *,
         since: datetime.datetime | None = None,
         retries: int = 2,
-        timeout: float = 2.0,  # noqa: ASYNC109 - of a message
+        timeout: float = 2.0,  # noqa: ASYNC109 - a per-message timeout
         tls: SSLContext | None = None,
     ) -> AsyncIterator[Self]:
         """Stay connected while the block runs; raise `Unreachable`, or `Refused`.
@@ -239,8 +239,8 @@ class Client:
     ) -> Case:
         """Change the case of a conversation, for example take it, or give it ``to`` a colleague.
 
-        ``seen`` is the assignee that this user knows. Raise `Refused`, with ``taken`` if another
-        agent has taken it since.
+        ``seen`` is the assignee that this user last saw. Raise `Refused` with the code ``taken`` if
+        another agent has taken the case since then.
         """
         body = {"act": act, "to": to, "seen": seen}
         return (
@@ -272,7 +272,7 @@ class Client:
         text: str,
         *,
         to: str | None = None,
-        timeout: float = 60,  # noqa: ASYNC109 - of the message
+        timeout: float = 60,  # noqa: ASYNC109 - the message's expiry
     ) -> AsyncIterator[Receipt]:
         """Send a message if the block succeeds, and cancel it if the block raises.
 
@@ -325,5 +325,5 @@ def _conversation_path(conversation: str) -> str:
 
 
 def new_client_id() -> str:
-    """Create an id of 32 hex digits, the time first: increasing ids are cheaper to store."""
+    """Create a time-prefixed id of 32 hex digits; increasing ids are cheaper to store."""
     return f"{time.time_ns() // 1_000_000:012x}{secrets.token_hex(10)}"

@@ -1,4 +1,4 @@
-"""A WebSocket connection to a node, which sends and receives plain texts.
+"""A WebSocket connection to a node, which sends and receives raw text frames.
 
 `Client` uses it; tests use it directly where they need control over events.
 """
@@ -78,14 +78,14 @@ class Connection:
         return cls(session, websocket)
 
     async def send(self, text: str | bytes) -> None:
-        """Send a text, or bytes for tests; raise `OSError` if the connection is closed."""
+        """Send a text frame, or bytes for tests; raise `OSError` if the connection is closed."""
         if isinstance(text, bytes):
             await self._socket.send_bytes(text)
         else:
             await self._socket.send_str(text)
 
     async def receive(self) -> str | None:
-        """Return the next text, None if the connection is closed."""
+        """Return the next text frame, None if the connection is closed."""
         message = await self._socket.receive()
         self.received_at = self._now()
         if message.type is WSMsgType.TEXT:
@@ -116,7 +116,7 @@ def retry_after_s(headers: Mapping[str, str] | None) -> float:
 
 
 def retry_delay_s(failures: int) -> float:
-    """Return a random retry delay, so that clients of a failed node do not reconnect at once."""
+    """Return a jittered retry delay, so that a failed node's clients do not all retry together."""
     return _rng.uniform(0.0, min(MAX_RETRY_DELAY_S, FIRST_RETRY_DELAY_S * 2**failures))
 
 

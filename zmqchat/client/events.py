@@ -39,7 +39,7 @@ class Read(msgspec.Struct, frozen=True):
 
 
 class TypingStatus(msgspec.Struct, frozen=True, rename="camel"):
-    """TYPING: a user is typing, or an agent views the conversation. Expires after 6 s."""
+    """TYPING: a user is typing, or an agent is viewing the conversation. Expires after 6 s."""
 
     conversation: str
     user: str
@@ -49,7 +49,7 @@ class TypingStatus(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class CaseChange(msgspec.Struct, frozen=True):
-    """CASE: the case of a conversation has changed; ``entry`` is the act that changed it."""
+    """CASE: the case of a conversation has changed; ``entry`` is the action that changed it."""
 
     conversation: str
     case: Case
@@ -57,7 +57,7 @@ class CaseChange(msgspec.Struct, frozen=True):
 
 
 class Team(msgspec.Struct, frozen=True):
-    """TEAM: the accounts of the agents who are here, and of those who have just left."""
+    """TEAM: the accounts of the agents who are online, and of those who have just left."""
 
     here: list[str]
     gone: list[str]
@@ -85,13 +85,13 @@ class CustomerChange(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Erased(msgspec.Struct, frozen=True):
-    """ERASED: delete this conversation; None: reload all lists."""
+    """ERASED: delete this conversation, or reload all lists if it is None."""
 
     conversation: str | None
 
 
 class Failure(msgspec.Struct, frozen=True, rename="camel"):
-    """ERROR: the node rejected an event of this client."""
+    """ERROR: the node rejected an event from this client."""
 
     code: str
     msg: str
@@ -194,7 +194,7 @@ _KEYS: dict[type[ClientEvent], Key] = {
 
 
 def decode(text: str | bytes) -> Event | None:
-    """Decode an event of a node; return None if this version does not know it."""
+    """Decode an event from a node; return None if this version does not know it."""
     try:
         event = _decode(text)
         if event.key in (Key.OPEN, Key.CLOSE):
@@ -212,7 +212,7 @@ def encode(event: ClientEvent) -> str:
 
 
 def to_exception(code: str, text: str, client_id: str | None = None, *, retryable: bool) -> Refused:
-    """Create the exception for an error of a node, even if its code is unknown."""
+    """Create the exception for an error from a node, even if its code is unknown."""
     try:
         known = msgspec.convert(code, ErrorCode)
     except msgspec.ValidationError:

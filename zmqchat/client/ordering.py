@@ -1,7 +1,7 @@
-"""Message ordering: returns each message once, after the one before it.
+"""Message ordering: returns each message once, in sequence.
 
 After a reconnect live messages arrive before missed ones, and some arrive twice. Messages that
-arrive early are held until the missing ones are here. This module uses no clock and no I/O.
+arrive early are held until the missing ones arrive. This module uses no clock and no I/O.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ class MessageOrder:
         self._backfill_done = False
         self._duplicates_up_to: dict[
             str, int
-        ] = {}  # up to this seq another node may send duplicates
+        ] = {}  # another node may send duplicates up to this seq
 
     def last(self, conversation: str) -> int | None:
         return self._last.get(conversation)
@@ -75,7 +75,7 @@ class MessageOrder:
         return [] if last is None else self.skip_to(conversation, last)
 
     def add_history(self, messages: Sequence[Message]) -> list[Message]:
-        """Add a part of the history; messages missing in it do not exist."""
+        """Add a page of history; gaps within the page are permanent."""
         return [
             ready
             for message in messages

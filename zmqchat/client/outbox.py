@@ -19,7 +19,7 @@ from zmqchat.errors import ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Receipt
 
-MAX_IN_FLIGHT = 16  # messages; a customer may send 20 per second
+MAX_IN_FLIGHT = 16  # maximum unacknowledged messages; a customer may send 20 per second
 RATE_LIMIT_DELAY_S = 1.0  # minimum delay after a rate limit error
 MAX_FAILURES = 3  # further failures do not increase the retry delay
 

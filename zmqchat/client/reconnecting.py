@@ -21,11 +21,11 @@ log = logging.getLogger(__name__)
 
 START_S = 15.0  # timeout for the first connection
 STABLE_AFTER_S = 5.0  # a connection that lasted this long resets the retry delay
-MAX_NEW_TICKETS = 2  # in a row, after rejected tickets
+MAX_NEW_TICKETS = 2  # maximum consecutive retries after a rejected ticket
 
 
 class Reconnector:
-    """Connects a client, and reconnects after a loss; passes events to ``emit``."""
+    """Connects a client, and reconnects when the connection drops; passes events to ``emit``."""
 
     def __init__(
         self,
@@ -43,7 +43,7 @@ class Reconnector:
         self._backfill = Backfill(self.rest, self._deliver, since_ms)
         self._login_proof: str | None = None  # proves that the next connection is not a new login
         self._last_error: Exception = Unreachable("no node is reachable")
-        self._failures = 0  # in a row
+        self._failures = 0  # consecutive failures
         self._new_tickets = 0
         self._session: asyncio.Future[NodeSession] = loop.create_future()  # the one in use
         self.running = loop.create_task(self._stay_connected())
@@ -95,7 +95,7 @@ class Reconnector:
                 self._failures += 1
 
     async def _connect_once(self, address: str) -> None:
-        """Connect once until the connection ends; raise `Unreachable` if it was lost."""
+        """Connect and run until disconnected; raise `Unreachable` if the connection drops."""
         proof = [] if self._login_proof is None else [PROOF_PREFIX + self._login_proof]
         connection = await Connection.open(address, PROTOCOL_V1, *proof, tls=self._tls)
         session = NodeSession(connection, lambda event: self._on_event(session, event))
@@ -123,7 +123,7 @@ class Reconnector:
         if session.duration_s >= STABLE_AFTER_S:
             self._failures = 0
         if code == CloseCode.UNKNOWN:
-            self.rest.user = ""  # log in again, for example with a new token of the site
+            self.rest.user = ""  # log in again, for example with a new site token
             raise Unreachable(reason)
         if code is not None and not may_reconnect(code):
             # A ticket is valid for seconds only, and not after a restart of its node.

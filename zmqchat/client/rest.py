@@ -1,4 +1,4 @@
-"""REST requests of a logged-in user, with failover between nodes."""
+"""REST requests for a logged-in user, with failover between nodes."""
 
 from __future__ import annotations
 
@@ -45,21 +45,21 @@ _decode_error = Decoder(_ErrorBody).decode
 
 
 class Nodes:
-    """URLs of nodes, those that are most likely to answer first.
+    """Node URLs, ordered by how likely they are to respond.
 
-    The ``given`` ones are never removed. They are read again each time, since they may change.
+    The ``seeds`` are never removed. They are re-read on every use, since they may change.
     """
 
-    def __init__(self, given: Iterable[str]) -> None:
-        for url in given:
+    def __init__(self, seeds: Iterable[str]) -> None:
+        for url in seeds:
             if not url.startswith(("http://", "https://")):
                 raise ValueError(f"nodes: expected URLs such as https://chat.example, got {url!r}")
-        self._given = given
+        self._seeds = seeds
         self._order: list[str] = []
 
     def update(self, urls: Iterable[str]) -> None:
-        """Put live nodes before the given ones, and remove all others."""
-        self._order = list(dict.fromkeys(url.rstrip("/") for url in (*urls, *self._given)))
+        """Put live nodes before the seeds, and remove all others."""
+        self._order = list(dict.fromkeys(url.rstrip("/") for url in (*urls, *self._seeds)))
 
     def mark_failed(self, url: str) -> None:
         self._order = [*(other for other in self._order if other != url), url]
@@ -79,11 +79,11 @@ def node_url(address: str) -> str:
 
 
 class Rest:
-    """The requests of one user."""
+    """Sends REST requests on behalf of one user."""
 
     def __init__(self, urls: Iterable[str], login: Login, tls: SSLContext | None) -> None:
         self.nodes = Nodes(urls)
-        self.user = ""  # until `log_in`
+        self.user = ""  # empty until `log_in` succeeds
         self.token: str | None = None  # valid on all nodes; if None, one node has set a cookie
         self._login = login
         self._session = ClientSession(

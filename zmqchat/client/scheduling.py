@@ -11,7 +11,7 @@ Due = dict[str, int]  # the delivery time of a message, as fields of the REST re
 
 
 class When(TypedDict, total=False):
-    """The delivery time of a message: one of these fields; none: at once."""
+    """A message's delivery time. Set at most one field; the default is immediate delivery."""
 
     delay: float  # seconds from now
     deliver_at: datetime.datetime
@@ -35,8 +35,8 @@ def due_fields(when: When) -> Due | None:
     return {"deliverAt": to_ms(when["deliver_at"], "deliver_at")}
 
 
-def to_ms(moment: datetime.datetime, what: str) -> int:
+def to_ms(value: datetime.datetime, argument: str) -> int:
     """Return milliseconds since 1970; raise `ValueError` for a time without a zone."""
-    if moment.tzinfo is None:
-        raise ValueError(f"{what}: expected a time with a time zone, got {moment}")
-    return round(moment.timestamp() * 1000)
+    if value.tzinfo is None:
+        raise ValueError(f"{argument}: expected a time with a time zone, got {value}")
+    return round(value.timestamp() * 1000)

@@ -1,4 +1,4 @@
-"""A client session: matches answers to requests, and detects a node that does not respond."""
+"""A client session: matches responses to requests, and detects an unresponsive node."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ ENDED = "the connection has ended"
 
 
 class NodeSession:
-    """One connection of a client; passes events that are not answers to ``emit``."""
+    """One connection of a client; passes events that are not responses to ``emit``."""
 
     def __init__(self, connection: Connection, emit: Callable[[Event], None]) -> None:
         self.connection = connection
@@ -31,12 +31,12 @@ class NodeSession:
         self._drain: asyncio.Future[Drain] = asyncio.get_running_loop().create_future()
         self._acks: dict[str, asyncio.Future[Ack]] = {}
         self._resumed: asyncio.Future[Resumed] | None = None
-        self._resuming = ""  # the requested conversation; "" for the heads of all
+        self._resuming = ""  # the requested conversation; "" for all heads
         self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
         self._pings: collections.deque[float] = collections.deque()  # when each was sent
-        self.confirmed_ms = 0  # by the database's clock; all events up to here have arrived
+        self.confirmed_ms = 0  # database time up to which all events have arrived
 
     async def read(self) -> None:
         """Handle events until the connection ends."""
