@@ -27,8 +27,8 @@ class NotPublicError(OSError):
 class CheckedResolver(Resolver):
     """Resolves one host to the addresses that are allowed.
 
-    It has its own thread, and one lookup serves all requests that wait, so that a silent name
-    server delays nothing else.
+    Lookups run on a dedicated thread and are shared by concurrent requests, so that an unresponsive
+    name server delays nothing else.
     """
 
     def initialize(self, *, internal: bool) -> None:
@@ -54,8 +54,8 @@ class CheckedResolver(Resolver):
             raise OSError(f"timeout while resolving {host}") from None
         except UnicodeError:
             raise OSError(f"{host} is not a valid host name") from None
-        addresses = [(one[0], one[4]) for one in found]
-        allowed = [one for one in addresses if self._internal or is_public(one[1][0])]
+        addresses = [(entry[0], entry[4]) for entry in found]
+        allowed = [entry for entry in addresses if self._internal or is_public(entry[1][0])]
         if not allowed:
             resolved = ", ".join(sorted({address[0] for _, address in addresses}))
             where = "" if resolved == host else f" is {resolved}, which"
@@ -68,7 +68,7 @@ class CheckedResolver(Resolver):
         self._pool.shutdown(wait=False)
 
 
-_NAT64 = ipaddress.ip_network("64:ff9b::/96")  # IPv4 addresses in a network that has IPv6 only
+_NAT64 = ipaddress.ip_network("64:ff9b::/96")  # IPv4 addresses as seen from an IPv6-only network
 
 
 def is_public(address: str) -> bool:

@@ -20,7 +20,7 @@ from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import clean_name
 
 DEFAULT_COLOUR = "#5b3cc4"  # the default of the web pages
-MAX_CHARS = 2000  # per answer; the link opens the rest
+MAX_CHARS = 2000  # maximum length of each quoted reply; the link opens the full text
 _MIN_CONTRAST = 4.5  # contrast ratio, as defined by WCAG 2
 
 # RFC 2045 allows 76 characters in a line of an encoded text, RFC 2047 75 in an encoded word.
@@ -87,7 +87,7 @@ NoticeKind = Literal["test", "reset"]
 
 
 class Branding(NamedTuple):
-    """The appearance of a mail."""
+    """The appearance of an e-mail."""
 
     name: str | None = None
     colour: str | None = None
@@ -95,11 +95,11 @@ class Branding(NamedTuple):
 
 
 class MailLinks(NamedTuple):
-    """The links of a mail."""
+    """The links of an e-mail."""
 
     open: str
     stop: str  # a page that asks for confirmation
-    one_click_stop: str  # for mail programs, which send a POST
+    one_click_stop: str  # for mail clients, which send a POST
 
 
 def build_email(
@@ -119,7 +119,7 @@ def build_email(
     if links.one_click_stop.startswith("https:"):  # required by RFC 8058
         mail.set_raw("List-Unsubscribe", f"<{links.one_click_stop}>")
         mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
-    texts = [(one.agent or strings["name"], _truncate(one.msg)) for one in answers]
+    texts = [(answer.agent or strings["name"], _truncate(answer.msg)) for answer in answers]
     body = "\n\n".join(f"{agent}:\n{text}" for agent, text in texts)
     mail.set_content(
         f"{strings['intro']}\n\n{body}\n\n{strings['open']}: {links.open}\n{strings['note']}\n\n"

@@ -1,6 +1,7 @@
 """Sends unread answers by e-mail to customers who have closed the page.
 
-Each answer waits as an event. When the first unread one is due, all answers since go into one mail.
+Each reply is queued as an event. When the oldest unread reply is due, it is sent in one e-mail
+together with all later replies.
 """
 
 from __future__ import annotations
@@ -48,7 +49,7 @@ def receiver_of(config: Config) -> Receiver:
 
 
 class Mailer:
-    """Sends mails to customers through the server in the settings; a `Channel`."""
+    """A `Channel` that e-mails customers through the configured server."""
 
     label = "mail"
 
@@ -69,7 +70,7 @@ class Mailer:
 
     @property
     def server(self) -> MailServer:
-        """The current server. Only one that an admin has entered needs a public address."""
+        """The current server. It must have a public address only if it was set in the browser."""
         mail = self._settings.config.mail
         internal = mail.internal or self._settings.is_locked("mail", "-", "server")
         return MailServer(mail, self._settings.mail_password, internal)
@@ -85,7 +86,7 @@ class Mailer:
     def branding(self, site: str = "") -> Branding:
         """Return a site's appearance; fall back to the mail settings, then to the only site."""
         config = self._settings.config
-        looks = {one.name: one.look for one in config.auth.sites}
+        looks = {entry.name: entry.look for entry in config.auth.sites}
         own = looks.get(site, Look())
         only = config.auth.sites[0].look if len(looks) == 1 else Look()
         logo = own.logo or only.logo
@@ -166,7 +167,7 @@ class Mailer:
         return self._tokens.make(purpose, token)
 
     async def _deliver(self, mail: Outgoing) -> bool:
-        """Hand a mail to the server; return whether it accepted it, or never will."""
+        """Submit an e-mail; return True if it was accepted or permanently rejected."""
         try:
             await self.server.submit(mail)
         except aiosmtplib.SMTPRecipientsRefused as refused:
@@ -184,11 +185,11 @@ class Mailer:
     def _on_rejection(
         self, mail: Outgoing, problem: aiosmtplib.SMTPResponseException, final: re.Pattern[str]
     ) -> bool:
-        """Return whether a refusal is final, and about this mail or its recipient alone."""
+        """Return whether a rejection is permanent and specific to this e-mail or recipient."""
         reply = f"{problem.code} {problem.message}".replace(mail.to, "the customer")
         if problem.code >= 500 and final.match(problem.message):
             log.warning(
-                "%s rejected a mail, will not retry: %s", self.server.settings.server, reply
+                "%s rejected an e-mail, will not retry: %s", self.server.settings.server, reply
             )
             return True
         self._failed(reply)
@@ -196,10 +197,12 @@ class Mailer:
 
     def _failed(self, reason: str) -> None:
         if not self.problem:
-            log.warning("%s accepts no mail, will retry: %s", self.server.settings.server, reason)
+            log.warning(
+                "%s is not accepting e-mail, will retry: %s", self.server.settings.server, reason
+            )
         self.problem = reason or "no answer"
 
     def _succeeded(self) -> None:
         if self.problem:
-            log.info("%s accepts mail again", self.server.settings.server)
+            log.info("%s is accepting e-mail again", self.server.settings.server)
         self.problem = ""

@@ -1,4 +1,4 @@
-"""The senders of a node, one for each webhook and one for e-mail; they follow the settings."""
+"""A node's senders, one per webhook and one for e-mail, kept in sync with the settings."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _HELD = SendResult.not_sent(NotSent.RESTORE_HOLD, "nothing is sent until the res
 
 
 class Outbound:
-    """All senders; ``tokens`` signs the links in mails."""
+    """All senders; ``tokens`` signs the links in e-mails."""
 
     def __init__(
         self,
@@ -46,7 +46,7 @@ class Outbound:
         self._mailer = Mailer(settings, store, cluster, tokens, now_ms)
         self._mail_server = self._mailer.server
         self._staff_mailer = StaffMailer(self._mailer, store)
-        # By receiver name:
+        # Keyed by receiver name:
         self._clients: dict[str, WebhookClient] = {}
         self._senders: dict[str, Sender] = {}
         self._updating = Repeating("update the senders", self._update, lambda: CLEANUP_INTERVAL_S)
@@ -62,7 +62,7 @@ class Outbound:
         return list(self._senders.values())
 
     def problems(self, receivers: Collection[str]) -> dict[str, str]:
-        """Return why the last attempt for each of these receivers has failed, as logs name them."""
+        """Return the last error for each of these receivers, keyed by its log label."""
         return {
             sender.label: sender.channel.problem
             for sender in self.senders
@@ -70,12 +70,12 @@ class Outbound:
         }
 
     async def stop(self) -> None:
-        """Finish what is being sent; `repeating` has ended."""
-        await asyncio.gather(self._staff_mailer.stop(), *(one.stop() for one in self.senders))
+        """Finish the deliveries in progress. Call this after the `repeating` tasks have stopped."""
+        await asyncio.gather(self._staff_mailer.stop(), *(sender.stop() for sender in self.senders))
         for client in self._clients.values():
             client.close()
 
-    # Following the settings.
+    # Settings changes.
 
     def _on_settings(self) -> None:
         """Apply the settings immediately; `_update` starts and stops the senders afterwards."""

@@ -1,8 +1,8 @@
 """Delivers the events of one receiver, on the node that holds its lease.
 
-Conversations are delivered in parallel, each in its order, so that a slow one delays no other. The
-results are stored together, once per poll. A node that loses the lease, for example because it was
-frozen, stops sending; events that it was sending at that time may be sent twice.
+Conversations are delivered in parallel, so that a slow one does not delay the others; within a
+conversation, events stay in order. Results are stored in one batch per poll. A node that loses the
+lease, for example because it was frozen, stops sending; events in flight may be sent twice.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ log = logging.getLogger(__name__)
 
 MAX_CONCURRENT = 32  # conversations per receiver
 POLL_INTERVAL_S = 0.5
-MIN_PAUSE_S = 0.02  # between polls, so that more results are stored together
+MIN_PAUSE_S = 0.02  # minimum pause between polls, to batch more results
 RENEW_AFTER_S = LEASE_MS / 1000 / 3
 DISCARD_INTERVAL_S = 60.0
 COUNT_INTERVAL_S = 10.0
-STOP_TIMEOUT_S = 1.0  # for events that are being sent
+STOP_TIMEOUT_S = 1.0  # how long to wait for events in flight at shutdown
 
 NOT_YET = -1  # not a failure; retried after a minute at most
 MAX_NOT_YET_TRIES = 7
@@ -60,7 +60,7 @@ class SendResult(msgspec.Struct, frozen=True):
 class Channel(Protocol):
     """The transport to one receiver."""
 
-    problem: str  # why the last attempt has failed
+    problem: str  # why the last attempt failed
 
     @property
     def label(self) -> str:
@@ -95,24 +95,24 @@ class Sender:
         self._owner = owner
         self._now_ms = now_ms
         self._tasks = Tasks()
-        self._busy: set[int] = set()  # conversations, until their result is stored
+        self._busy: set[int] = set()  # conversations in flight or with an unsaved result
         self._finished: list[int] = []  # conversations whose result is not stored yet
         self._delivered: list[int] = []  # rows of delivered events
         self._failures: list[DeliveryFailure] = []
-        # By time.monotonic:
+        # Timestamps from time.monotonic:
         self._lease_until = 0.0
         self._renew_at = 0.0
         self._discard_at = 0.0
         self._count_at = 0.0
         # For the metrics.
         self.sent = 0
-        self.failed = 0  # attempts
-        self.waiting = 0  # as counted by the node that holds the lease
-        self._failing_since: float | None = None  # by time.monotonic; None after a success
+        self.failed = 0  # number of failed attempts
+        self.waiting = 0  # queue length, counted by the lease holder
+        self._failing_since: float | None = None  # monotonic time; None after a success
 
     @property
     def failing_s(self) -> float:
-        """How long every attempt has failed, 0 if the last one succeeded."""
+        """How long deliveries have been failing, or 0 if the last attempt succeeded."""
         return 0.0 if self._failing_since is None else time.monotonic() - self._failing_since
 
     @property

@@ -14,11 +14,11 @@ from zmqchat.config import Mail, parse_address
 from zmqchat.outbound.addresses import CheckedResolver
 from zmqchat.protocol.customer_profile import ascii_domain, clean_email, smtp_address
 
-CONNECT_TIMEOUT_S = 10.0  # per address of the server
-# How long a server may take for a reply, by RFC 5321, section 4.5.3.2. After a shorter timeout a
-# mail would be sent again although it has arrived.
+CONNECT_TIMEOUT_S = 10.0  # applies to each of the server's addresses
+# Reply timeouts from RFC 5321, section 4.5.3.2. Shorter timeouts could cause an e-mail to be resent
+# even though it was delivered.
 REPLY_TIMEOUT_S = 300.0
-DATA_TIMEOUT_S = 600.0  # for the text, which the server may scan
+DATA_TIMEOUT_S = 600.0  # timeout for the message body, which the server may scan
 QUIT_TIMEOUT_S = 5.0
 
 
@@ -53,7 +53,7 @@ class MailServer(NamedTuple):
             raise OSError("no mail server is set")
         client = aiosmtplib.SMTP(
             sock=await self._connect(address.host, address.port),
-            hostname=address.host,  # for the certificate
+            hostname=address.host,  # used to verify the certificate
             local_hostname=ehlo_name(settings),
             username=settings.user,
             password=self.password,
@@ -110,7 +110,7 @@ def describe_error(error: Exception) -> tuple[int | None, str]:
 
 
 def ehlo_name(settings: Mail) -> str:
-    """Return a public host name for EHLO, which many servers check, unlike the machine's own."""
+    """Return a public host name for EHLO; many servers would reject the machine's local name."""
     try:
         return ascii_domain(urlsplit(settings.url or "").hostname or "")
     except ValueError:

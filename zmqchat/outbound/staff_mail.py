@@ -25,7 +25,7 @@ from zmqchat.tasks import Tasks
 log = logging.getLogger(__name__)
 
 TEST_TIMEOUT_S = 20.0
-RESET_DELAYS_S = (0.0, 5.0, 30.0, 120.0)  # before each attempt
+RESET_DELAYS_S = (0.0, 5.0, 30.0, 120.0)  # delay before each attempt
 
 
 class StaffMailer:

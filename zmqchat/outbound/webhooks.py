@@ -1,4 +1,4 @@
-"""Posts events to a webhook, those of a conversation one after the other.
+"""Posts events to a webhook, in order within each conversation.
 
 Each connection checks its address, see `addresses`, and redirects are not followed.
 """
@@ -31,7 +31,7 @@ from zmqchat.store.events import Receiver
 log = logging.getLogger(__name__)
 
 CONNECT_TIMEOUT_S = 5.0
-REQUEST_TIMEOUT_S = 10.0  # including the connection
+REQUEST_TIMEOUT_S = 10.0  # includes the time to connect
 
 
 def receiver_of(item: str, webhook: Webhook) -> Receiver:
@@ -41,7 +41,7 @@ def receiver_of(item: str, webhook: Webhook) -> Receiver:
 
 
 class WebhookClient:
-    """Posts to one webhook, signed with its secret; a `Channel`."""
+    """A `Channel` that posts signed events to one webhook."""
 
     def __init__(self, webhook: Webhook, secret: bytes, now_ms: Callable[[], int]) -> None:
         self._now_ms = now_ms
@@ -125,7 +125,7 @@ class WebhookClient:
             response = await self._client.fetch(request, raise_error=False)
         except NotPublicError as error:
             return SendResult.not_sent(NotSent.NOT_PUBLIC, str(error))
-        except Exception as error:  # noqa: BLE001 - a server may answer anything
+        except Exception as error:  # noqa: BLE001 - a server may return anything
             return SendResult(ok=False, status=None, response=str(error) or type(error).__name__)
         text = excerpt.decode(errors="replace").strip() or responses.get(response.code, "")
         return SendResult(deliveries.is_accepted(response.code), response.code, text)
