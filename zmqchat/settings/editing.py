@@ -38,15 +38,15 @@ _LOCKED = "is set in nodes.yaml"
 
 
 class Editor(NamedTuple):
-    """The author of a change, and the sources of the process that makes it."""
+    """The author of a change, and the settings sources of the process applying it."""
 
     sources: SettingsSources
-    account: str = ""  # "" for a command
+    account: str = ""  # empty for CLI commands
     address: str | None = None
 
 
 class SettingConflict(Refused):
-    """A value is no longer the one that the admin saw; ``card`` is the current state."""
+    """A value has changed since the admin loaded it; ``card`` is the current state."""
 
     def __init__(self, card: Card) -> None:
         super().__init__(ErrorCode.SETTING_CONFLICT)
@@ -76,13 +76,13 @@ def change(
 def change_all(
     transactions: Transactions, editor: Editor, typed: Mapping[CardId, Mapping[str, Any]]
 ) -> list[str]:
-    """Change all these cards or none; return a note for each value that was skipped."""
+    """Change these cards atomically; return a note for each value that was skipped."""
     parsed = {card_id: parse_changes(card_id, values) for card_id, values in typed.items()}
     skipped = []
     with _editing(transactions, editor) as edit:
         for card_id, values in parsed.items():
             card = edit.card(card_id)
-            skipped += [one.message for one in _locked_values(card, values)]
+            skipped += [locked.message for locked in _locked_values(card, values)]
             logo = pictures.key_of(values.get(_LOGO))
             if logo is not None and pictures.find(transactions.database, logo) is None:
                 skipped.append(f"{card_id}: {_LOGO}: the picture is not in this database")
@@ -142,7 +142,7 @@ def _editing(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
         edit = _Edit(transactions, editor, now_ms)
         known = list(edit.merged.violations.values())
         yield edit
-        if problems := [one for one in edit.merged.violations.values() if one not in known]:
+        if problems := [item for item in edit.merged.violations.values() if item not in known]:
             raise InvalidSetting(problems)
 
 
@@ -240,7 +240,7 @@ def _is_internal(url: str) -> bool:
 
 
 def _redact(card_id: CardId, values: Values) -> Values:
-    """Remove the path from the URL of a webhook, since it may contain a token."""
+    """Remove the path from a webhook URL, since it may contain a token."""
     if card_id.section != "webhook" or not values.get("url"):
         return values
     url = urlsplit(values["url"])

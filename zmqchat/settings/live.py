@@ -16,7 +16,7 @@ from zmqchat.tasks import Repeating
 
 log = logging.getLogger(__name__)
 
-POLL_S = 3.0  # finds changes by commands, and those whose mesh frame was lost
+POLL_S = 3.0  # polling picks up CLI changes and changes whose mesh frame was lost
 
 
 class LiveSettings:
@@ -41,17 +41,17 @@ class LiveSettings:
 
     @property
     def site_secrets(self) -> dict[str, bytes]:
-        """By the name of the site."""
+        """Site secrets, keyed by site name."""
         return self.merged.site_secrets
 
     @property
     def webhooks(self) -> dict[str, Webhook]:
-        """By item, including those that have no secret yet."""
+        """Webhooks keyed by card item, including those that have no secret yet."""
         return self.merged.webhooks
 
     @property
     def webhook_secrets(self) -> dict[str, bytes]:
-        """By URL."""
+        """Webhook secrets, keyed by URL."""
         return self.merged.webhook_secrets
 
     @property

@@ -137,9 +137,9 @@ def decode_values(row: CardRow) -> Values | None:
 
 
 class MergedSettings:
-    """The cards at one moment, and the configuration and secrets that result from them.
+    """A snapshot of the cards, with the configuration and secrets that result from them.
 
-    ``config`` lacks webhooks and a mail server that are incomplete or violate a rule.
+    ``config`` omits webhooks and a mail server that are incomplete or violate a rule.
     ``problems`` describes all stored values that cannot be used, without secrets.
     """
 

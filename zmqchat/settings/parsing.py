@@ -1,6 +1,6 @@
-"""Converts values as people type them to their normal form, and explains invalid ones.
+"""Normalizes user input and explains why invalid values are rejected.
 
-A form accepts more than nodes.yaml does, since it shows at once how it understood the input.
+Forms are more lenient than nodes.yaml, because they immediately show how the input was parsed.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from zmqchat.config.loading import find_errors, normalize
 from zmqchat.config.opening_hours import parse_shifts
 from zmqchat.errors import ErrorCode, Refused
 
-MAX_ITEMS = 400  # of a list, or languages of a text
+MAX_ITEMS = 400  # maximum entries in a list, or translations of a text
 _MAX_CHARS = {formats.TITLE: 60, formats.ORIGIN: 255, formats.HOST_PORT: 255}
 _DEFAULT_MAX_CHARS = 1000
 _ADDRESSES = (formats.ORIGIN, formats.HTTP_URL, formats.IMAGE_URL, formats.HOST_PORT)
@@ -29,7 +29,7 @@ _URL = re.compile(r"(?:(?P<scheme>[A-Za-z]+)://)?(?P<host>[^/?#\s]+)(?P<rest>(?:
 
 
 class SettingProblem(msgspec.Struct, frozen=True):
-    """Why a value was rejected; ``reason`` is a stable word, see docs/settings.md."""
+    """Why a value was rejected; ``reason`` is a stable code; see docs/settings.md."""
 
     path: str
     reason: str
@@ -40,7 +40,7 @@ class InvalidSetting(Refused):
     """A change was rejected, and nothing was stored."""
 
     def __init__(self, problems: Sequence[SettingProblem]) -> None:
-        super().__init__(ErrorCode.INVALID_SETTING, "; ".join(one.message for one in problems))
+        super().__init__(ErrorCode.INVALID_SETTING, "; ".join(item.message for item in problems))
         self.problems = problems
         self.data = {"problems": problems}
 
@@ -130,7 +130,7 @@ def _parse(value: Any, key: KeySpec) -> Any:
 
 
 def _split_url(text: str) -> tuple[str, str]:
-    """Return the origin of an address and the rest; without a scheme it is HTTPS, unless local."""
+    """Split a URL into origin and remainder; the scheme defaults to HTTPS for non-local hosts."""
     match = _URL.fullmatch(text)
     if match is None:
         return text, ""
