@@ -128,13 +128,13 @@ class StoreUnavailable(ZmqchatError):  # noqa: N818 - names a state
 
 
 class QueryTimeout(StoreUnavailable):
-    """A query timed out, and would again; the database itself is available."""
+    """A query timed out and would do so again; the database itself is available."""
 
 
 class Refused(ZmqchatError):  # noqa: N818 - a response to the client, not a bug
-    """A rejected request of a client: the text of the code, and details of this case.
+    """A rejected client request, with the error code's text and optional details.
 
-    ``client_id`` is the client's own id of the rejected message, if it sent one.
+    ``client_id`` is the client's own id for the rejected message, if it sent one.
     """
 
     data: object = None  # details for programs, in a REST response
@@ -178,7 +178,7 @@ class Unanswered(ZmqchatError):  # noqa: N818 - what happened to the message
 
 
 class Closed(ZmqchatError):  # noqa: N818 - a state of the client
-    """The connection of a client is closed, and it does not reconnect automatically."""
+    """The client's connection is closed, and it will not reconnect automatically."""
 
     def __init__(self, code: int, reason: str) -> None:
         super().__init__(f"closed with {code}: {reason}")

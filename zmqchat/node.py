@@ -49,15 +49,15 @@ from zmqchat.web.server.proxies import Proxies
 from zmqchat.web.server.tls import Certificate, load_certificate
 from zmqchat.web.services import Services
 
-try:  # a fifth faster for small messages
+try:  # about 20% faster for small messages
     from uvloop import new_event_loop
 except ImportError:  # not available on every platform
     from asyncio import new_event_loop  # type: ignore[assignment]
 
 log = logging.getLogger(__name__)
 
-DATABASE_RETRY_S = 2.0  # between two attempts to connect to a server that is down
-RESERVED_FILES = 256  # for the database, the mesh and the log, however many clients connect
+DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is down
+RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
 # Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
 # Python's default of 700, scanning them took a fifth of the time of a connect, and more frequent
 # full collections delayed 10,000 clients by 100 ms.
@@ -72,8 +72,8 @@ def run(
 ) -> None:
     """Run a node until SIGTERM or SIGINT; raise `ConfigError` or `StartError` if it cannot start.
 
-    Prints one line when it is ready. ``awaits_database``: wait until the database server is
-    reachable, which may start later than this process after a power cut.
+    Print one line when ready. If ``awaits_database`` is set, wait for the database server, which
+    may start later than this process after a power cut.
     """
     check_open_mode(config, node, insecure=insecure)
     raise_file_limit()
@@ -116,12 +116,12 @@ async def _run(config: Config, node: Node, *, awaits_database: bool = False) -> 
             print(started.ready_line, flush=True)  # noqa: T201 - for the supervisor
             notify("READY=1")
         joining.cancel()
-        while not any(one.done() for one in exit_conditions):
+        while not any(condition.done() for condition in exit_conditions):
             notify("WATCHDOG=1")
             await asyncio.wait(exit_conditions, timeout=BEAT_S, return_when=asyncio.FIRST_COMPLETED)
         notify("STOPPING=1")
-        for one in exit_conditions:
-            one.cancel()
+        for condition in exit_conditions:
+            condition.cancel()
         newer = None if stop.is_set() else started.replaced_by
         if newer is not None:
             log.error("%s; stopping this one", _replaced_by(newer))
@@ -153,8 +153,8 @@ async def running(
     stopping = stopping or asyncio.Event()
     external_secret, file_secrets = read_cluster_secret(), read_file_secrets(config)
     async with contextlib.AsyncExitStack() as stack:
-        # First, so that a second copy of a node fails before it changes anything. In a thread, like
-        # the bus below, since resolving a host name may take long.
+        # Bind first, so that a duplicate node fails before it changes anything. Use a thread, as
+        # for the bus below, because resolving a host name can be slow.
         listeners = await asyncio.to_thread(_listen, node)
         for listener in listeners:
             stack.callback(listener.close)
@@ -250,7 +250,7 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
 
 
 class RunningNode:
-    """The parts of one node, from the mesh up to the web."""
+    """A running node's components, from the mesh to the web server."""
 
     def __init__(
         self,
@@ -319,7 +319,7 @@ class RunningNode:
         return f"{self.record.name} ready: {self.record.url} mesh {mesh}"
 
     async def start(self, listeners: list[socket.socket]) -> None:
-        """Connect to the peers, and answer requests that only read."""
+        """Connect to the peers and start serving read-only requests."""
         services = self.services
         await services.clock.measure()
         await services.chat.announcements.start()

@@ -59,7 +59,7 @@ _TYPING, _MESSAGE = ChatKind.TYPING, ChatKind.MESSAGE
 class Chat:
     """Creates the chat components, and dispatches client events and mesh frames to them.
 
-    ``secret`` signs the proofs of logins.
+    ``secret`` signs login proofs.
     """
 
     def __init__(
@@ -148,7 +148,7 @@ class Chat:
         """
         try:
             if not session.agent and self.single_session.applies_to(session):
-                # Before the login, which ends the others.
+                # Do this before logging in, which closes the user's other sessions.
                 self.revocation.check(session, await self.feeds.access(session.user))
             greet(await self.single_session.log_in(session, proof))
             await self.feeds.open(session, self.revocation.check)
@@ -178,7 +178,7 @@ class Chat:
         self.cluster.close(session.number)
 
     def account_changed(self) -> None:
-        """Make every node check for revoked sessions, after a change of an account was stored."""
+        """Make every node check for revoked sessions, after an account change is stored."""
         self.revocation.recheck.soon()
         self._bus.publish_control(AccountChanged())
 

@@ -4,8 +4,8 @@
     customer   the customer            the desk             the customer
     agent      the agent or the desk   any customer         the receiver
 
-Messages of agents are stored as sent by the desk. Customers may read, mark as read and type only in
-their own conversation, agents in any.
+Agents' messages are stored with the desk as sender. Customers may read, mark as read and type only
+in their own conversation; agents may do so in any conversation.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ class Identity(NamedTuple):
     role: Role
     desk: str  # the account that customers write to
     display_name: str
-    password_version: int = 0  # of the password used to sign in; 0 without one
+    password_version: int = 0  # version of the password used to sign in; 0 if none
     sign_in: str = ""  # id of the sign-in; "" without one
     has_password: bool = False
-    picture: str | None = None  # its URL; not known in WebSocket sessions
+    picture: str | None = None  # avatar URL; not set for WebSocket sessions
 
     @property
     def agent(self) -> bool:
@@ -71,7 +71,7 @@ def check_may_read(conversation: str, identity: Identity) -> None:
 
 
 def conversation_typed_in(typing: Typing, identity: Identity) -> str:
-    """Return the conversation in which a user types, or raise `Refused`."""
+    """Return the conversation in which a user is typing, or raise `Refused`."""
     conversation = typing.conversation
     if conversation is None:
         if identity.agent:

@@ -32,7 +32,7 @@ log = logging.getLogger(__name__)
 
 ACCOUNT_RECHECK_S = 5.0
 LOOK_BACK_MS = 2 * TICKET_S * 1000
-HASH_BATCH_SIZE = 1000  # hashed in one event-loop iteration
+HASH_BATCH_SIZE = 1000  # names hashed per event-loop iteration
 
 
 class Revocation:
@@ -59,7 +59,7 @@ class Revocation:
         self._feeds = feeds
         self._node = node
         self._check_passwords = check_passwords
-        self._checked_ms: int | None = None  # by the store's clock: all earlier changes are known
+        self._checked_ms: int | None = None  # database time up to which changes were handled
         self._erased: set[str] = set()  # hashes of names that agents were notified of
         self._tasks = Tasks()
 
@@ -111,7 +111,7 @@ class Revocation:
             self._end(account.name, old, code, "the password or token has changed")
 
     def kick(self, user: str, by: str) -> int:
-        """Close a user's sessions on this node and return their number; the user may reconnect."""
+        """Close a user's sessions on this node and return the count; the user may reconnect."""
         sessions = self._hub.sessions_by_user(user)
         self._end(user, sessions, CloseCode.KICKED, f"ended by {by}")
         return len(sessions)
@@ -164,7 +164,7 @@ class Revocation:
         return found
 
     def _notify_agents(self, name: str | None) -> None:
-        is_agent = name is not None and any(one.agent for one in self._hub.sessions_by_user(name))
+        is_agent = name is not None and any(own.agent for own in self._hub.sessions_by_user(name))
         event = erased_frame(None if is_agent else name)
         for session in list(self._hub.agents):
             if session.v1:

@@ -3,8 +3,8 @@
 - Control and chat frames have separate connections, so both are probed until the other node has
   answered. Its heartbeat and its complete session log are required, too: otherwise the first agents
   would see an incomplete list of customers.
-- Probes are repeated, since the first ones are sent before the links are up. Their number is this
-  incarnation, so that late answers to an earlier one do not count.
+- Probes are repeated, since the first ones are sent before the links are up. They carry this node's
+  incarnation number, so that late replies to an earlier incarnation are ignored.
 - The timeout is `TIMEOUT_S`, since a node that has crashed may still be listed.
 """
 
@@ -19,7 +19,7 @@ from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.mesh_frames import Beat, Control, Delta, Header, Probe, ProbeAck, Snapshot
 
 TIMEOUT_S = 3.0
-FIRST_PAUSE_S = 0.02  # between the first two rounds of probes; doubles each time
+FIRST_PAUSE_S = 0.02  # initial delay between probe rounds; doubles each time
 MAX_PAUSE_S = 0.2
 
 
@@ -32,7 +32,7 @@ class JoinReply(enum.Enum):
 
 
 class JoinState:
-    """Tracks which nodes have not answered yet. ``number`` is the number of the probes."""
+    """Tracks which nodes have not answered yet. ``number`` identifies the probes."""
 
     def __init__(self, number: int, now: float) -> None:
         self.next = now  # when to probe again
@@ -51,7 +51,7 @@ class JoinState:
         self._incarnations: dict[int, int] = {}
 
     def expect(self, nodes: Iterable[int], out_of_sync: Iterable[int] = ()) -> None:
-        """Wait for exactly these nodes; frames that they sent before count.
+        """Wait for exactly these nodes; frames already received from them still count.
 
         ``out_of_sync`` are the nodes whose session logs are incomplete.
         """
@@ -59,7 +59,7 @@ class JoinState:
         self._out_of_sync = frozenset(out_of_sync)
 
     def on_control(self, header: Header, control: Control) -> bool:
-        """Handle a frame of any node; return whether it was required and new."""
+        """Handle a frame from any node; return whether it was required and new."""
         reply = JoinReply.BEAT if isinstance(control, Beat) else None
         if isinstance(control, ProbeAck):
             reply = self._replies.get(control)
@@ -133,7 +133,7 @@ class Joining:
             self._progress.set()
 
     async def finish(self) -> list[int]:
-        """Probe until all nodes have answered or `TIMEOUT_S` is over; return the missing ones."""
+        """Probe until all nodes have answered or `TIMEOUT_S` elapses; return the missing ones."""
         self._state.deadline = self._loop.time() + TIMEOUT_S
         while True:
             expected = list(self._expected())

@@ -134,7 +134,7 @@ class Codec:
         self.control_oseq = 0
 
     def encode_chat(self, chat: ChatFrame) -> bytes:
-        """Encode the next chat frame; raise `ValueError` past `MAX_FRAME_BYTES`."""
+        """Encode the next chat frame; raise `ValueError` if it exceeds `MAX_FRAME_BYTES`."""
         conversation = chat.conversation.encode()
         flags = _REPUBLISHED if chat.republished else 0
         body = chat.body
@@ -165,7 +165,7 @@ class Codec:
         )
 
     def decode(self, frame: bytes) -> tuple[Header, ChatFrame | Control] | None:
-        """Decode a frame; return None for this node's own ones, raise `BadFrame` if invalid."""
+        """Decode a frame, or return None if this node sent it; raise `BadFrame` if invalid."""
         start = 2 if not frame.startswith(TOPIC_NODE) else frame.find(b"/", 2) + 1
         if start == 0 or len(frame) < start + _HEADER.size:
             raise BadFrame("truncated")

@@ -11,10 +11,10 @@ from zmqchat.protocol.names import MAX_NAME_CHARS
 
 MAX_NODE = 1023  # a message id has ten bits for the node's row number; 0 is not used
 MAX_ENTRIES = 4096  # session log entries per frame; senders use far fewer
-MAX_CHUNKS = 4096  # of one snapshot
-MAX_LOGIN_CHARS = 128  # of a login's name: node name, incarnation and number
+MAX_CHUNKS = 4096  # maximum chunks per snapshot
+MAX_LOGIN_CHARS = 128  # maximum length of a login name (node name, incarnation and number)
 MAX_RELAYS = 16  # relayed beats in one beat
-MAX_INTERVAL_MS = 60_000  # between two beats; a node with a longer one would never be suspect
+MAX_INTERVAL_MS = 60_000  # maximum beat interval; without a cap, a node could evade suspicion
 
 
 class ChatKind(enum.IntEnum):
@@ -44,7 +44,7 @@ class Header(msgspec.Struct, frozen=True, gc=False):
 
     node: int
     incarnation: int
-    oseq: int  # from 1; 0 for frames that are not counted
+    oseq: int  # per-origin sequence number, starting at 1; 0 for uncounted frames
 
 
 class ChatFrame(msgspec.Struct, frozen=True, gc=False):
@@ -64,9 +64,9 @@ class State(enum.IntEnum):
     """The state of a node, as reported by itself."""
 
     UP = 0
-    DRAINING = 1  # leaves soon and accepts no more sessions
+    DRAINING = 1  # about to leave; not accepting new sessions
     LEAVING = 2
-    JOINING = 3  # accepts no sessions yet
+    JOINING = 3  # not accepting sessions yet
 
 
 # The newest beat of another node known to the sender: node, incarnation, number, and its age in
@@ -79,11 +79,11 @@ class Beat(msgspec.Struct, frozen=True, array_like=True):
 
     interval_ms: Annotated[int, msgspec.Meta(ge=0, le=MAX_INTERVAL_MS)]
     number: Count  # increases during an incarnation
-    version: Count  # of the origin's session log
-    sessions: Count  # open on the origin
+    version: Count  # version of the origin's session log
+    sessions: Count  # number of sessions open on the origin
     state: State
     chat_oseq: Count  # the newest chat frame the origin published
-    hash: Count = 0  # of the session log at that version
+    hash: Count = 0  # hash of the session log at that version
     relays: Annotated[list[Relay], msgspec.Meta(max_length=MAX_RELAYS)] = []
 
 
@@ -105,13 +105,13 @@ class Delta(msgspec.Struct, frozen=True, array_like=True):
     to_version: Count
     opened: Entries
     closed: Annotated[list[Count], msgspec.Meta(max_length=MAX_ENTRIES)]
-    hash: Count = 0  # of the log at to_version
+    hash: Count = 0  # hash of the log at to_version
 
 
 class SyncRequest(msgspec.Struct, frozen=True, array_like=True):
     """A request for missing or different entries of this node's session log."""
 
-    incarnation: Count  # of the requested log
+    incarnation: Count  # incarnation of the requested log
     have_version: Count
     have_hash: Count = 0
 
@@ -123,14 +123,14 @@ class Snapshot(msgspec.Struct, frozen=True, array_like=True):
     chunk: Count  # 0 to chunks - 1
     chunks: Annotated[int, msgspec.Meta(ge=1, le=MAX_CHUNKS)]
     sessions: Entries
-    hash: Count = 0  # of the whole log
+    hash: Count = 0  # hash of the whole log
 
 
 class Probe(msgspec.Struct, frozen=True, array_like=True):
-    """A check whether this node is reachable: answer over the same sockets, with the number."""
+    """A reachability check; the receiver echoes the number over the same sockets."""
 
     number: Count
-    with_chat: bool = False  # sent over the sockets of chat frames, to test them
+    with_chat: bool = False  # sent over the chat sockets, to test them
 
 
 class ProbeAck(msgspec.Struct, frozen=True, array_like=True):
@@ -145,7 +145,7 @@ class Suspicion(msgspec.Struct, frozen=True, array_like=True):
 
     node: Node
     incarnation: Count
-    number: Count  # of the newest beat the sender knows
+    number: Count  # number of the newest beat the sender knows
 
 
 class Takeover(msgspec.Struct, frozen=True, array_like=True):

@@ -2,7 +2,7 @@
 
 Tokens are JSON Web Tokens with HS256. Each purpose has its own key, derived from the cluster's
 secret and name, so a token for another purpose or cluster has a wrong signature. Callers pass the
-time, in milliseconds since 1970. PyJWT reads the tokens of sites. The cluster's own tokens
+time, in milliseconds since 1970. PyJWT reads site tokens. The cluster's own tokens
 always have the same header, and each visit needs three of them, so they are signed and checked
 here, in a fifth of the time.
 
@@ -32,7 +32,7 @@ _DIGEST_BYTES = hashlib.sha256().digest_size
 
 
 class Proofs:
-    """Makes and checks proofs that a page continues its login."""
+    """Creates and verifies proofs that a page continues its login."""
 
     def __init__(self, secret: bytes) -> None:
         self._key = hmac.digest(secret, _PURPOSE, "sha256")
@@ -65,15 +65,15 @@ def offered_proof(subprotocols: str) -> str | None:
 
 
 TICKET_S = 30  # lifetime of a ticket
-COMMAND_S = 60  # lifetime of the token of a command
-COMMAND_SCHEME = "Command"  # of its Authorization header
+COMMAND_S = 60  # lifetime of a command token
+COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
 
 ALGORITHM = "HS256"
 _HEADER = base64.urlsafe_b64encode(b'{"alg":"HS256","typ":"JWT"}') + b"."  # needs no padding
 MAX_TOKEN_CHARS = 3072  # the longest names, with each character escaped, need 2,500
-MAX_SITE_TOKEN_CHARS = 8192  # it can have fields, and is sent in a body
+MAX_SITE_TOKEN_CHARS = 8192  # site tokens can carry custom fields and are sent in a request body
 MAX_AHEAD_MS = 5 * 60 * 1000  # maximum lifetime of a site's token
-LEEWAY_MS = 30 * 1000  # maximum difference of a site's clock
+LEEWAY_MS = 30 * 1000  # maximum clock skew allowed for a site
 
 Name = Annotated[str, msgspec.Meta(min_length=1, max_length=MAX_NAME_CHARS)]
 
@@ -85,9 +85,9 @@ class Purpose(enum.StrEnum):
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
     RENEWAL = "renewal"  # the same on all nodes; also the token of a bot
     TICKET = "ticket"  # one WebSocket on one node
-    DEVICE = "device"  # to try passwords without the delays caused by others
-    MAIL = "mail"  # an identity, from the link in a mail
-    COMMAND = "command"  # requests of operator commands to nodes
+    DEVICE = "device"  # exempts a known device from sign-in delays caused by others
+    MAIL = "mail"  # an identity, from the link in an e-mail
+    COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     MAIL_STOP = "mail stop"  # to unsubscribe the address whose key is the jti
 
@@ -101,7 +101,7 @@ class UserToken(msgspec.Struct, frozen=True):
     iat: int
     exp: int
     pv: int = 0  # version of the password, 0 without one
-    jti: str = ""  # the sign-in that it was made from, "" for customers' identities
+    jti: str = ""  # id of the originating sign-in; empty for customer identities
 
 
 class Ticket(msgspec.Struct, frozen=True):
@@ -134,7 +134,7 @@ class SiteClaims(RawFacts, frozen=True, kw_only=True):
 
 
 class BadToken(Exception):  # noqa: N818 - names the thing that is bad
-    """An invalid token; the text gives the reason, for the log, and quotes nothing of it."""
+    """An invalid token. The message is safe to log: it never quotes the token."""
 
 
 Token = TypeVar("Token", UserToken, Ticket)
@@ -162,13 +162,13 @@ class Tokens:
         return token
 
     def command(self, now_ms: int) -> str:
-        """Make the Authorization header of an operator command."""
+        """Create the Authorization header of an operator command."""
         now_s = now_ms // 1000
         token = UserToken("operator", "", "", now_s, now_s + COMMAND_S)
         return f"{COMMAND_SCHEME} {self.make(Purpose.COMMAND, token)}"
 
     def check_command(self, header: str, now_ms: int) -> bool:
-        """Whether a header is that of a command; raise `BadToken` if its token is invalid."""
+        """Whether a header carries a command token; raise `BadToken` if it is invalid."""
         scheme, _, text = header.partition(" ")
         if scheme != COMMAND_SCHEME:
             return False
@@ -176,12 +176,12 @@ class Tokens:
         return True
 
     def xsrf(self, jti: str) -> str:
-        """Make the XSRF token for a cookie, which pages send with requests that change data."""
+        """Create the XSRF token for a cookie, which pages send with requests that change data."""
         return hmac.new(self._keys[Purpose.COOKIE], f"xsrf {jti}".encode(), "sha256").hexdigest()
 
 
 class SiteTokens:
-    """Checks the tokens of sites; ``secrets`` by the site's name."""
+    """Verifies site tokens; ``secrets`` is keyed by site name."""
 
     def __init__(self, secrets: Mapping[str, bytes]) -> None:
         self._secrets = secrets
@@ -190,7 +190,7 @@ class SiteTokens:
         self._secrets = secrets
 
     def read(self, text: str, now_ms: int) -> SiteClaims:
-        text = text.strip()  # templates add line ends
+        text = text.strip()  # templates add newlines
         site = _unverified_issuer(text)
         secret = self._secrets.get(site)
         if secret is None:
@@ -204,7 +204,7 @@ class SiteTokens:
 
 
 def _check_times(claims: SiteClaims, now_ms: int) -> None:
-    """Raise `ValidationError` unless a token is valid now, and not for long."""
+    """Raise `ValidationError` unless a token is currently valid and short-lived."""
     if not claims.exp * 1000 > now_ms - LEEWAY_MS:  # also rejects NaN
         raise msgspec.ValidationError("`exp` has passed")
     if (claims.nbf or 0) * 1000 > now_ms + LEEWAY_MS:
@@ -258,7 +258,7 @@ def _read_site_token(text: str, key: bytes) -> SiteClaims:
 
 
 def _unverified_issuer(text: str) -> str:
-    """Read the issuer of a token before its signature is checked, to find the secret for that."""
+    """Read a token's issuer without verifying it, in order to look up the signing secret."""
     try:
         claims = jwt.decode(
             _check_length(text, MAX_SITE_TOKEN_CHARS), options={"verify_signature": False}
@@ -270,7 +270,7 @@ def _unverified_issuer(text: str) -> str:
 
 
 def _invalid_token(error: Exception) -> BadToken:
-    # Only the kind of error: the text could quote the token, which anybody can write.
+    # Report only the error type: the message could quote the untrusted token.
     return BadToken(f"invalid token: {type(error).__name__}")
 
 

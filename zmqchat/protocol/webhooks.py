@@ -33,7 +33,7 @@ WEBHOOK_KINDS = tuple(str(kind) for kind in EventKind if kind is not EventKind.A
 class Rated(msgspec.Struct, frozen=True):
     """A customer's rating of a conversation."""
 
-    rating: str  # of `cases.Rating`
+    rating: str  # a `cases.Rating` value
     msg: str
     agent: str | None  # the account of the assignee
 
@@ -45,11 +45,11 @@ class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     kind: str
     time: str  # ISO 8601
     conversation: str
-    display_name: str  # of the customer
+    display_name: str  # the customer's display name
     message: Message | None = None
     case: Case | None = None  # its current state
     rating: Rated | None = None
-    test: bool = False  # sample data, sent on request of an admin
+    test: bool = False  # sample data, sent at an admin's request
 
 
 encode_event = msgspec.json.Encoder().encode
