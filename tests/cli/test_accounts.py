@@ -142,7 +142,7 @@ def test_password_prompt_requires_confirmation(
     asked = at_a_terminal("battery staple", "battery stable", "battery staple", "battery staple")
     answer = run("user", "passwd", "Ann")
     assert answer.code == SUCCESS
-    assert answer.out.splitlines()[-1] == "changed the password of Ann"
+    assert answer.out.splitlines()[-1] == "changed the password for Ann"
     assert asked == ["Password: ", "Repeat for confirmation: "] * 2
     assert verify_password(stored_hash(tmp_path), "battery staple")
 
@@ -257,7 +257,7 @@ def test_user_link_prints_url_for_every_node(run: Run) -> None:
     address, _, token = first.partition("#link=")
     assert address == "http://127.0.0.1:8001/sign-in"
     assert second == f"https://chat2.example.com/sign-in#link={token}"
-    assert answer.err == ["It works once, in the next 15 minutes."]
+    assert answer.err == ["The link can be used once and expires in 15 minutes."]
     Path("nodes.yaml").write_text(NODES.replace("127.0.0.1:8001", "127.0.0.1:0"))
     assert [line.partition("#")[0] for line in run("user", "link", "Ann").out.splitlines()] == [
         "https://chat2.example.com/sign-in"
@@ -339,10 +339,10 @@ def test_erase_counts_rows_and_verifies(run: Run) -> None:
     assert erased.out.splitlines() == [
         "erased u1: audit 0, login 0, setting 0, picture 0, file 0, scheduled message 0,"
         " message 1, event 0, wait 0, case entry 0, conversation 1, details 0, account 0",
-        "no data of u1 remains",
+        "no data remains for u1",
     ]
     assert run("erase", "--user", "u1", "--verify") == CommandResult(
-        SUCCESS, "no data of u1 remains\n", []
+        SUCCESS, "no data remains for u1\n", []
     )
     again = run("erase", "--user", "u1", "--yes")
     assert again == CommandResult(ERROR, "", [f"zmqchat: {ErrorCode.ERASED.text}: 'u1'"])
@@ -354,7 +354,7 @@ def test_erase_asks_for_confirmation(run: Run, at_a_terminal: Callable[..., list
     chat(("u1", None))
     asked = at_a_terminal("n")
     assert run("erase", "--user", "u1").code == ERROR
-    assert asked == ["Permanently erase all data of 'u1'? [y/N]: "]
+    assert asked == ["Permanently erase all data for 'u1'? [y/N]: "]
     assert run("erase", "--user", "u1", "--verify").code == ERROR
     at_a_terminal("y")
     assert run("erase", "--user", "u1").code == SUCCESS

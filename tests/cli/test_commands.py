@@ -67,8 +67,8 @@ def test_no_command_prints_help_as_error(run: Run, command: tuple[str, ...]) -> 
         (["node", "--bogus"], "No such option '--bogus'; see zmqchat node --help"),
         (
             ["node"],
-            "no --config given, no nodes.yaml in this folder, and no /etc/zmqchat/nodes.yaml:"
-            " zmqchat init writes one; see zmqchat node --help",
+            "no --config given, no nodes.yaml in this directory, and no /etc/zmqchat/nodes.yaml:"
+            " run zmqchat init to create one; see zmqchat node --help",
         ),
         (
             ["config", "check", "--config", "none.yaml"],
@@ -93,8 +93,8 @@ def test_no_command_prints_help_as_error(run: Run, command: tuple[str, ...]) -> 
         ),
         (
             ["forwarder", "--xsub", ANY_PORT, "--xpub", "tcp://0.0.0.0:5560"],
-            "--xpub: 0.0.0.0:5560 is beyond loopback and frames are not encrypted; expected a"
-            " loopback address, keys by --keys-file, or --insecure",
+            "--xpub: 0.0.0.0:5560 would expose unencrypted frames to the network; use a"
+            " loopback address, or pass --keys-file or --insecure",
         ),
     ],
 )
@@ -117,9 +117,9 @@ def test_config_errors_are_printed_one_per_line(run: Run) -> None:
 
 def test_unknown_node_error_lists_known_nodes(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("nodes.yaml").write_text(TWO_NODES)
-    unknown = ["zmqchat: no node is called n7; expected one of n1, n2"]
+    unknown = ["zmqchat: unknown node n7; expected one of n1, n2"]
     assert run("node", "--name", "n7") == CommandResult(USAGE, "", unknown)
-    assert run("node").err == ["zmqchat: which node? give its --name; expected one of n1, n2"]
+    assert run("node").err == ["zmqchat: select a node with --name; expected one of n1, n2"]
     monkeypatch.setenv("ZMQCHAT_NODE", "n7")
     assert run("node") == CommandResult(USAGE, "", unknown)
 
@@ -143,7 +143,7 @@ def test_unknown_node_error_lists_known_nodes(run: Run, monkeypatch: pytest.Monk
         ),
         (
             ["--name", "n9", "--http", "0.0.0.0:80", "--url", "http://chat9.example.com"],
-            "n9: 0.0.0.0:80 is beyond loopback, where auth.mode open would trust any name;"
+            "n9: 0.0.0.0:80 is not a loopback address, and auth.mode open trusts any name;"
             " listen on 127.0.0.1, or allow it with --insecure",
         ),
     ],
@@ -158,7 +158,7 @@ def test_unknown_forwarder_is_rejected(run: Run) -> None:
     assert run("forwarder") == CommandResult(
         USAGE,
         "",
-        ["zmqchat: which forwarder? give its --name; expected one, and none is listed"],
+        ["zmqchat: select a forwarder with --name; none is configured"],
     )
 
 
@@ -168,7 +168,7 @@ def test_open_mode_requires_loopback(tmp_path: Path, command: str) -> None:
     with Process(tmp_path / "log", (*ZMQCHAT, command), cwd=tmp_path) as process:
         assert process.wait() == USAGE
         assert process.output.splitlines() == [
-            "zmqchat: n1: 0.0.0.0:0 is beyond loopback, where auth.mode open would trust any name;"
+            "zmqchat: n1: 0.0.0.0:0 is not a loopback address, and auth.mode open trusts any name;"
             " listen on 127.0.0.1, or allow it with --insecure"
         ]
 
@@ -199,7 +199,7 @@ def test_config_check_only_warns_about_values_that_nodes_accept(run: Run) -> Non
     )
     answer = run("config", "check")
     assert answer.code == SUCCESS
-    assert answer.err == [f"warning: nodes[1].url: {url} is nodes[0].url already"]
+    assert answer.err == [f"warning: nodes[1].url: {url} is already used by nodes[0].url"]
 
 
 def test_config_check_reports_each_missing_file(run: Run, tmp_path: Path) -> None:

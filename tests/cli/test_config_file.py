@@ -81,7 +81,7 @@ def test_commands_use_database_created_by_up(
     with pytest.raises(SystemExit) as ended:
         main.main(["user", "list"])
     assert ended.value.code == USAGE
-    assert "zmqchat init writes one" in capsys.readouterr().err
+    assert "run zmqchat init to create one" in capsys.readouterr().err
     database = tmp_path / "here" / "zmqchat.db"
     migrate(dialect_of(f"sqlite:///{database}"))
     assert show()["database"] == f"sqlite:///{database}"
@@ -91,7 +91,7 @@ def test_up_reports_that_other_commands_use_service_config(services: Path) -> No
     settings = config.Config(nodes=[], auth=config.Auth(mode="open"))
     lines = up.welcome(settings, None)
     assert lines("http://127.0.0.1:1") == [
-        "to customize it, create a nodes.yaml in this folder: zmqchat init"
+        "to customize it, create a nodes.yaml in this directory: zmqchat init"
     ]
     (file := services / "nodes.yaml").touch()
     assert lines("http://127.0.0.1:1") == [

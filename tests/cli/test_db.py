@@ -49,7 +49,7 @@ def test_db_status_reports_full_disk(
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=200_000))
     status = run("db", "status")
     assert status.code == ERROR
-    assert status.out.splitlines()[-1] == "wrong: the disk is full: 0.2 MB free"
+    assert status.out.splitlines()[-1] == "error: the disk is full: 0.2 MB free"
     assert "the disk is full" in run("doctor").out
     (tmp_path / "zmqchat.db").write_text("no database" * 100)
     assert run("db", "status").err[0].endswith("; the disk is full: 0.2 MB free")

@@ -102,7 +102,7 @@ async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:
             ("ben", "n1"),
         ]
         kicked = await asyncio.to_thread(run, "kick", "ann")
-        assert (kicked.code, kicked.out) == (SUCCESS, "closed 2 sessions of ann\n")
+        assert (kicked.code, kicked.out) == (SUCCESS, "closed 2 sessions for ann\n")
         for client in ann:
             await client.ended()
             assert client.close_code == CloseCode.KICKED
@@ -146,9 +146,9 @@ async def test_configured_nodes_are_queried_without_database(
         monkeypatch.setenv(SECRET_VARIABLE, secret)
         sessions = await asyncio.to_thread(run, "conns", "--json")
         assert [one["user"] for one in json.loads(sessions.out)] == ["ann"]
-        assert "does not exist yet; asking the nodes of the configuration" in sessions.err[0]
+        assert "does not exist yet; falling back to the configured nodes" in sessions.err[0]
         kicked = await asyncio.to_thread(run, "kick", "ann")
-        assert (kicked.code, kicked.out) == (SUCCESS, "closed 1 sessions of ann\n")
+        assert (kicked.code, kicked.out) == (SUCCESS, "closed 1 sessions for ann\n")
         await ann.ended()
         assert (await asyncio.to_thread(run, "drain", "n1")).code == SUCCESS
         assert cluster.processes["n1"].wait() == 0

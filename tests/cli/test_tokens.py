@@ -34,7 +34,7 @@ def decode_token(answer: CommandResult, secret: bytes) -> UserToken:
 
 def test_new_bot_token_replaces_previous_one(run: Run) -> None:
     first = run("token", "create", "faq", "--display-name", "Questions")
-    assert first.err == ["It is not shown again. It gives access to every conversation."]
+    assert first.err == ["This token is shown only once. It gives access to every conversation."]
     with open_database("sqlite:///chat.db") as transactions:
         secret = nodes.cluster_secret(transactions)
     second = run("token", "create", "faq")
@@ -43,7 +43,9 @@ def test_new_bot_token_replaces_previous_one(run: Run) -> None:
     assert first.out.strip().encode() not in Path("chat.db").read_bytes()
     bot = {"name": "faq", "role": "bot", "displayName": "Questions", "hasPassword": False}
     assert json.loads(run("token", "list", "--json").out) == [bot | {"disabled": False}]
-    assert run("token", "revoke", "faq") == CommandResult(SUCCESS, "revoked the token of faq\n", [])
+    assert run("token", "revoke", "faq") == CommandResult(
+        SUCCESS, "revoked the token for faq\n", []
+    )
     assert ["faq", "Questions", "disabled"] in [
         line.split() for line in run("token", "list").out.splitlines()
     ]
@@ -68,7 +70,7 @@ def test_token_is_signed_with_cluster_secret(run: Run, monkeypatch: pytest.Monke
         database.execute("INSERT INTO node VALUES (1, 'n1', 1, '', '', '')")
     refused = run("token", "create", "faq")
     assert refused == CommandResult(
-        USAGE, "", ["zmqchat: ZMQCHAT_SECRET: expected the value of the nodes, got none"]
+        USAGE, "", ["zmqchat: ZMQCHAT_SECRET: not set; set it to the value that the nodes use"]
     )
 
 
@@ -87,4 +89,4 @@ def test_users_get_no_token_and_bots_no_password(run: Run) -> None:
         assert (answer.code, len(answer.err)) == (code, 1), answer
         assert words in answer.err[0]
     Path("nodes.yaml").write_text(f"{NODES}auth: {{mode: open}}\n")
-    assert "expected accounts, got open" in run("token", "create", "faq").err[0]
+    assert "tokens are not available in open mode" in run("token", "create", "faq").err[0]

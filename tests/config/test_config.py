@@ -80,15 +80,17 @@ def test_example_config_loads() -> None:
 
 ADDRESS = "expected host:port"
 ENDPOINT = "expected tcp://host:port"
-LABEL = "expected 1 to 64 letters, digits, dots, dashes or underscores, the first a letter or digit"
+LABEL = (
+    "expected 1 to 64 letters, digits, dots, dashes or underscores, starting with a letter or digit"
+)
 ACCOUNT = "expected a name of 1 to 64 characters, without control characters"
 ORIGIN = "expected http://host[:port] or https://host[:port], without a path"
 SERVER = "mysql://user@host[:port]/name[?option=value]"
 DATABASE = f"expected sqlite:///path or {SERVER}"
 NETWORK = "expected an IP address or a network, such as 192.0.2.7, 10.0.0.0/8 or 2001:db8::/32"
 REACHABLE = "expected an address that nodes can connect to"
-EXPOSED = "is beyond loopback and frames are not encrypted; expected a loopback address"
-UNLESS = "mesh.keys, or mesh.insecure: true"
+EXPOSED = "would expose unencrypted frames to the network; use a loopback address"
+UNLESS = "or set mesh.keys or mesh.insecure: true"
 
 # A path in the valid configuration, a value to put there, and the expected error.
 REFUSED: list[tuple[str, object, str]] = [
@@ -103,15 +105,19 @@ REFUSED: list[tuple[str, object, str]] = [
     ("nodes[1].http", None, f"{ADDRESS}, got nothing"),
     ("nodes[1].http", "", f"{ADDRESS}, got ''"),
     ("nodes[1].http", ["a:80"], f"{ADDRESS}, got a list"),
-    ("nodes[1].http", "localhost:8001", "127.0.0.1:8001 is nodes[0].http already"),
-    ("nodes[1].http", "127.0.0.1:7002", "127.0.0.1:7002 is nodes[1].mesh already"),
+    ("nodes[1].http", "localhost:8001", "127.0.0.1:8001 is already used by nodes[0].http"),
+    ("nodes[1].http", "127.0.0.1:7002", "127.0.0.1:7002 is already used by nodes[1].mesh"),
     ("nodes[0].mesh", 7001, f"{ENDPOINT}, got 7001"),
     ("nodes[0].mesh", "udp://127.0.0.1:1", f"{ENDPOINT}, got udp://127.0.0.1:1"),
     ("nodes[0].mesh", "tcp://::1:7001", f"{ENDPOINT}, got tcp://::1:7001"),
     ("nodes[0].mesh", "tcp://10.0.0.1:7001", f"10.0.0.1:7001 {EXPOSED}, {UNLESS}"),
     ("nodes[0].mesh", "tcp://0.0.0.0:7001", f"{REACHABLE}, got 0.0.0.0:7001"),
     ("nodes[0].mesh", "tcp://127.0.0.1:40000", "expected a port below 32768, got 40000"),
-    ("nodes[0].mesh", "tcp://127.0.0.1:5559", "127.0.0.1:5559 is forwarders[0].xsub already"),
+    (
+        "nodes[0].mesh",
+        "tcp://127.0.0.1:5559",
+        "127.0.0.1:5559 is already used by forwarders[0].xsub",
+    ),
     ("forwarders[0].xpub", "tcp://f.example:1", f"f.example:1 {EXPOSED}, {UNLESS}"),
     ("forwarders[0].xsub", "tcp://127.0.0.1:0", "expected a port that nodes can connect to, got 0"),
     (
@@ -119,13 +125,13 @@ REFUSED: list[tuple[str, object, str]] = [
         5,
         "expected at least limits.file_bytes, which is 10485760, got 5",
     ),
-    ("forwarders", [], "expected at least one with mesh.topology forwarder, got none"),
+    ("forwarders", [], "at least one is required when mesh.topology is forwarder"),
     ("forwarders", None, "expected a list, got nothing"),
     ("nodes", [], "expected 1 to 1,023 nodes, got none"),
     ("nodes", {"n1": 1}, "expected a list, got a mapping"),
     ("nodes[0]", "n1", "expected the keys name, http, mesh, url, got n1"),
-    ("nodes[1].name", "n1", "n1 is nodes[0].name already"),
-    ("nodes[1].name", "f1", "f1 is forwarders[0].name already"),
+    ("nodes[1].name", "n1", "n1 is already used by nodes[0].name"),
+    ("nodes[1].name", "f1", "f1 is already used by forwarders[0].name"),
     ("nodes[1].name", "n 1", f"{LABEL}, got n 1"),
     ("nodes[1].name", "n/1", f"{LABEL}, got n/1"),
     ("nodes[1].name", "n\x1b[31m", f"{LABEL}, got 'n\\x1b[31m'"),
@@ -171,7 +177,7 @@ REFUSED: list[tuple[str, object, str]] = [
         "mysql://me@db/chat?ssl_cert=/c&ssl_key=/k",
         "ssl_ca is missing; it is required to verify the server certificate",
     ),
-    ("database", "mysql://me@db/chat?ssl_key=/k", "ssl_cert and ssl_key require each other"),
+    ("database", "mysql://me@db/chat?ssl_key=/k", "ssl_cert and ssl_key must be set together"),
     (
         "database",
         "mysql://me@db/chat?ssl_ca=/c&ssl_verify_identity=no",
@@ -184,23 +190,23 @@ REFUSED: list[tuple[str, object, str]] = [
     ("trusted_proxies", "10.0.0.1", "expected a list, got 10.0.0.1"),
     ("trusted_proxies[0]", "10.0.0.1/8", f"{NETWORK}, got 10.0.0.1/8"),
     ("trusted_proxies[0]", "proxy.example", f"{NETWORK}, got proxy.example"),
-    ("trusted_proxies[0]", "::/0", "expected some addresses, got all: ::/0"),
+    ("trusted_proxies[0]", "::/0", "must not match every address, got ::/0"),
     ("operators[0]", "", f"{NETWORK}, got ''"),
-    ("limits.message_bytes", 65_537, "expected a whole number 1 to 65,536, got 65537"),
-    ("limits.message_bytes", 0, "expected a whole number 1 to 65,536, got 0"),
-    ("limits.message_bytes", 1.5, "expected a whole number 1 to 65,536, got 1.5"),
+    ("limits.message_bytes", 65_537, "expected a whole number from 1 to 65,536, got 65537"),
+    ("limits.message_bytes", 0, "expected a whole number from 1 to 65,536, got 0"),
+    ("limits.message_bytes", 1.5, "expected a whole number from 1 to 65,536, got 1.5"),
     (
         "limits.message_bytes",
         "100",
-        "expected a whole number 1 to 65,536, got 100; put it without quotes",
+        "expected a whole number from 1 to 65,536, got 100; remove the quotes",
     ),
-    ("limits.handshakes_per_s", True, "expected a number 1 to 1,000,000, got true"),
-    ("limits.handshakes_per_s", None, "expected a number 1 to 1,000,000, got nothing"),
-    ("limits.header_timeout_s", 0, "expected a number 0.1 to 3,600, got 0"),
+    ("limits.handshakes_per_s", True, "expected a number from 1 to 1,000,000, got true"),
+    ("limits.handshakes_per_s", None, "expected a number from 1 to 1,000,000, got nothing"),
+    ("limits.header_timeout_s", 0, "expected a number from 0.1 to 3,600, got 0"),
     (
         "limits.customer.connections_per_user",
         1,
-        "expected a whole number 2 to 1,000,000, got 1",
+        "expected a whole number from 2 to 1,000,000, got 1",
     ),
     (
         "limits.agent",
@@ -253,7 +259,7 @@ def test_valid_values_are_accepted(tmp_path: Path, path: str, value: object) -> 
 @pytest.mark.parametrize(("given", "missing"), [("cert", "key"), ("key", "cert")])
 def test_certificate_and_key_require_each_other(tmp_path: Path, given: str, missing: str) -> None:
     assert load_errors(tmp_path, config_with("tls", {given: "a.pem"})) == [
-        f"tls.{missing}: missing; expected both, or neither, with tls.{given}"
+        f"tls.{missing}: missing; it must be set together with tls.{given}"
     ]
 
 
@@ -265,7 +271,7 @@ def test_tls_resolves_paths_and_requires_https_urls(tmp_path: Path) -> None:
     changed = json.loads(text)
     changed["nodes"][0]["url"] = "http://a.example"
     assert load_errors(tmp_path, json.dumps(changed)) == [
-        "nodes[0].url: expected https:// with tls, got http://a.example"
+        "nodes[0].url: must use https:// when tls is set, got http://a.example"
     ]
 
 
@@ -311,14 +317,17 @@ def test_node_count_is_limited(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "mistake"),
     [
-        ("", "is empty; expected at least the key nodes"),
-        ("# nothing\n", "is empty; expected at least the key nodes"),
+        ("", "the file is empty; expected at least the key nodes"),
+        ("# nothing\n", "the file is empty; expected at least the key nodes"),
         ("- a\n", "expected keys such as nodes, got a list"),
         ("nodes: [\n", "line 1 or 2: while parsing a flow node, expected the node content"),
         ("a: 1\nb: x: y\n", "line 2, column 5: mapping values are not allowed here"),
-        ("a: 1\nb:\n  c: 1\n  c: 2\n", "line 4, column 3: duplicate key c, first in line 3"),
-        ("a: 1\n'a': 2\n", "line 2, column 1: duplicate key a, first in line 1"),
-        ("{a: 1, a: 2}\n", "line 1, column 8: duplicate key a, first in line 1"),
+        (
+            "a: 1\nb:\n  c: 1\n  c: 2\n",
+            "line 4, column 3: duplicate key c, first defined on line 3",
+        ),
+        ("a: 1\n'a': 2\n", "line 2, column 1: duplicate key a, first defined on line 1"),
+        ("{a: 1, a: 2}\n", "line 1, column 8: duplicate key a, first defined on line 1"),
         ("? [a]\n: 1\n", "line 1, column 3: while constructing a mapping, found unhashable key"),
         ("a: !!python/object:os.system x", "line 1, column 4: could not determine a constructor"),
         ("a: 1\n---\nb: 2\n", "line 2, column 1: expected a single document"),

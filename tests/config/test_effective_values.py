@@ -96,14 +96,17 @@ def test_unlisted_node_is_appended_with_defaults(tmp_path: Path) -> None:
     [
         ({"name": None}, [f"--name: missing; {LABEL}"]),
         ({"name": "n/9"}, [f"--name: {LABEL}, got n/9"]),
-        ({"name": "f1"}, ["--name: f1 is forwarders[0].name already"]),
+        ({"name": "f1"}, ["--name: f1 is already used by forwarders[0].name"]),
         ({"name": "n2"}, ["--http: the file already lists n2 and its address"]),
         ({"http": ""}, [f"--http: {ADDRESS}, got ''"]),
-        ({"http": "127.0.0.1:8002"}, ["--http: 127.0.0.1:8002 is nodes[1].http already"]),
+        ({"http": "127.0.0.1:8002"}, ["--http: 127.0.0.1:8002 is already used by nodes[1].http"]),
         ({"http": "[::]:80"}, ["--url: missing; browsers cannot connect to [::]:80"]),
         ({"url": "http://c9/a"}, [f"--url: {ORIGIN}, got http://c9/a"]),
         ({"mesh": "7009"}, [f"--mesh: {ENDPOINT}, got 7009"]),
-        ({"mesh": "tcp://127.0.0.1:8001"}, ["--mesh: 127.0.0.1:8001 is nodes[0].http already"]),
+        (
+            {"mesh": "tcp://127.0.0.1:8001"},
+            ["--mesh: 127.0.0.1:8001 is already used by nodes[0].http"],
+        ),
         ({"mesh": "tcp://10.0.0.1:7009"}, [f"--mesh: 10.0.0.1:7009 {EXPOSED}, {UNLESS}"]),
         (
             {"http": "8009", "url": "c9"},
@@ -123,11 +126,11 @@ def test_find_node() -> None:
     one, two = Node(name="n1", http="127.0.0.1:1"), Node(name="n2", http="127.0.0.1:2")
     assert find_node(Config(nodes=[one])) is one
     assert find_node(Config(nodes=[one, two]), "n2") is two
-    with pytest.raises(ConfigError, match="no node is called n3; expected one of n1, n2"):
+    with pytest.raises(ConfigError, match="unknown node n3; expected one of n1, n2"):
         find_node(Config(nodes=[one, two]), "n3")
-    with pytest.raises(ConfigError, match=r"which node.* --name; expected one of n1, n2"):
+    with pytest.raises(ConfigError, match=r"select a node with --name; expected one of n1, n2"):
         find_node(Config(nodes=[one, two]))
-    with pytest.raises(ConfigError, match=r"which forwarder.* expected one, and none is listed"):
+    with pytest.raises(ConfigError, match=r"select a forwarder with --name; none is configured"):
         find_forwarder(Config(nodes=[one]))
 
 
@@ -159,7 +162,7 @@ def test_default_url_has_bound_port() -> None:
 
 def test_open_mode_requires_loopback_or_insecure() -> None:
     config = Config(nodes=[Node(name="n1", http="192.0.2.1:8001")], auth=Auth(mode="open"))
-    with pytest.raises(ConfigError, match=r"n1: 192\.0\.2\.1:8001 is beyond loopback.*--insecure"):
+    with pytest.raises(ConfigError, match=r"n1: 192\.0\.2\.1:8001 is not a loopback.*--insecure"):
         check_open_mode(config, config.nodes[0], insecure=False)
     check_open_mode(config, config.nodes[0], insecure=True)
     check_open_mode(config, Node(name="n2", http="127.0.0.1:8001"), insecure=False)
@@ -195,7 +198,7 @@ def test_site_secret_is_optional(tmp_path: Path) -> None:
     assert config.auth.sites[0].secret_file is None
     assert site_secrets(config) == {}
     assert load_errors(tmp_path, text.replace("auth: {", "auth: {identity: required, ")) == [
-        "auth.sites: expected at least one with a secret_file with auth.identity required, got none"
+        "auth.sites: a site must have a secret_file when auth.identity is required"
     ]
 
 
@@ -203,10 +206,10 @@ def test_site_names_are_unique_and_required_identity_needs_a_site(tmp_path: Path
     site = "{name: shop, secret_file: s}"
     nodes = "nodes: [{name: n1, http: '127.0.0.1:0'}]"
     assert load_errors(tmp_path, f"auth: {{sites: [{site}, {site}]}}\n{nodes}") == [
-        "auth.sites[1].name: shop is auth.sites[0].name already"
+        "auth.sites[1].name: shop is already used by auth.sites[0].name"
     ]
     assert load_errors(tmp_path, f"auth: {{identity: required}}\n{nodes}") == [
-        "auth.sites: expected at least one with a secret_file with auth.identity required, got none"
+        "auth.sites: a site must have a secret_file when auth.identity is required"
     ]
 
 
@@ -217,7 +220,7 @@ def test_command_line_endpoint_is_validated() -> None:
     for text, mistake in {
         "5559": "--xsub: expected tcp://host:port, got 5559",
         "tcp://127.0.0.1:50000": "--xsub: expected a port below 32768, got 50000",
-        "tcp://0.0.0.0:1": f"--xsub: 0.0.0.0:1 {EXPOSED}, keys by --keys-file, or --insecure",
+        "tcp://0.0.0.0:1": f"--xsub: 0.0.0.0:1 {EXPOSED}, or pass --keys-file or --insecure",
     }.items():
         with pytest.raises(ConfigError) as caught:
             check_endpoint("--xsub", text, insecure=False)

@@ -37,9 +37,9 @@ def test_key_source_precedence(
         (Mesh(keys_file="k"), None, "", "mesh.keys_file: {folder}/k: cannot be read: No such"),
         (Mesh(keys_file="k"), "", "", "mesh.keys_file: {folder}/k: expected 1 or 2 keys, got none"),
         (Mesh(keys_file="k"), f"{ONE}\n{TWO}\n{THREE}", "", "expected 1 or 2 keys, got 3"),
-        (Mesh(keys_file="k"), f"{ONE}\n{ONE}", "", "expected different keys, got one twice"),
+        (Mesh(keys_file="k"), f"{ONE}\n{ONE}", "", "the same key is listed twice"),
         (Mesh(keys_file="k"), "secret", "", "key 1: expected 64 hexadecimal digits"),
-        (Mesh(keys_file="k", keys=[ONE]), ONE, "", "expected either this or mesh.keys, got both"),
+        (Mesh(keys_file="k", keys=[ONE]), ONE, "", "cannot be combined with mesh.keys"),
         (Mesh(), None, "secret", f"{KEYS_VARIABLE}: key 1: expected 64 hexadecimal digits"),
     ],
 )

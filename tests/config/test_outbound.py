@@ -26,11 +26,12 @@ def config_with_sections(**sections: Any) -> str:
     [
         (
             [{**HOOK, "url": "ftp://a.example"}],
-            "webhooks[0].url: expected an address as https://host[:port]/path, got 15 characters",
+            "webhooks[0].url: expected a URL of the form https://host[:port]/path,"
+            " got 15 characters",
         ),
         (
             [{**HOOK, "url": "http://a.example"}],
-            "webhooks[0].url: expected https://, or internal: true, got http://",
+            "webhooks[0].url: must use https:// unless internal is true",
         ),
         (
             [{**HOOK, "events": ["message", "typing"]}],
@@ -38,7 +39,7 @@ def config_with_sections(**sections: Any) -> str:
             " got typing",
         ),
         ([{"url": HOOK["url"]}], "webhooks[0].secret_file: missing; expected the path of a file"),
-        ([HOOK, HOOK], "webhooks[1].url: is webhooks[0].url already"),
+        ([HOOK, HOOK], "webhooks[1].url: duplicate of webhooks[0].url"),
     ],
 )
 def test_webhook_errors(tmp_path: Path, hooks: list[object], mistake: str) -> None:
@@ -48,15 +49,15 @@ def test_webhook_errors(tmp_path: Path, hooks: list[object], mistake: str) -> No
 @pytest.mark.parametrize(
     ("changes", "mistake"),
     [
-        ({"sender": None}, "mail.sender: missing; expected an e-mail address with mail.server"),
+        ({"sender": None}, "mail.sender: missing; required when mail.server is set"),
         ({"sender": "Shop <a@b.c>"}, "mail.sender: expected an e-mail address, got Shop <a@b.c>"),
         (
             {"user": "chat"},
-            "mail.user: expected both this and mail.password_file, or neither",
+            "mail.user: must be set together with mail.password_file",
         ),
         (
             {"security": "none"},
-            "mail.security: expected starttls or tls for smtp.example.com:587, got none",
+            "mail.security: must be starttls or tls for the remote server smtp.example.com:587",
         ),
     ],
 )
@@ -68,7 +69,7 @@ def test_mail_requires_accounts_mode(tmp_path: Path) -> None:
     """The link in a mail signs the customer in."""
     text = config_with_sections(mail=MAIL, auth={"mode": "open"})
     (line,) = load_errors(tmp_path, text)
-    assert line.startswith("mail.server: expected auth.mode accounts")
+    assert line.startswith("mail.server: requires auth.mode accounts")
 
 
 def test_secret_files_are_read_and_validated(tmp_path: Path) -> None:

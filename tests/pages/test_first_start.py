@@ -77,7 +77,7 @@ def chat(programs: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[F
     log = tmp_path_factory.mktemp("log") / "up.log"
     with Process(log, (str(programs / "zmqchat"), "up"), cwd=folder, env={"PYTHONPATH": ""}) as up:
         url = up.expect(r"up \| customer (http://\S+)/  desk \1/desk  \(n1\)")[1]
-        link = up.expect(r"up \| sign in to the desk, once and within 15 min: (\S+)")[1]
+        link = up.expect(r"up \| sign in to the desk \(one-time link, valid for 15 min\): (\S+)")[1]
         up.expect(r"up \| .*: zmqchat init")
         yield FirstChat(url, link)
     assert {file.name for file in folder.iterdir()} == {"zmqchat.db", "zmqchat.db.migrate"}

@@ -63,7 +63,7 @@ async def test_an_erased_person_is_gone_from_every_node_and_page(tmp_path: Path)
         for desk in desks:
             await desk.wait_for(3, 2)
         cluster.send("n3", signal.SIGSTOP)
-        assert "no data of u1 remains" in await operate(cluster, "erase", "--user", "u1", "--yes")
+        assert "no data remains for u1" in await operate(cluster, "erase", "--user", "u1", "--yes")
         await banned(person)
         assert dropped(person) == ["u1"]
         await desks[0].wait_for(12)

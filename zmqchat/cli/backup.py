@@ -35,7 +35,7 @@ def verify(path: Path) -> int:
         contents, problems = verify_backup(path, progress)
     click.echo(f"{path}: {contents}")
     for line in problems:
-        click.echo(f"wrong: {line}")
+        click.echo(f"error: {line}")
     return ERROR if problems else SUCCESS
 
 
@@ -65,8 +65,10 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
         erased = restore_backup(settings.database, path, desk=desk, report=progress)
     click.echo(f"{current.database}: restored the backup {contents}")
     if erased:
-        click.echo(f"erased again, as after the backup: {erased}")
-    click.echo("e-mail, webhooks and automatic deletion are paused until: zmqchat confirm-restore")
+        click.echo(f"re-erased users who were erased after the backup was taken: {erased}")
+    click.echo(
+        "e-mail, webhooks and automatic deletion are paused until you run zmqchat confirm-restore"
+    )
     return SUCCESS
 
 

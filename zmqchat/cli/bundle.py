@@ -34,9 +34,9 @@ _SECRET_PATTERNS = (
     re.compile(rb"[0-9A-Fa-f]{64}"),  # mesh keys, and the cluster secret
 )
 _URL_WITH_PATH = re.compile(rb"https?://[^\s\"/?#]+[/?#][^\s\"]+")
-MIN_REDACTED_BYTES = 6  # shorter ones would match unrelated text
+MIN_REDACTED_BYTES = 6  # shorter secrets would match unrelated text
 METRICS_TIMEOUT_S = 5.0
-MAX_LOG_BYTES = 50_000_000  # a longer log is truncated to its end
+MAX_LOG_BYTES = 50_000_000  # only the tail of a longer log is included
 
 
 @click.command()
@@ -53,8 +53,9 @@ MAX_LOG_BYTES = 50_000_000  # a longer log is truncated to its end
 def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None:
     """Collect diagnostics in the archive FILE, for troubleshooting.
 
-    It has the output of zmqchat doctor, the configuration, the status and metrics of all nodes, and
-    logs. Secrets and message texts are left out; logs may contain account names and addresses.
+    The archive contains the output of zmqchat doctor, the configuration, each node's status and
+    metrics, and logs. Secrets and message texts are omitted; logs may contain account names and
+    addresses.
     """
     target = target or Path(f"zmqchat-{time.strftime('%Y%m%d-%H%M%S')}.tar.gz")
     parts, merged = dict(_parts(file, logs)), _merged_settings(file)
@@ -114,9 +115,9 @@ def _parts(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[str, bytes
 
 def _node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
     yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(settings)), indent=2)
-    # A node waits 2 s for a database that hangs before it writes its metrics.
-    for answer in ask_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
-        yield f"metrics/{answer.node.name}.txt", (answer.problem or answer.data).encode()
+    # If the database is hanging, a node waits 2 s before returning its metrics.
+    for response in ask_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
+        yield f"metrics/{response.node.name}.txt", (response.problem or response.data).encode()
 
 
 def _merged_settings(file: Path | None) -> MergedSettings | None:

@@ -24,10 +24,10 @@ from zmqchat.errors import ConfigError, StartError
 if TYPE_CHECKING:
     from zmqchat.settings.merging import MergedSettings
 
-MAX_CLOCK_ERROR_MS = 30_000  # with a larger one, nodes reject the identity tokens of sites
+MAX_CLOCK_ERROR_MS = 30_000  # above this skew, nodes reject site identity tokens
 CONNECT_TIMEOUT_S = 2.0
 _FULL_DISK_ADVICE = (
-    "delete other files on it: nodes cannot store messages, and zmqchat purge cannot run"
+    "free up disk space; until then nodes cannot store messages, and zmqchat purge cannot run"
 )
 
 
@@ -133,7 +133,7 @@ def _check_validity(where: str, pem: str) -> Finding:
 
     validity = parse_validity(pem)
     if validity is None:
-        return doubtful("certificate", f"{where}: no end date found", "inspect it with openssl")
+        return doubtful("certificate", f"{where}: no expiry date found", "inspect it with openssl")
     now = datetime.datetime.now(datetime.UTC)
     if problem := validity.problem(now):
         report = wrong if now > validity.until else doubtful
@@ -152,7 +152,7 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         overview = inspect_database(settings.database)
         if not overview.is_current:
             text = f"{overview.database}: schema {overview.schema.value}"
-            advice = "run zmqchat db migrate; if it is newer, upgrade this zmqchat"
+            advice = "run zmqchat db migrate; if the schema is newer, upgrade zmqchat"
             yield wrong("database", text, advice)
             return
         yield fine("database", f"{overview.database}: reachable, schema current")
@@ -170,7 +170,7 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         if config.sqlite_path(settings.database) is None:
             advice = "start or restart the server, or correct its address in nodes.yaml"
         else:
-            advice = "let this account read and write the file, or correct database in nodes.yaml"
+            advice = "grant read and write access to the file, or correct its path in nodes.yaml"
             if "the disk is full" in text:
                 advice = _FULL_DISK_ADVICE
         yield wrong("database", text, advice)
@@ -229,7 +229,7 @@ def _check_disk(free: int, reserved: int) -> Finding:
 
 
 def check_forwarders(settings: config.Config) -> Iterator[Finding]:
-    """Check that each forwarder responds: while one does, the failure of another goes unnoticed."""
+    """Check every forwarder, since a working forwarder hides the failure of the others."""
     if settings.mesh.topology != "forwarder":
         return
     for forwarder in settings.forwarders:
@@ -238,9 +238,11 @@ def check_forwarders(settings: config.Config) -> Iterator[Finding]:
             host = host.strip("[]")
             try:
                 with socket.create_connection((host, int(port)), CONNECT_TIMEOUT_S) as connection:
-                    connection.recv(1)  # ZeroMQ speaks first, unless its process hangs
+                    connection.recv(1)  # ZeroMQ sends a greeting unless the process is hung
             except OSError as error:
-                text = f"{forwarder.name} does not respond at {endpoint}: {error.strerror or error}"
+                text = (
+                    f"{forwarder.name} is not responding at {endpoint}: {error.strerror or error}"
+                )
                 advice = f"start or restart it: zmqchat forwarder --name {forwarder.name}"
                 yield wrong("forwarder", text, advice)
                 break

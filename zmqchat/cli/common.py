@@ -34,7 +34,7 @@ config_option = click.option(
     "file",
     type=click.Path(path_type=Path),
     metavar="FILE",
-    help=f"Configuration file; by default {DEFAULT_FILE} in the current folder, else"
+    help=f"Configuration file; defaults to {DEFAULT_FILE} in the current directory, then"
     f" {config_file.SERVICE_FILE}.",
 )
 
@@ -126,7 +126,7 @@ def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
 
 
 def _printable(text: str) -> str:
-    """Replace control characters: names of failed sign-ins may contain anything."""
+    """Replace control characters: user names from failed sign-ins may contain anything."""
     return "".join(char if char.isprintable() else "\N{REPLACEMENT CHARACTER}" for char in text)
 
 

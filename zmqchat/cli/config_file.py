@@ -1,11 +1,11 @@
-"""Where commands find the configuration when no --config names it.
+"""Where commands find the configuration when --config is omitted.
 
-1. ``nodes.yaml`` in the current folder
+1. ``nodes.yaml`` in the current directory
 2. ``/etc/zmqchat/nodes.yaml``, which the services use
-3. the defaults, with the database that `zmqchat up` created in the current folder
+3. the defaults, with the database that `zmqchat up` created in the current directory
 
-Variables come from the environment, else from the file ``environment`` beside nodes.yaml: services
-read it, and a shell or a cron job wouldn't have them.
+Variables missing from the environment are read from the ``environment`` file next to nodes.yaml.
+This gives shells and cron jobs the same variables as the services.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ DEFAULT_FILE = Path("nodes.yaml")
 SERVICE_FILE = Path("/etc/zmqchat/nodes.yaml")
 DEFAULT_PORT = 8001  # as in the examples
 
-# A file for EnvironmentFile of systemd, as src/basic/env-file.c reads it: quoted parts come first,
+# The syntax of systemd's EnvironmentFile (see its src/basic/env-file.c): quoted parts come first,
 # and any part may continue on the next line.
 _IGNORED = re.compile(r"\s*(?:[#;][^\r\n]*)?(?:[\r\n]|\Z)")
 _VARIABLE = re.compile(
@@ -42,12 +42,12 @@ _ESCAPED = re.compile(r"\\(.)", re.DOTALL)
 
 def find_file() -> Path | None:
     """Return the configuration file to use, None if there is none."""
-    # os.path: unlike pathlib, it treats a file in an inaccessible folder as missing.
+    # Unlike pathlib, os.path treats a file in an inaccessible directory as missing.
     return next((file for file in (DEFAULT_FILE, SERVICE_FILE) if os.path.exists(file)), None)  # noqa: PTH110
 
 
 def without_file() -> config.Config:
-    """Return the configuration that `zmqchat up` has used in this folder without a file."""
+    """Return the configuration that `zmqchat up` uses in this directory when there is no file."""
     settings = config.without_file(f"127.0.0.1:{DEFAULT_PORT}")
     database = config.sqlite_path(settings.database)
     if database is not None and not os.path.exists(database):  # noqa: PTH110
@@ -57,15 +57,15 @@ def without_file() -> config.Config:
         except PermissionError as error:
             raise ConfigError(f"{SERVICE_FILE}: cannot be read: {reason(error)}") from error
         raise click.UsageError(
-            f"no --config given, no {DEFAULT_FILE} in this folder, and no {SERVICE_FILE}:"
-            " zmqchat init writes one",
+            f"no --config given, no {DEFAULT_FILE} in this directory, and no {SERVICE_FILE}:"
+            " run zmqchat init to create one",
             click.get_current_context(silent=True),
         )
     return config.without_file(_registered_address(settings) or f"127.0.0.1:{DEFAULT_PORT}")
 
 
 def _registered_address(settings: config.Config) -> str | None:
-    """Return where the node of `zmqchat up` listens: on another port if the usual one was taken."""
+    """Return the address of the node started by `zmqchat up`, which may use a fallback port."""
     from zmqchat.store import nodes
     from zmqchat.store.transactions import open_database
 
@@ -74,7 +74,9 @@ def _registered_address(settings: config.Config) -> str | None:
             live = nodes.registered(transactions.database)
     except StartError:  # the command itself reports this if it needs the database
         return None
-    return next((one.http for one in live if one.name == settings.nodes[0].name and one.http), None)
+    return next(
+        (node.http for node in live if node.name == settings.nodes[0].name and node.http), None
+    )
 
 
 # -- variables ----------------------------------------------------------------------------------
@@ -83,15 +85,15 @@ def _registered_address(settings: config.Config) -> str | None:
 def set_environment(file: Path) -> None:
     """Load environment variables from a file, without overriding existing ones.
 
-    A service has them already: its supervisor has read the file, even if only root can.
+    Services skip this: their supervisor has already read the file, which may be root-only.
     """
-    # os.path: reading nodes.yaml will report an inaccessible folder.
+    # os.path ignores an inaccessible directory; the error is reported when nodes.yaml is read.
     if "NOTIFY_SOCKET" in os.environ or not os.path.isfile(file):  # noqa: PTH113
         return
     try:
         text = decode(file.read_bytes())
     except PermissionError as error:
-        click.echo(f"zmqchat: {file}: is not used: {reason(error)}", err=True)
+        click.echo(f"zmqchat: ignoring {file}: {reason(error)}", err=True)
         return
     except OSError as error:
         raise ConfigError(f"{file}: cannot be read: {reason(error)}") from error
@@ -118,9 +120,9 @@ def parse_variables(file: Path, text: str) -> Iterator[tuple[str, str]]:
 def _unquoted(part: re.Match[str]) -> str:
     if part["double"] is None:
         return part["single"]
-    # As in a shell, a backslash before any other character stays.
+    # As in a shell, a backslash before any other character is preserved.
     return _ESCAPED.sub(
-        lambda one: _unescaped(one) if one[1] in '"\\`$\n' else one[0], part["double"]
+        lambda match: _unescaped(match) if match[1] in '"\\`$\n' else match[0], part["double"]
     )
 
 

@@ -29,7 +29,7 @@ def db_migrate(settings: Config) -> None:
 @db_commands.command("compact")
 @with_config
 def db_compact(settings: Config) -> None:
-    """Shrink the file of an SQLite database after a purge; all nodes must be stopped."""
+    """Shrink an SQLite database file after a purge; all nodes must be stopped."""
     from zmqchat.store.dialects import dialect_of
 
     dialect = dialect_of(settings.database)
@@ -52,5 +52,5 @@ def db_status(settings: Config, json: bool) -> int:
         for warning in overview.warnings:
             click.echo(f"warning: {warning}")
         if overview.full_disk:
-            click.echo(f"wrong: {overview.full_disk}")
+            click.echo(f"error: {overview.full_disk}")
     return SUCCESS if overview.is_current and not overview.full_disk else ERROR

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from zmqchat.web.node_status import NodeStatus
 
 MIN_FILE_LIMIT = 4096  # with a lower limit, a node accepts fewer clients than it can serve
-HIGH_FILE_USE = 0.8  # share of the limit of open files
+HIGH_FILE_USE = 0.8  # fraction of the open-file limit
 _COLOURS = {Verdict.FINE: "green", Verdict.DOUBTFUL: "yellow", Verdict.WRONG: "red"}
 
 
@@ -30,14 +30,14 @@ _COLOURS = {Verdict.FINE: "green", Verdict.DOUBTFUL: "yellow", Verdict.WRONG: "r
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def doctor(file: Path | None, json: bool) -> int:
     """Diagnose problems and suggest fixes; exit code 1 if there are errors."""
-    found = run_checks(file)
+    findings = run_checks(file)
     if json:
-        write_json(found)
+        write_json(findings)
     else:
-        for finding in found:
+        for finding in findings:
             verdict = click.style(f"{finding.verdict:8}", _COLOURS[finding.verdict])
             click.echo(f"{verdict} {_format_finding(finding)}")
-    return ERROR if any(finding.verdict is Verdict.WRONG for finding in found) else SUCCESS
+    return ERROR if any(finding.verdict is Verdict.WRONG for finding in findings) else SUCCESS
 
 
 def _format_finding(finding: Finding) -> str:
@@ -52,13 +52,13 @@ def run_checks(file: Path | None) -> list[Finding]:
     except ConfigError as error:
         advice = "correct it; zmqchat config default describes every key"
         return [wrong("configuration", line, advice) for line in str(error).splitlines()]
-    found = [fine("configuration", summary(settings))]
-    found += checks.check_secrets(settings, file or find_file() or DEFAULT_FILE)
-    found += checks.check_certificate_file(settings)
-    found += checks.check_database(settings)
-    found += checks.check_stored_settings(settings)
-    found += _check_nodes(settings)
-    return found
+    findings = [fine("configuration", summary(settings))]
+    findings += checks.check_secrets(settings, file or find_file() or DEFAULT_FILE)
+    findings += checks.check_certificate_file(settings)
+    findings += checks.check_database(settings)
+    findings += checks.check_stored_settings(settings)
+    findings += _check_nodes(settings)
+    return findings
 
 
 # -- nodes --------------------------------------------------------------------------------------
@@ -68,16 +68,16 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
     """Report the problems that `zmqchat status` finds, with advice, and check each node."""
     from zmqchat.web.cluster_status import ProblemKind
 
-    found = fetch_status(settings)
-    names = {node.name for node in found.nodes}
-    running = {node.name: node.status for node in found.nodes if node.status is not None}
-    for problem in found.troubles:
+    cluster = fetch_status(settings)
+    names = {node.name for node in cluster.nodes}
+    running = {node.name: node.status for node in cluster.nodes if node.status is not None}
+    for problem in cluster.troubles:
         if problem.kind is ProblemKind.DATABASE and problem.subject not in names:
-            continue  # checked from here already
+            continue  # already covered by the local database check
         if problem.kind is ProblemKind.CERTIFICATE and problem.subject in running:
             continue  # its expiry is checked below
         report = wrong if problem.kind in _ERROR_KINDS else doubtful
-        # The system still accepts connections to the port of a process that hangs.
+        # The kernel still accepts connections for a hung process.
         hangs = problem.kind is ProblemKind.SILENT and problem.detail.startswith("no answer within")
         advice = _HANG_ADVICE if hangs else _ADVICE[problem.kind]
         yield report("cluster", problem.text, advice.format(problem.subject))
@@ -90,7 +90,7 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
         )
     if not running:  # nodes would report the state of forwarders
         yield from checks.check_forwarders(settings)
-    for url in sorted({node.url for node in found.nodes}):
+    for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
 
 
@@ -98,10 +98,10 @@ _ERROR_KINDS = frozenset(
     {"database", "silent", "forwarder", "unheard", "receiver", "twice", "certificate"}
 )
 _HANG_ADVICE = (
-    "its process hangs: zmqchat up and systemd restart it after 20 s; otherwise kill it, then start"
-    " it: zmqchat node --name {}"
+    "the process is hung; zmqchat up and systemd restart it after 20 s. Otherwise, kill it and"
+    " run: zmqchat node --name {}"
 )
-_ADVICE = {  # by kind of problem; {} is the name of the node, forwarder or webhook
+_ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or webhook
     "database": "run zmqchat db status on its machine; messages wait for the database",
     "silent": "start it: zmqchat node --name {}; if it is running, check its log and"
     " whether its url is reachable",
@@ -109,13 +109,13 @@ _ADVICE = {  # by kind of problem; {} is the name of the node, forwarder or webh
     "forwarder": "start or restart it: zmqchat forwarder --name {}",
     "unheard": "check the mesh keys, and that its machine can connect to the mesh endpoints",
     "twice": "give every node a unique name: zmqchat node --name; only one machine may run {}",
-    "restore": "confirm it unless this is a test, or a copy of a cluster that still runs",
+    "restore": "confirm it unless this is a test, or a copy of a cluster that is still running",
     "receiver": "fix the receiver; events that it rejects for a day are discarded",
     "certificate": "renew it, then send the nodes SIGHUP; see docs/https.md",
     "clock": "synchronize the clocks of all machines with NTP",
-    "busy": "check the CPU load of its machine, or add a node",
-    "commits": "check the disk of the database",
-    "deliveries": "check the CPU load of its machine, and the disk of the database",
+    "busy": "check the CPU load on its machine, or add a node",
+    "commits": "check the database disk",
+    "deliveries": "check the CPU load on its machine, and the database disk",
     "version": "finish the upgrade: restart the older nodes",
     "outdated": "finish the upgrade: upgrade and restart {}",
     "config": "restart it when all machines have the same nodes.yaml",
@@ -130,7 +130,9 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
         yield fine("node", f"{name} accepts clients")
     else:
         yield doubtful(
-            "node", f"{name} accepts no clients: it is {status.state}", "wait, or check its log"
+            "node",
+            f"{name} is not accepting clients: it is {status.state}",
+            "wait, or check its log",
         )
     local = config.shared_hashes(settings)
     if differing := sorted(key for key in local if status.config.get(key) != local[key]):
@@ -144,7 +146,7 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
 
 def _check_file_limit(name: str, opened: int, limit: int) -> Finding:
     text = f"{name} has {opened:,} open files and connections, with a limit of {limit:,}"
-    advice = "raise its limit of open files, such as LimitNOFILE in a systemd unit"
+    advice = "raise its open-file limit, for example with LimitNOFILE in a systemd unit"
     if opened > HIGH_FILE_USE * limit:
         return wrong("files", text, advice)
     return doubtful("files", text, advice) if limit < MIN_FILE_LIMIT else fine("files", text)

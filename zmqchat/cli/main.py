@@ -53,15 +53,15 @@ from zmqchat.protocol.client_events import To
 
 INTERRUPTED = 128 + signal.SIGINT  # Ctrl-C before a command handles the signal
 
-# Id of the parent process, from `zmqchat up`: this process is killed when the parent ends.
+# The parent's PID, passed by `zmqchat up`. This process is killed when the parent exits.
 _parent = click.option("--parent", type=int, hidden=True)
 _insecure = click.option(
-    "--insecure", is_flag=True, help="In open mode, allow addresses beyond loopback."
+    "--insecure", is_flag=True, help="In open mode, allow non-loopback addresses."
 )
 
 
 def main(args: Sequence[str] | None = None) -> NoReturn:
-    """Run a command line, the process's own by default, and exit."""
+    """Run the command in ``args`` (default: ``sys.argv``) and exit."""
     try:
         result = commands.main(args, prog_name="zmqchat", standalone_mode=False)
         code = result if isinstance(result, int) else SUCCESS
@@ -181,16 +181,16 @@ def node(
 @commands.command()
 @config_option
 @click.option("--name", help="Forwarder to run; optional if the file lists only one.")
-@click.option("--xsub", metavar="ADDR", help="Without a file: endpoint that nodes publish to.")
-@click.option("--xpub", metavar="ADDR", help="Without a file: endpoint that nodes subscribe to.")
+@click.option("--xsub", metavar="ADDR", help="Without --config: endpoint that nodes publish to.")
+@click.option("--xpub", metavar="ADDR", help="Without --config: endpoint that nodes subscribe to.")
 @click.option(
     "--keys-file",
     type=click.Path(path_type=Path),
     metavar="FILE",
-    help=f"Without a file: the mesh keys, one per line; or set {config.KEYS_VARIABLE}.",
+    help=f"Without --config: the mesh keys, one per line; or set {config.KEYS_VARIABLE}.",
 )
 @click.option(
-    "--insecure", is_flag=True, help="Without a file: allow ADDR beyond loopback without keys."
+    "--insecure", is_flag=True, help="Without --config: allow a non-loopback ADDR without keys."
 )
 @_parent
 def forwarder(
@@ -204,11 +204,11 @@ def forwarder(
 ) -> None:
     """Run a forwarder, which relays frames between nodes, until SIGTERM or Ctrl-C."""
     if xsub is None and xpub is None:
-        for given, option, key in (
+        for value, option, key in (
             (insecure, "--insecure", "mesh.insecure"),
             (keys_file, "--keys-file", "mesh.keys_file"),
         ):
-            if given:
+            if value:
                 raise click.UsageError(f"{option} requires --xsub; in a file, set {key}")
         settings = load(file)
         chosen, keys, log = config.find_forwarder(settings, name), settings.mesh.keys, settings.log
@@ -259,15 +259,15 @@ def _run_forwarder(chosen: config.Forwarder, keys: Sequence[str]) -> None:
 def up(file: Path | None, insecure: bool) -> int:
     """Run all forwarders and nodes on this machine, and restart them if they fail.
 
-    Without a configuration file, run one node with a database in the current folder.
+    Without a configuration file, run one node with a database in the current directory.
     """
     from zmqchat.cli.up import default_address, run, stages, welcome
 
     if file is None and DEFAULT_FILE.exists():
         file = DEFAULT_FILE
     settings = config.without_file(default_address()) if file is None else load(file)
-    for one in settings.nodes:
-        config.check_open_mode(settings, one, insecure=insecure)
+    for listed in settings.nodes:
+        config.check_open_mode(settings, listed, insecure=insecure)
     return run(
         stages(settings, file, insecure=insecure),
         welcome=welcome(settings, file),
@@ -277,7 +277,7 @@ def up(file: Path | None, insecure: bool) -> int:
 
 @commands.command()
 def init() -> None:
-    """Create a nodes.yaml with comments in the current folder."""
+    """Create a commented nodes.yaml in the current directory."""
     try:
         with DEFAULT_FILE.open("x", encoding="utf-8") as file:
             file.write(config.starter_yaml())
@@ -313,7 +313,7 @@ def announce(settings: config.Config, text: str, to: str) -> None:
     "--file",
     type=click.Path(path_type=Path),
     metavar="FILE",
-    help="Append the key to this file, the one in mesh.keys_file.",
+    help="Append the key to this key file (see mesh.keys_file).",
 )
 def keygen(file: Path | None) -> None:
     """Generate a mesh key, the secret shared by all nodes and forwarders."""

@@ -41,15 +41,15 @@ def ask_nodes(
 
     live, header, problem = find_targets(settings)
     if problem:
-        text = f"{problem}{secret_hint()}; asking the nodes of the configuration"
+        text = f"{problem}{secret_hint()}; falling back to the configured nodes"
         click.echo(text, err=True)
-    known = [one.name for one in live]
+    known = [node.name for node in live]
     for name in names:
         if name not in known:
             raise StartError(
                 f"no node {name!r} is running; expected one of {', '.join(known) or 'none'}"
             )
-    selected = [one for one in live if not names or one.name in names]
+    selected = [node for node in live if not names or node.name in names]
     return asyncio.run(ask_all(selected, path, header, body, within_s=within_s, tls=settings.tls))
 
 
@@ -58,7 +58,7 @@ class Targets(NamedTuple):
 
     nodes: list[NodeRecord]
     header: str
-    problem: str = ""  # with the database; the nodes then come from the configuration
+    problem: str = ""  # a database error; if set, the nodes come from the configuration
 
 
 def find_targets(settings: config.Config) -> Targets:
@@ -74,7 +74,7 @@ def _registered(settings: config.Config) -> Targets:
     from zmqchat.store import nodes
 
     with open_database(settings) as transactions:
-        live = [one for one in nodes.registered(transactions.database) if one.http]
+        live = [node for node in nodes.registered(transactions.database) if node.http]
         header = Tokens(nodes_secret(transactions), settings.cluster).command(transactions.now_ms())
     return Targets(live, header)
 
@@ -85,7 +85,7 @@ def _configured(settings: config.Config, problem: str) -> Targets:
 
     secret = config.read_cluster_secret()
     listed = [
-        NodeRecord(0, one.name, 0, one.http, _url(settings, one), "") for one in settings.nodes
+        NodeRecord(0, node.name, 0, node.http, _url(settings, node), "") for node in settings.nodes
     ]
     header = Tokens(secret or b"", settings.cluster).command(time.time_ns() // 1_000_000)
     return Targets(listed, header, problem)
@@ -110,5 +110,7 @@ def nodes_secret(transactions: Transactions) -> bytes:
         return secret
     database = transactions.database
     if nodes.registered(database) and settings.get(database, settings.CLUSTER_SECRET) is None:
-        raise ConfigError(f"{config.SECRET_VARIABLE}: expected the value of the nodes, got none")
+        raise ConfigError(
+            f"{config.SECRET_VARIABLE}: not set; set it to the value that the nodes use"
+        )
     return nodes.cluster_secret(transactions)

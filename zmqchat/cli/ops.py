@@ -40,15 +40,15 @@ _json = click.option("--json", "json", is_flag=True, help="Write JSON.")
 def status(settings: config.Config, watch: bool, json: bool) -> int:
     """Show the status of every node, problems first; exit code 1 if there are any."""
     while True:
-        found = fetch_status(settings)
+        cluster = fetch_status(settings)
         if watch and not json:
             click.clear()
         if json:
-            write_json(found)
+            write_json(cluster)
         else:
-            _print_status(found)
+            _print_status(cluster)
         if not watch:
-            return ERROR if found.troubles else SUCCESS
+            return ERROR if cluster.troubles else SUCCESS
         time.sleep(WATCH_INTERVAL_S)
 
 
@@ -60,13 +60,13 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
 
     nodes, header, problem = find_targets(settings)
     is_held = not problem and _is_held(settings)
-    found = asyncio.run(collect_status(settings, nodes, header, restore_hold=is_held))
+    cluster = asyncio.run(collect_status(settings, nodes, header, restore_hold=is_held))
     if not problem:
-        return found
-    if any(one.kind is ProblemKind.REFUSED for one in found.troubles):
+        return cluster
+    if any(trouble.kind is ProblemKind.REFUSED for trouble in cluster.troubles):
         problem += secret_hint()
     database_problem = ClusterProblem(ProblemKind.DATABASE, "status", problem, problem)
-    return msgspec.structs.replace(found, troubles=[database_problem, *found.troubles])
+    return msgspec.structs.replace(cluster, troubles=[database_problem, *cluster.troubles])
 
 
 def _is_held(settings: config.Config) -> bool:
@@ -79,12 +79,12 @@ def _is_held(settings: config.Config) -> bool:
         return False
 
 
-def _print_status(found: ClusterStatus) -> None:
-    for problem in found.troubles:
+def _print_status(cluster: ClusterStatus) -> None:
+    for problem in cluster.troubles:
         click.secho(f"! {problem.text}", fg="red", bold=True)
-    if not found.troubles:
-        click.secho(f"{found.cluster}: no problems", fg="green")
-    silent = {one.subject for one in found.troubles if one.kind == "silent"}
+    if not cluster.troubles:
+        click.secho(f"{cluster.cluster}: no problems", fg="green")
+    silent = {trouble.subject for trouble in cluster.troubles if trouble.kind == "silent"}
     print_table(
         (
             "node",
@@ -96,19 +96,19 @@ def _print_status(found: ClusterStatus) -> None:
             "CPU",
             "lag",
             "commit",
-            "hears",
+            "peers",
         ),
-        [_row(one, silent) for one in found.nodes],
+        [_row(report, silent) for report in cluster.nodes],
     )
     forwarders = {
         name: [
-            node.name for node in found.nodes if node.status and node.status.forwarders.get(name)
+            node.name for node in cluster.nodes if node.status and node.status.forwarders.get(name)
         ]
-        for one in found.nodes
-        if one.status
-        for name in one.status.forwarders
+        for report in cluster.nodes
+        if report.status
+        for name in report.status.forwarders
     }
-    click.echo(f"database: {found.database}")
+    click.echo(f"database: {cluster.database}")
     if forwarders:
         print_table(
             ("forwarder", "connected to"),
@@ -120,22 +120,22 @@ def _row(report: NodeReport, silent: Collection[str]) -> Sequence[str]:
     since = "?"
     if report.since:
         since = _format_age(time.time() - datetime.datetime.fromisoformat(report.since).timestamp())
-    one = report.status
-    if one is None:
+    node = report.status
+    if node is None:
         return (report.name, "SILENT" if report.name in silent else "?", "", since, *[""] * 6)
-    memory = "?" if one.memory_bytes is None else f"{one.memory_bytes / 2**20:.0f} MiB"
-    alive = sum(state == "alive" for state in one.hears.values())
+    memory = "?" if node.memory_bytes is None else f"{node.memory_bytes / 2**20:.0f} MiB"
+    alive = sum(state == "alive" for state in node.hears.values())
     return (
         report.name,
-        one.state,
-        one.version,
+        node.state,
+        node.version,
         since,
-        f"{one.customers} + {one.agents}",
+        f"{node.customers} + {node.agents}",
         memory,
-        f"{100 * one.cpu:.0f}%",
-        _format_latency(one.loop_lag),
-        _format_latency(one.commit_p95),
-        f"{alive}/{len(one.hears)}",
+        f"{100 * node.cpu:.0f}%",
+        _format_latency(node.loop_lag),
+        _format_latency(node.commit_p95),
+        f"{alive}/{len(node.hears)}",
     )
 
 
@@ -170,36 +170,36 @@ def conns(settings: config.Config, user: str | None, json: bool) -> int:
     """List the sessions on all nodes; exit code 1 if a node does not respond."""
     from zmqchat.web.ops import SESSIONS, OpenSession
 
-    answers = ask_nodes(settings, SESSIONS)
+    responses = ask_nodes(settings, SESSIONS)
     found: list[OpenSession] = []
-    for answer in answers:
-        if answer.problem:
-            click.echo(f"{answer.node.name}: {answer.problem}", err=True)
+    for response in responses:
+        if response.problem:
+            click.echo(f"{response.node.name}: {response.problem}", err=True)
         else:
-            found += msgspec.convert(answer.data, list[OpenSession])
-    found = [one for one in found if user in (None, one.user)]
-    found.sort(key=lambda one: (-one.waiting_bytes, one.since))
+            found += msgspec.convert(response.data, list[OpenSession])
+    found = [session for session in found if user in (None, session.user)]
+    found.sort(key=lambda session: (-session.waiting_bytes, session.since))
     if json:
         write_json(found)
     else:
         rows = [(o.user, o.role, o.node, o.since, f"{o.waiting_bytes:,}") for o in found]
         print_table(("user", "role", "node", "since", "unsent bytes"), rows)
-    return ERROR if any(answer.problem for answer in answers) else SUCCESS
+    return ERROR if any(response.problem for response in responses) else SUCCESS
 
 
 @click.command()
 @with_config
 @click.argument("user", callback=account_name)
 def kick(settings: config.Config, user: str) -> int:
-    """Close all sessions of USER, who can reconnect."""
+    """Close all of USER's sessions; the user can reconnect."""
     from zmqchat.web.ops import SESSIONS, Kick, kicked
 
-    answers = ask_nodes(settings, SESSIONS, Kick(user))
-    result = kicked(answers)
-    click.echo(f"closed {result.sessions} sessions of {user}")
-    for answer in answers:
-        if answer.problem:
-            text = f"{answer.node.name}: {answer.problem}; sessions there may continue"
+    responses = ask_nodes(settings, SESSIONS, Kick(user))
+    result = kicked(responses)
+    click.echo(f"closed {result.sessions} sessions for {user}")
+    for response in responses:
+        if response.problem:
+            text = f"{response.node.name}: {response.problem}; sessions there may still be open"
             click.echo(text, err=True)
     return ERROR if result.silent or not result.sessions else SUCCESS
 
@@ -208,15 +208,15 @@ def kick(settings: config.Config, user: str) -> int:
 @with_config
 @click.argument("node")
 def drain(settings: config.Config, node: str) -> int:
-    """Move the clients of NODE to other nodes, and stop it, as SIGTERM does."""
+    """Move NODE's clients to other nodes and stop it, as SIGTERM does."""
     from zmqchat.web.ops import DRAIN
 
-    (answer,) = ask_nodes(settings, DRAIN, {}, names=[node])
-    if answer.problem:
-        raise StartError(f"{node}: {answer.problem}")
+    (response,) = ask_nodes(settings, DRAIN, {}, names=[node])
+    if response.problem:
+        raise StartError(f"{node}: {response.problem}")
     deadline = time.monotonic() + STOP_TIMEOUT_S
     while time.monotonic() < deadline:
-        if not _is_running(settings, answer.node):
+        if not _is_running(settings, response.node):
             click.echo(f"{node} moved its clients to other nodes and is stopping")
             return SUCCESS
         time.sleep(0.2)
@@ -231,7 +231,7 @@ def _is_running(settings: config.Config, node: NodeRecord) -> bool:
     live, header, problem = find_targets(settings)
     if problem:
         return not asyncio.run(ask_all([node], "/livez", header, tls=settings.tls))[0].silent
-    return (node.number, node.incarnation) in {(one.number, one.incarnation) for one in live}
+    return (node.number, node.incarnation) in {(other.number, other.incarnation) for other in live}
 
 
 ops_commands = (status, conns, kick, drain)

@@ -69,7 +69,7 @@ def _audit_row(record: dict[str, Any]) -> list[str]:
     help="Output file, which must not exist yet; by default stdout.",
 )
 def export(settings: Config, name: str, output: Path | None) -> None:
-    """Export all data of a user as JSON lines, each with its kind."""
+    """Export all of a user's data as JSON lines, each labelled with its kind."""
     from zmqchat.store import privacy
 
     with open_database(settings) as transactions:
@@ -108,12 +108,12 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
 @_yes
 def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
-    """Erase all data of a user; exit code 1 if any remains."""
+    """Erase all of a user's data; exit code 1 if any remains."""
     from zmqchat.store import privacy
 
     with open_database(settings) as transactions:
         if not verify:
-            if not confirmed(f"Permanently erase all data of {name!r}?", yes=yes):
+            if not confirmed(f"Permanently erase all data for {name!r}?", yes=yes):
                 return ERROR
             rows = privacy.erase(transactions, name, desk=settings.support.account)
             click.echo(f"erased {name}: {_format_counts(rows)}")
@@ -126,7 +126,7 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
     for table, count in orphans.items():
         click.echo(f"{table}: orphaned rows: {count}")
     if not remaining:
-        click.echo(f"no data of {name} remains")
+        click.echo(f"no data remains for {name}")
     return ERROR if remaining or orphans else SUCCESS
 
 
@@ -143,7 +143,7 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
 @click.option("--dry-run", is_flag=True, help="Delete nothing, only count.")
 @_yes
 def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
-    """Delete old messages and audit entries, and customers who never wrote."""
+    """Delete old messages and audit entries, and customers who never sent a message."""
     from zmqchat.store import purge
     from zmqchat.store.dialects import dialect_of
 
@@ -158,7 +158,7 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
     if unused > COMPACT_HINT_BYTES:
         click.echo(
             f"{unused / 1e6:,.0f} MB of the database file are unused;"
-            " zmqchat db compact returns them to the disk"
+            " run zmqchat db compact to reclaim the space"
         )
     return SUCCESS
 

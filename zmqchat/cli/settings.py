@@ -38,11 +38,11 @@ def export_settings(config: Config) -> None:
 @settings_commands.command("import")
 @with_config
 @click.argument("source", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE")
-@click.option("--yes", is_flag=True, help="Set retention periods that delete data without asking.")
+@click.option("--yes", is_flag=True, help="Skip confirmation if retention periods delete data.")
 def import_settings(config: Config, source: Path, yes: bool) -> int:
-    """Store the settings in FILE, all or none.
+    """Import the settings from FILE in a single transaction.
 
-    Settings that FILE does not mention stay as they are. Nodes need no restart.
+    Settings not listed in FILE are left unchanged. No restart is needed.
     """
     from zmqchat.settings import editing, merging, transfer
 

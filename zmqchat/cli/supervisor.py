@@ -22,15 +22,15 @@ from zmqchat.process import EXIT_REPLACED
 
 _MAX_LINE_BYTES = 65_536
 _LAST_OUTPUT_S = 1.0  # timeout for reading the last output of a child
-_MAX_POLL_S = 1.0  # between two checks for heartbeats
-_MIN_POLLS = 5  # before a deadline
+_MAX_POLL_S = 1.0  # maximum interval between heartbeat checks
+_MIN_POLLS = 5  # minimum number of checks before a deadline expires
 _MAX_STATE_BYTES = 4096
 
 WriteLine = Callable[[str, str], None]  # takes the name of the source, and a line
 
 
 class Program(NamedTuple):
-    """What to run, under which name."""
+    """A named command line to run."""
 
     name: str
     argv: tuple[str, ...]
@@ -39,12 +39,12 @@ class Program(NamedTuple):
 class Times(NamedTuple):
     """Delays and deadlines, in seconds."""
 
-    first_delay_s: float = 1.0  # before the first restart, doubled each time
+    first_delay_s: float = 1.0  # initial restart delay, doubled after each restart
     longest_delay_s: float = 30.0
     settled_s: float = 10.0  # a child that ran this long resets the delay
-    start_s: float = 30.0  # to the first heartbeat; after it a start may take any time
-    silence_s: float = 20.0  # between two heartbeats
-    stop_s: float = 15.0  # from SIGTERM, or the child's own notice, until it ends
+    start_s: float = 30.0  # timeout for the first heartbeat; startup itself may take longer
+    silence_s: float = 20.0  # maximum gap between heartbeats
+    stop_s: float = 15.0  # time allowed to exit after SIGTERM or STOPPING=1
 
 
 class Backoff:
@@ -63,7 +63,7 @@ class Backoff:
 
 
 class Phase(enum.Enum):
-    """State of a child; the value is the reason for killing it after the deadline of the state."""
+    """A child's lifecycle phase; the value is the message logged when the phase times out."""
 
     STARTING = "sent no heartbeat within {:g} s of its start"
     RUNNING = "sent no heartbeat for {:g} s"
@@ -85,13 +85,13 @@ class Watchdog:
             Phase.UNWATCHED: math.inf,
             Phase.STOPPING: times.stop_s,
         }
-        self._poll_s = min(_MAX_POLL_S, *(one / _MIN_POLLS for one in self._deadlines.values()))
+        self._poll_s = min(_MAX_POLL_S, *(limit / _MIN_POLLS for limit in self._deadlines.values()))
         self._phase = Phase.STARTING
         self._silent_s = 0.0
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self._socket.setblocking(False)
         if is_linux:
-            self._socket.bind("")  # to an address that the kernel chooses
+            self._socket.bind("")  # the kernel picks an abstract address
 
     @property
     def environment(self) -> dict[str, str]:
@@ -101,8 +101,8 @@ class Watchdog:
     async def expired(self) -> str:
         """Return the reason once the child has missed the deadline of its phase.
 
-        Silence is counted in polls, not by the clock: while this process was frozen itself, it
-        received nothing.
+        Silence is measured in polls rather than elapsed time, so that the child is not blamed for
+        periods when the supervisor itself was frozen.
         """
         while self._silent_s < self._deadlines[self._phase]:
             await asyncio.sleep(self._poll_s)
@@ -111,12 +111,12 @@ class Watchdog:
         return self._phase.value.format(self._deadlines[self._phase])
 
     def ready(self) -> None:
-        """Note that the child runs, even if it never sends a heartbeat."""
+        """Record that the child is running, even if it never sends a heartbeat."""
         if self._phase is Phase.STARTING:
             self._enter(Phase.UNWATCHED)
 
     def stopping(self) -> None:
-        """Note that the child was asked to stop, or stops by itself."""
+        """Note that the child was asked to stop, or is stopping on its own."""
         self._enter(Phase.STOPPING)
 
     def close(self) -> None:
@@ -149,8 +149,8 @@ class Child:
     ) -> None:
         self.name = program.name
         self.was_ready = False
-        self._is_ready = False  # since it was last started
-        self.url: str | None = None  # for browsers, from its ready line
+        self._is_ready = False  # reset on every restart
+        self.url: str | None = None  # public URL, parsed from the ready line
         self._argv = program.argv
         self._times = times
         self._write_line = write_line  # forwards its output
@@ -159,7 +159,7 @@ class Child:
         self._process: asyncio.subprocess.Process | None = None
 
     async def supervise(self) -> int:
-        """Keep it running until cancelled, or return the exit code of a failed start.
+        """Keep the child running until cancelled, or return the exit code of a failed start.
 
         A start failed if the program ended by itself, not by a signal, and never was ready: its
         output has the error, and a retry would not help. A node that a newer instance has replaced
@@ -182,7 +182,7 @@ class Child:
                 self._process.kill()
 
     def send_sighup(self) -> None:
-        """Make it reload its certificate; a starting child loads it anyway."""
+        """Make the child reload its certificate; a starting child loads it anyway."""
         if self._process is not None and self._is_ready:
             with contextlib.suppress(ProcessLookupError):
                 self._process.send_signal(signal.SIGHUP)

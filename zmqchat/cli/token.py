@@ -18,7 +18,7 @@ _name = click.argument("name", callback=account_name)
 
 @click.group("token")
 def token_commands() -> None:
-    """Manage access tokens of bots."""
+    """Manage bot access tokens."""
 
 
 @token_commands.command("create")
@@ -26,9 +26,9 @@ def token_commands() -> None:
 @_name
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
 def token_create(settings: config.Config, name: str, display_name: str | None) -> None:
-    """Print a new token for the bot NAME, created if needed; the previous token expires."""
+    """Print a new token for the bot NAME, revoking the old one. Creates the bot if needed."""
     if settings.auth.mode == "open":
-        raise ConfigError("auth.mode: expected accounts, got open, which has no tokens")
+        raise ConfigError("auth.mode: tokens are not available in open mode")
     if name == settings.support.account:
         raise click.BadParameter(f"{name!r} is the desk's own account", param_hint="NAME")
 
@@ -43,7 +43,7 @@ def token_create(settings: config.Config, name: str, display_name: str | None) -
         bot.name, bot.role, bot.display_name, now_s, now_s + LIFETIME_S, bot.password_version
     )
     click.echo(tokens.make(Purpose.RENEWAL, claims))
-    click.echo("It is not shown again. It gives access to every conversation.", err=True)
+    click.echo("This token is shown only once. It gives access to every conversation.", err=True)
 
 
 @token_commands.command("revoke")
@@ -55,7 +55,7 @@ def token_revoke(settings: config.Config, name: str) -> None:
 
     with open_database(settings) as transactions:
         bots.revoke(transactions, name)
-    click.echo(f"revoked the token of {name}")
+    click.echo(f"revoked the token for {name}")
 
 
 @token_commands.command("list")
@@ -66,9 +66,11 @@ def token_list(settings: config.Config, json: bool) -> None:
     from zmqchat.store import accounts
 
     with open_database(settings) as transactions:
-        found = [one for one in accounts.list_users(transactions) if one.role is Role.BOT]
+        found = [user for user in accounts.list_users(transactions) if user.role is Role.BOT]
     if json:
         common.write_json([bot.to_record() for bot in found])
     else:
-        rows = [(one.name, one.display_name, "disabled" if one.disabled else "") for one in found]
+        rows = [
+            (user.name, user.display_name, "disabled" if user.disabled else "") for user in found
+        ]
         common.print_table(("name", "display name", "state"), rows)

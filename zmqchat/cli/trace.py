@@ -35,7 +35,7 @@ class Line(NamedTuple):
 @click.argument("message")
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def trace(settings: Config, message: str, json: bool) -> int:
-    """Show the delivery of MESSAGE, an id of 16 digits or CUSTOMER/SEQ.
+    """Show the delivery of MESSAGE, a 16-digit id or CUSTOMER/SEQ.
 
     Nodes remember the last few thousand messages, until they stop.
     """
@@ -44,8 +44,12 @@ def trace(settings: Config, message: str, json: bool) -> int:
     from zmqchat.web.trace import MessageTrace
 
     stored = _find(settings, message)
-    answers = ask_nodes(settings, f"/api/trace/{_quoted(stored.conversation)}/{stored.seq}")
-    nodes = [msgspec.convert(one.data, MessageTrace) for one in answers if not one.problem]
+    responses = ask_nodes(settings, f"/api/trace/{_quoted(stored.conversation)}/{stored.seq}")
+    nodes = [
+        msgspec.convert(response.data, MessageTrace)
+        for response in responses
+        if not response.problem
+    ]
     if json:
         summary = {"id": stored.id, "conversation": stored.conversation, "seq": stored.seq}
         write_json({**summary, "createTime": stored.create_time, "nodes": nodes})
@@ -53,7 +57,7 @@ def trace(settings: Config, message: str, json: bool) -> int:
     click.echo(
         f"{stored.id}: message {stored.seq} of {stored.conversation!r}, by {stored.sender!r}"
     )
-    # Steps of a node that took no time stay in their order.
+    # The sort is stable, so a node's steps with equal timestamps keep their order.
     lines = sorted((line for node in nodes for line in _lines(node)), key=lambda line: line.at_ms)
     if lines:
         print_table(
@@ -63,9 +67,9 @@ def trace(settings: Config, message: str, json: bool) -> int:
     for node in nodes:
         if (reason := _explain_missing(node, stored_ms)) is not None:
             click.echo(f"{node.node}: {reason}")
-    for answer in answers:
-        if answer.problem:
-            click.echo(f"{answer.node.name}: {answer.problem}")
+    for response in responses:
+        if response.problem:
+            click.echo(f"{response.node.name}: {response.problem}")
     return SUCCESS if nodes else ERROR
 
 
@@ -80,7 +84,7 @@ def _find(settings: Config, message: str) -> Message:
             stored = conversations.between(database, match[1], int(match[2]), int(match[2]))
         else:
             raise click.UsageError(
-                f"expected an id of 16 digits, or CUSTOMER/SEQ, got {message}",
+                f"expected a 16-digit id, or CUSTOMER/SEQ, got {message}",
                 click.get_current_context(),
             )
     if not stored:
@@ -97,12 +101,12 @@ def _quoted(name: str) -> str:
 
 
 def _time(at_ms: int) -> str:
-    moment = datetime.datetime.fromtimestamp(at_ms / 1000, datetime.UTC)
-    return f"{moment:%Y-%m-%d %H:%M:%S}.{at_ms % 1000:03}"
+    timestamp = datetime.datetime.fromtimestamp(at_ms / 1000, datetime.UTC)
+    return f"{timestamp:%Y-%m-%d %H:%M:%S}.{at_ms % 1000:03}"
 
 
 def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
-    """Explain why a node has no steps of a message; None if it has some."""
+    """Explain why a node recorded no steps for a message; return None if it did record some."""
     if node.steps:
         return None
     if node.since_ms is not None and node.since_ms > stored_ms:
@@ -121,16 +125,16 @@ def _describe(step: TracedStep, steps: Sequence[TracedStep]) -> str:
     from zmqchat.chat.trace import Step
 
     if step.step is Step.READ:
-        received_at = [one.at_ms for one in steps if one.step is Step.HEARD]
+        received_at = [other.at_ms for other in steps if other.step is Step.HEARD]
         if not received_at:
             return "read from the database: its frame was lost"
         return "read from the database" + ": its frame was late" * (min(received_at) > step.at_ms)
     # Resuming sessions received it with the messages that they had missed.
-    missed = {s.session for one in steps if one.step is Step.RESUMED for s in one.sessions}
+    missed = {s.session for other in steps if other.step is Step.RESUMED for s in other.sessions}
     recipients = ", ".join(
-        f"{one.session} ({one.user or 'ended since'}{', still unsent' if one.waits else ''})"
-        for one in step.sessions
-        if step.step is Step.RESUMED or one.session not in missed
+        f"{peer.session} ({peer.user or 'now closed'}{', still unsent' if peer.waits else ''})"
+        for peer in step.sessions
+        if step.step is Step.RESUMED or peer.session not in missed
     )
     return {
         Step.TAKEN: "received from its sender",

@@ -46,26 +46,26 @@ def stages(config: Config, file: Path | None, *, insecure: bool) -> list[list[Pr
     def program(kind: str, name: str, *flags: str) -> Program:
         source = ("--only", config.nodes[0].http) if file is None else ("--config", str(file))
         common = (*source, "--name", name, "--parent", str(os.getpid()))
-        # -P: never import modules from the current folder, where others may be able to write.
+        # -P: never import modules from the current directory, where others may be able to write.
         return Program(name, (sys.executable, "-P", "-m", "zmqchat", kind, *common, *flags))
 
     listed = config.forwarders if config.mesh.topology == "forwarder" else []
     flags = ["--insecure"] if insecure else []
     return [
-        [program("forwarder", one.name) for one in listed],
-        [program("node", one.name, *flags) for one in config.nodes],
+        [program("forwarder", forwarder.name) for forwarder in listed],
+        [program("node", node.name, *flags) for node in config.nodes],
     ]
 
 
 def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
-    """Return a function that makes the last lines of the startup output from the URL of a node."""
+    """Return a function that builds the final startup lines from a node's URL."""
 
     def lines(url: str) -> list[str]:
         result = [_desk_link(config, url)] if config.auth.mode == "accounts" else []
         if file is None and (used := find_file()) is not None:
             result.append(f"other commands use {used}; for a configuration here, run: zmqchat init")
         elif file is None:
-            result.append("to customize it, create a nodes.yaml in this folder: zmqchat init")
+            result.append("to customize it, create a nodes.yaml in this directory: zmqchat init")
         return result
 
     return lines
@@ -78,7 +78,8 @@ def _desk_link(config: Config, url: str) -> str:
             token = make_link(transactions, config.support.account)
     except ZmqchatError as error:
         return f"cannot create a sign-in link for the desk: {error}"
-    return f"sign in to the desk, once and within {LINK_MINUTES} min: {url}/sign-in#link={token}"
+    link = f"{url}/sign-in#link={token}"
+    return f"sign in to the desk (one-time link, valid for {LINK_MINUTES} min): {link}"
 
 
 def run(
@@ -90,8 +91,8 @@ def run(
 ) -> int:
     """Run stages of programs until a signal to stop, or a failed start; return the exit code.
 
-    ``welcome`` makes further lines from the URL of a node when all are ready; it blocks.
-    ``as_json``: the programs log JSON, and so does this process.
+    ``welcome`` is a blocking function that builds extra output from a node's URL once all programs
+    are ready. Set ``as_json`` if the programs log JSON, so that this process does too.
     """
     return asyncio.run(_Up(programs, times, welcome, as_json=as_json).run())
 
@@ -219,7 +220,7 @@ class _Up:
     # -- the log --------------------------------------------------------------------------------
 
     def _log(self, event: str) -> None:
-        """Write a line of this process, with the time as in the lines of its children."""
+        """Log a supervisor message, timestamped in the same format as the children's output."""
         self._write_line("up", event if self._as_json else f"{timestamp()} {event}")
 
     def _write_line(self, name: str, line: str) -> None:

@@ -62,13 +62,13 @@ def user_add(
 @_name
 @_password_stdin
 def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
-    """Change the password of NAME; existing sessions have to sign in again."""
+    """Change NAME's password; existing sessions have to sign in again."""
     from zmqchat.store import accounts
 
     password = _new_password(from_stdin=password_stdin)
     with open_database(settings) as transactions:
         accounts.set_password(transactions, name, password)
-    click.echo(f"changed the password of {name}")
+    click.echo(f"changed the password for {name}")
 
 
 @user_commands.command("disable")
@@ -146,7 +146,9 @@ def user_link(settings: Config, name: str) -> None:
         link = accounts.make_link(transactions, name)
     for url in _urls(settings) or [""]:
         click.echo(f"{url}{LINK_PATH}{link}")
-    click.echo(f"It works once, in the next {accounts.LINK_MINUTES} minutes.", err=True)
+    click.echo(
+        f"The link can be used once and expires in {accounts.LINK_MINUTES} minutes.", err=True
+    )
 
 
 def _urls(settings: Config) -> list[str]:

@@ -21,7 +21,7 @@ from zmqchat.config.shop import Auth, Files, Retention, Site, Support
 
 SINGLE = "-"  # the item of a section that has only one card
 
-# The card of each section with its defaults.
+# The default values for each section's card.
 DEFAULTS: dict[str, msgspec.Struct] = {
     "site": Site(name=""),
     "webhook": Webhook(url="", secret_file=""),  # nosec B106
@@ -34,12 +34,12 @@ DEFAULTS: dict[str, msgspec.Struct] = {
 LIST_SECTIONS = ("site", "webhook")
 SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
 
-Values = dict[str, Any]  # by dotted path
+Values = dict[str, Any]  # keyed by dotted path
 _Section = TypeVar("_Section", bound=msgspec.Struct)
 
 
 class CardId(NamedTuple):
-    """The section of a card, and the name of the site or the id of the webhook."""
+    """Identifies a card by its section and, where needed, a site name or webhook id."""
 
     section: str
     item: str = SINGLE
@@ -82,7 +82,7 @@ def with_values(part: _Section, values: Mapping[str, Any]) -> _Section:
 
 
 def webhook_id(url: str) -> str:
-    """Return the item of a webhook in nodes.yaml."""
+    """Return the card item that identifies a webhook defined in nodes.yaml."""
     return hashlib.blake2b(url.encode(), digest_size=8).hexdigest()
 
 

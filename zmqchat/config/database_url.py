@@ -1,4 +1,4 @@
-"""Parser for URLs of database servers: ``mysql://user@host:port/name?option=value``.
+"""Parser for database server URLs: ``mysql://user@host:port/name?option=value``.
 
 They never contain the password, so that they can be logged.
 """
@@ -12,12 +12,12 @@ SCHEMES = ("mysql", "mariadb")  # the same protocol
 FORMAT = "mysql://user@host[:port]/name[?option=value]"
 DEFAULT_PORT = 3306
 
-# All take an absolute file path, except the last.
+# Every option except the last takes an absolute file path.
 OPTIONS = ("socket", "ssl_ca", "ssl_cert", "ssl_key", "ssl_verify_identity")
 
 
 class ServerUrl(NamedTuple):
-    """A parsed URL of a database server; certificates are PEM files."""
+    """A parsed database server URL; certificates are PEM files."""
 
     scheme: str
     user: str
@@ -25,7 +25,7 @@ class ServerUrl(NamedTuple):
     port: int
     name: str
     socket: str | None = None  # Unix socket, instead of host and port
-    ssl_ca: str | None = None  # authority for the server certificate; enables TLS
+    ssl_ca: str | None = None  # CA that verifies the server certificate; enables TLS
     ssl_cert: str | None = None  # client certificate, with its key
     ssl_key: str | None = None
     ssl_verify_identity: bool = True  # the certificate must be for this host
@@ -63,7 +63,7 @@ def parse(text: str) -> ServerUrl:
         parts.hostname or "",
         port,
         name,
-        **_options(parts),  # type: ignore[arg-type]  # each is of the type of its field
+        **_options(parts),  # type: ignore[arg-type]  # each value matches its field's type
     )
 
 
@@ -81,7 +81,7 @@ def _options(parts: SplitResult) -> dict[str, str | bool]:
         else:
             options[option] = value
     if ("ssl_cert" in options) != ("ssl_key" in options):
-        raise ValueError("ssl_cert and ssl_key require each other")
+        raise ValueError("ssl_cert and ssl_key must be set together")
     if "ssl_ca" not in options and any(option.startswith("ssl") for option in options):
         raise ValueError("ssl_ca is missing; it is required to verify the server certificate")
     return options

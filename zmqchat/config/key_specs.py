@@ -65,7 +65,8 @@ class KeySpec(NamedTuple):
         if self.range is not None:
             low, high = self.range
             return (
-                f"a {'whole ' if self.kind in (int, int | None) else ''}number {low:,} to {high:,}"
+                f"a {'whole ' if self.kind in (int, int | None) else ''}number"
+                f" from {low:,} to {high:,}"
             )
         if self.is_section:
             return f"the keys {', '.join(keys(self.kind))}"

@@ -19,21 +19,22 @@ _Seconds = Annotated[float, Meta(ge=0.1, le=3600)]
 
 _MessagesPerS = Annotated[
     _Rate,
-    "Events per second that a session may send on average, messages and all others. Each 8 KiB"
-    " of an event count as another event. Excess events get the error rate_limited, for at least a"
-    " second. A session that continues until ten times its burst was rejected is closed with 4005.",
+    "Average number of events, including messages, that a session may send per second. Every 8"
+    " KiB of payload counts as an additional event. Excess events are rejected with rate_limited"
+    " for at least a second. Once the rejected events reach ten times the burst size, the session"
+    " is closed with code 4005.",
 ]
-_MessageBurst = Annotated[_Number, "Events that a session may send at once after a pause."]
+_MessageBurst = Annotated[_Number, "Maximum burst of events that a session may send after a pause."]
 _ConnectionsPerUser = Annotated[
     int,
     Meta(ge=2, le=_MILLION),
-    "Open WebSockets per user on a node; a page has one. At least 2, since a page may reconnect"
-    " before its previous connection has ended.",
+    "Maximum open WebSockets per user on a node; each page uses one. The minimum is 2, because a"
+    " page may reconnect before its previous connection has closed.",
 ]
 _ScheduledMessages = Annotated[
     int,
     Meta(ge=0, le=_MILLION),
-    "Pending messages per user, scheduled for a time or held until their release.",
+    "Maximum pending messages per user, whether scheduled or held for later release.",
 ]
 
 
@@ -56,10 +57,10 @@ class AgentLimits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Limits for clients, which each node counts for itself.
+    """Client limits, enforced separately by each node.
 
-    All clients behind one address, such as an office behind a router, share the limits of the
-    address. IPv6 addresses are grouped by /64 prefix, which a provider gives to one customer.
+    All clients behind one IP address, such as an office behind a router, share the per-address
+    limits. IPv6 addresses are grouped by /64 prefix, the usual allocation for one subscriber.
     """
 
     customer: CustomerLimits = CustomerLimits()
@@ -83,68 +84,70 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     free_disk_bytes: Annotated[
         int,
         Meta(ge=0, le=_PETABYTE),
-        "Free space that files must leave on the disk of an SQLite database, in bytes, so that"
-        " messages can still be stored. On a database server, monitor the disk yourself.",
+        "Disk space, in bytes, that uploads must leave free so that an SQLite database can still"
+        " store messages. With a database server, monitor the disk yourself.",
     ] = 512 * 1024 * 1024
     files_per_min: Annotated[
         _Rate,
-        "Uploads per minute and user, and as many at once. Further ones get status 429.",
+        "Uploads per user per minute; also the burst size. Excess uploads get status 429.",
     ] = 20
     files_per_address_per_min: Annotated[
-        _Rate, "Uploads per minute and address, of all its users."
+        _Rate, "Uploads per IP address per minute, across all users."
     ] = 60
     upload_timeout_s: Annotated[
         _Seconds, "Time limit for an upload, in seconds. Slower ones get status 408."
     ] = 300
     connections_per_address: Annotated[
         _Number,
-        "Open connections per address on a node; further ones are closed immediately. An open page"
-        " has one, and up to six more for a minute after loading. Connections of a trusted proxy"
-        " are not counted, but their WebSockets are, by the client addresses that the proxy"
-        " reports.",
+        "Maximum open connections per IP address on a node; excess connections are closed"
+        " immediately. An open page uses one, plus up to six more for a minute after loading."
+        " Connections from a trusted proxy are exempt, but proxied WebSockets count against the"
+        " client address that the proxy reports.",
     ] = 1000
     half_open_per_address: Annotated[
         _Number,
-        "Connections per address that have not sent the headers of their first request yet. A"
-        " stalled TLS handshake takes more memory than an active connection.",
+        "Maximum half-open connections per IP address: those that have not yet sent their first"
+        " request headers. A stalled TLS handshake uses more memory than an active connection.",
     ] = 100
     half_open: Annotated[
         _Number,
-        "The same for all addresses together. Above that, a new connection replaces an older one of"
-        " the address with the most, so that no client can lock out others, or waits until others"
-        " proceed. A stalled TLS handshake can take 160 KiB.",
+        "Maximum half-open connections in total. At the limit, a new connection either waits or"
+        " evicts an older one from the address that holds the most, so that no client can lock out"
+        " the others. A stalled TLS handshake can use 160 KiB.",
     ] = 200
     handshakes_per_s: Annotated[
         float,
         Meta(ge=1, le=_MILLION),
-        "New WebSockets per second on a node, and as many at once. Further ones get status 503, and"
-        " clients retry a little later.",
+        "New WebSockets per second on a node; also the burst size. Excess handshakes get status"
+        " 503, and clients retry shortly afterwards.",
     ] = 500
     handshakes_per_address_per_s: Annotated[
         _Rate,
-        "New WebSockets per second and address, and four times as many at once, so that no client"
-        " can use up the limit of the node. Further ones get status 429.",
+        "New WebSockets per IP address per second, with bursts of up to four times this value."
+        " Prevents one client from exhausting the node's limit. Excess handshakes get status 429.",
     ] = 50
     tls_connections_per_address_per_s: Annotated[
         _Rate,
-        "New connections per second and address on a node with tls, and four times as many at once."
-        " Further ones are closed immediately, since each handshake takes some ms of CPU time.",
+        "New TLS connections per IP address per second on a node, with bursts of up to four times"
+        " this value. Excess connections are closed immediately, because each handshake costs a"
+        " few milliseconds of CPU time.",
     ] = 100
     requests_per_address_per_s: Annotated[
         _Rate,
-        "REST requests per second and address on a node, and as many at once. Above that, answers"
-        " are delayed, except for agents. Above ten times as many at once, requests get status 429,"
-        " and pages retry a little later. Monitoring requests of operators do not count.",
+        "REST requests per IP address per second on a node; also the burst size. Above this rate,"
+        " responses are delayed, except for agents. In a burst of more than ten times this value,"
+        " requests get status 429, and pages retry shortly afterwards. Monitoring requests from"
+        " operators are exempt.",
     ] = 100
     pages_per_address_per_s: Annotated[
         _Rate,
-        "The same for pages and their files. The first visit to a page loads about ten files, later"
-        " ones only the page.",
+        "Like requests_per_address_per_s, but for pages and static files. A first visit loads"
+        " about ten files; later visits load only the page.",
     ] = 100
     identities_per_address_per_min: Annotated[
         _Rate,
-        "New visitors per minute and address on a node, and as many at once. A visitor can be"
-        " renewed and renamed as often. Further requests get status 429.",
+        "New visitors per IP address per minute on a node; also the burst size. The same rate"
+        " applies to renewing or renaming a visitor. Excess requests get status 429.",
     ] = 60
     header_timeout_s: Annotated[
         _Seconds,
@@ -153,12 +156,12 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = 10
     idle_timeout_s: Annotated[
         _Seconds,
-        "Time limit for the headers of the next request on a connection, in seconds; then it is"
-        " closed. A proxy should close idle connections earlier.",
+        "Seconds to wait for the next request's headers before closing an idle connection. A"
+        " proxy should use a shorter idle timeout.",
     ] = 75
     body_timeout_s: Annotated[
         _Seconds,
-        "Time limit for the body of a request, in seconds. Slower ones get status 408.",
+        "Time limit for receiving a request body, in seconds. Slower requests get status 408.",
     ] = 20
     answer_timeout_s: Annotated[
         _Seconds,

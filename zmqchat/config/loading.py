@@ -1,6 +1,6 @@
 """Loads and validates nodes.yaml, and reports all errors with their paths, one per line.
 
-The options of a node that the file does not list are validated by the same rules.
+Command-line options for an unlisted node are validated by the same rules.
 """
 
 from __future__ import annotations
@@ -28,12 +28,12 @@ from zmqchat.config.shop import Site
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError
 
-NODE_VARIABLE = "ZMQCHAT_NODE"  # name of the node, without --name
-DATABASE_VARIABLE = "ZMQCHAT_DATABASE"  # overrides the key database
+NODE_VARIABLE = "ZMQCHAT_NODE"  # the node name, if --name is omitted
+DATABASE_VARIABLE = "ZMQCHAT_DATABASE"  # overrides the `database` key
 LOG_VARIABLES = {"level": "ZMQCHAT_LOG_LEVEL", "format": "ZMQCHAT_LOG_FORMAT"}
 
 _MAX_SHOWN_CHARS = 80
-# User and password of a URL, and mesh keys.
+# Matches URL credentials and mesh keys.
 _SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
 
 _LANGUAGE_TAG, _TRANSLATION = KeySpec(str, LANGUAGE), KeySpec(str, TEXT)
@@ -44,19 +44,19 @@ _WithSecret = TypeVar("_WithSecret", Site, Webhook)
 def load(path: str | Path, environ: Mapping[str, str] = os.environ) -> Config:
     """Load and validate a configuration file.
 
-    The result has absolute paths of the database and files, and the effective mesh keys. Raise
-    `ConfigError` with one line per error.
+    In the result, all paths are absolute and the mesh keys are resolved. Raise `ConfigError` with
+    one line per error.
     """
     raw = read_yaml(Path(path))
     if raw is None:
-        raise ConfigError(f"{path}: is empty; expected at least the key nodes")
+        raise ConfigError(f"{path}: the file is empty; expected at least the key nodes")
     if not isinstance(raw, dict):
         raise ConfigError(f"{path}: expected keys such as nodes, got {_format_value(raw)}")
     return _build_config(raw, Path(path), environ)
 
 
 def without_file(http: str, environ: Mapping[str, str] = os.environ) -> Config:
-    """Return the configuration of a file in the current folder that lists only one node."""
+    """Return the default single-node configuration, rooted in the current directory."""
     return _build_config({"nodes": [{"name": "n1", "http": http}]}, Path("nodes.yaml"), environ)
 
 
@@ -87,14 +87,14 @@ def _build_config(raw: object, path: Path, environ: Mapping[str, str]) -> Config
 
 def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
     """Return the log settings, overridden by the environment; raise `ConfigError`."""
-    given = {
+    options = {
         key: normalize(environ[name], keys(Log)[key])
         for key, name in LOG_VARIABLES.items()
         if environ.get(name)
     }
-    for key, value in given.items():
+    for key, value in options.items():
         _raise_if_any(find_errors(value, keys(Log)[key], LOG_VARIABLES[key]))
-    return msgspec.structs.replace(log, **given)
+    return msgspec.structs.replace(log, **options)
 
 
 def _resolve_secret_files(file: Path, parts: Sequence[_WithSecret]) -> list[_WithSecret]:
@@ -105,7 +105,7 @@ def _resolve_secret_files(file: Path, parts: Sequence[_WithSecret]) -> list[_Wit
 
 
 def _resolve_path(file: Path, path: str | None) -> str | None:
-    """Resolve a path relative to the folder of a file."""
+    """Resolve a path relative to the directory that contains ``file``."""
     return None if path is None else str(file.resolve().parent / path)
 
 
@@ -140,9 +140,9 @@ def join(
     """
     if name is not None and any(node.name == name for node in config.nodes):
         raise ConfigError(f"--http: the file already lists {name} and its address")
-    given = {"name": name, "http": http, "url": url, "mesh": mesh}
+    options = {"name": name, "http": http, "url": url, "mesh": mesh}
     raw = normalize(
-        {key: value for key, value in given.items() if value is not None}, KeySpec(Node)
+        {key: value for key, value in options.items() if value is not None}, KeySpec(Node)
     )
     path = f"nodes[{len(config.nodes)}]"
     _raise_if_any(_as_options(path, find_errors(raw, KeySpec(Node), path)))
@@ -174,13 +174,13 @@ def normalize(value: Any, key: KeySpec) -> Any:
         return [normalize(item, key.item) for item in value]
     if key.is_translated and isinstance(value, dict):
         texts = {
-            # YAML reads no, the tag of Norwegian, as false.
+            # YAML parses `no`, the language tag for Norwegian, as false.
             normalize("no" if tag is False else tag, _LANGUAGE_TAG): normalize(text, _TRANSLATION)
             for tag, text in value.items()
         }
         return {tag: text for tag, text in texts.items() if text != ""}
     if get_origin(key.kind) is Literal:
-        # YAML reads off as false.
+        # YAML parses `off` as false.
         word = "off" if value is False else value.strip().lower() if isinstance(value, str) else ""
         return next((option for option in get_args(key.kind) if option.lower() == word), value)
     if key.value_format is None:
@@ -203,9 +203,8 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
             yield from find_errors(text, _TRANSLATION, f"{path}.{_format_value(tag)}")
     elif not _is_valid(value, key):
         advice = _advice(value, key)
-        value_format = (
-            key.item or key
-        ).value_format  # a single value instead of a list may be secret, too
+        # A single value supplied in place of a list may also be a secret.
+        value_format = (key.item or key).value_format
         is_secret = (
             value_format is not None and value_format.secret and isinstance(value, str | int)
         )
@@ -217,7 +216,7 @@ def _advice(value: object, key: KeySpec) -> str:
     if not isinstance(value, str) and _is_valid(str(value), key):
         return "; put it in quotes"
     if isinstance(value, str) and key.range is not None and value.isdecimal():
-        return "; put it without quotes"
+        return "; remove the quotes"
     return ""
 
 

@@ -29,20 +29,20 @@ class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = "direct"
     insecure: Annotated[
         bool,
-        "Allow mesh and forwarder endpoints beyond loopback without keys. Frames are then neither"
-        " encrypted nor authenticated, so use this in an isolated network only.",
+        "Allow non-loopback mesh and forwarder endpoints without keys. Frames are then neither"
+        " encrypted nor authenticated, so use this only on an isolated network.",
     ] = False
     keys: Annotated[
         list[Annotated[str, MESH_KEY]],
         "Secrets shared by all nodes and forwarders; zmqchat keygen creates them. Frames are then"
         " encrypted, and peers without one of the keys are rejected. The first key is in use; a"
-        " second one is accepted while keys are replaced. The variable ZMQCHAT_MESH_KEYS overrides"
+        " second one is accepted during key rotation. The variable ZMQCHAT_MESH_KEYS overrides"
         " keys and keys_file.",
     ] = []
     keys_file: Annotated[
         str | None,
         FILE,
-        "File with the keys, one per line, instead of keys. A relative path starts at the folder of"
+        "File containing the keys, one per line; an alternative to keys. The path is relative to"
         " nodes.yaml.",
     ] = None
 
@@ -58,21 +58,21 @@ class Tls(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     cert: Annotated[
         str | None,
         FILE,
-        "PEM file with the certificate of the nodes and the intermediate certificates. Nodes then"
-        " accept only HTTPS. A relative path starts at the folder of nodes.yaml. On SIGHUP, a node"
-        " reloads cert and key.",
+        "PEM file containing the nodes' certificate and any intermediate certificates. When set,"
+        " nodes accept only HTTPS. The path is relative to nodes.yaml. On SIGHUP, a node reloads"
+        " cert and key.",
     ] = None
     key: Annotated[
         str | None,
         FILE,
-        "PEM file with the private key of the certificate, without a password.",
+        "PEM file containing the certificate's unencrypted private key.",
     ] = None
     ca: Annotated[
         str | None,
         FILE,
-        "PEM file with the certificates of a private authority. Nodes, and commands such as zmqchat"
-        " status, trust it in addition to the system's authorities when they connect to the url of"
-        " a node. The certificate in cert is trusted without this.",
+        "PEM file containing private CA certificates. Nodes, and commands such as zmqchat status,"
+        " trust these in addition to the system CAs when connecting to a node's url. The"
+        " certificate in cert is always trusted.",
     ] = None
 
     @property
@@ -114,8 +114,8 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     url: Annotated[
         str | None,
         ORIGIN,
-        "Public URL of the node. The default is http:// and the address in http, or https:// with"
-        " tls. Required when http is a wildcard; needed behind a proxy.",
+        "Public URL of the node. Defaults to the address in http, prefixed with http://, or with"
+        " https:// if tls is set. Set it when http is a wildcard or the node is behind a proxy.",
     ] = None
 
     @property

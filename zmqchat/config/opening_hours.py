@@ -63,7 +63,7 @@ def _shift(
     if start is None or end is None or start == end or start == 24 * 60:
         return None
     if end < start and not ((start_min and end_min) or end_am_pm):
-        return None  # 9-5: at night, or in the afternoon?
+        return None  # ambiguous: 9-5 could end at 05:00 or at 17:00
     return Shift(start, end if end > start else end + 24 * 60)
 
 
@@ -111,7 +111,7 @@ def openings(
 ) -> list[tuple[int, int]]:
     """Return the current and future opening times as pairs of start and end, in ms since 1970.
 
-    ``week`` has the shifts of each day, Monday first; on the dates in ``closed`` none begins.
+    ``week`` lists each day's shifts, Monday first. No shift starts on a date in ``closed``.
     """
     if not any(week):
         return []

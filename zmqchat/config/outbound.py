@@ -23,7 +23,7 @@ from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 
 
 class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A URL that receives events of conversations, see docs/webhooks.md."""
+    """A URL that receives conversation events; see docs/webhooks.md."""
 
     url: Annotated[
         str,
@@ -35,8 +35,8 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     secret_file: Annotated[
         str,
         FILE,
-        "File with the secret that signs the events, 32 bytes or more. A relative path starts at"
-        " the folder of nodes.yaml.",
+        "File containing the secret that signs the events, at least 32 bytes long. The path is"
+        " relative to nodes.yaml.",
         Meta(examples=["webhook.secret"]),
     ]
     events: Annotated[
@@ -49,13 +49,13 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     internal: Annotated[
         bool,
         "Allow http://, and hosts on this machine or in a private network. Otherwise such addresses"
-        " are rejected, also when the host name resolves to one at the time of the connection.",
+        " are rejected, even if the host name resolves to one only at connection time.",
     ] = False
     paused: Annotated[bool, SHOP, "Suspend deliveries to this webhook."] = False
 
 
 class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """E-mails with answers that customers have not read, see docs/mail.md."""
+    """E-mail notifications of replies that customers have not read; see docs/mail.md."""
 
     server: Annotated[
         str | None, HOST_PORT, SHOP, "SMTP server that sends the mail. Without it, no mail is sent."
@@ -72,23 +72,23 @@ class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     password_file: Annotated[
         str | None,
         FILE,
-        "File with the password. A relative path starts at the folder of nodes.yaml.",
+        "File containing the password. The path is relative to nodes.yaml.",
     ] = None
     sender: Annotated[str | None, EMAIL, SHOP, "Sender address, such as chat@shop.example.com."] = (
         None
     )
     name: Annotated[str | None, TITLE, SHOP, "Sender name, for sites without a look.name."] = None
     colour: Annotated[
-        str | None, COLOUR, SHOP, "Colour of the mails, for sites without a look.colour."
+        str | None, COLOUR, SHOP, "Accent colour for e-mails, for sites without a look.colour."
     ] = None
     after_s: Annotated[
-        float, Meta(ge=1, le=86_400), SHOP, "Seconds until an unread answer is sent by e-mail."
+        float, Meta(ge=1, le=86_400), SHOP, "Seconds before an unread reply is sent by e-mail."
     ] = 600
     url: Annotated[
         str | None,
         ORIGIN,
         SHOP,
-        "Base URL of the links in mails. The default is the url of the node that sends them.",
+        "Base URL for links in e-mails. Defaults to the sending node's url.",
     ] = None
     internal: Annotated[
         bool,

@@ -18,10 +18,10 @@ from zmqchat.config.schema import Config
 from zmqchat.config.secrets import fingerprint
 from zmqchat.config.shop import Files, Site
 
-_WIDTH = 96  # columns of a comment
+_WIDTH = 96  # maximum comment width, in columns
 _DEFAULTS_HEADER = """\
 # Every key of nodes.yaml with its default and description. Only nodes is required; leave out
-# keys that you do not change. Keys behind a # are an example."""
+# keys that you do not change. Commented-out keys are examples."""
 _STARTER_HEADER = """\
 # A chat with one node. `zmqchat up` runs it, `zmqchat config check` validates this file.
 # `zmqchat config default` prints all keys.
@@ -52,7 +52,7 @@ def default_yaml() -> str:
 
 
 def starter_yaml() -> str:
-    """Return the initial nodes.yaml, with only the keys that machines need."""
+    """Return the initial nodes.yaml, with only the deployment keys."""
     return _file(_STARTER_HEADER, _STARTER_KEYS)
 
 
@@ -98,7 +98,7 @@ def _comparable(value: Any) -> Any:
         }
     if isinstance(value, dict):  # the previous release always has these two languages
         return {"en": "", "zh": ""} | value
-    return [_comparable(one) for one in value] if isinstance(value, list) else value
+    return [_comparable(item) for item in value] if isinstance(value, list) else value
 
 
 def _without_secrets(config: Config) -> Config:

@@ -42,15 +42,15 @@ def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: 
     if address.port >= MESH_PORTS_END:
         raise ConfigError(f"{path}: {_port_problem(address)}")
     if not (address.is_loopback or keys or insecure):
-        raise ConfigError(f"{path}: {_exposed(address)}, keys by --keys-file, or --insecure")
+        raise ConfigError(f"{path}: {_exposed(address)}, or pass --keys-file or --insecure")
     return text
 
 
 def check_open_mode(config: Config, node: Node, *, insecure: bool) -> None:
-    """Raise `ConfigError` if a node in open mode would accept connections beyond loopback."""
+    """Raise `ConfigError` if a node in open mode would accept non-loopback connections."""
     if config.auth.mode == "open" and not (node.http_address.is_loopback or insecure):
         raise ConfigError(
-            f"{node.name}: {node.http} is beyond loopback, where auth.mode open would trust any"
+            f"{node.name}: {node.http} is not a loopback address, and auth.mode open trusts any"
             " name; listen on 127.0.0.1, or allow it with --insecure"
         )
 
@@ -59,7 +59,7 @@ _Named = TypeVar("_Named", Node, Forwarder)
 
 
 def find_node(config: Config, name: str | None = None) -> Node:
-    """Return the node with a name, or the only one; raise `ConfigError` that lists the names."""
+    """Return the named node, or the only node if ``name`` is None; raise `ConfigError`."""
     return _pick("node", config.nodes, name)
 
 
@@ -67,19 +67,15 @@ def find_forwarder(config: Config, name: str | None = None) -> Forwarder:
     return _pick("forwarder", config.forwarders, name)
 
 
-def _pick(kind: str, known: Sequence[_Named], name: str | None) -> _Named:
-    if name is None and len(known) == 1:
-        return known[0]
-    for one in known:
-        if one.name == name:
-            return one
-    problem = (
-        f"no {kind} is called {name}" if name is not None else f"which {kind}? give its --name"
-    )
-    names = ", ".join(one.name for one in known)
-    raise ConfigError(
-        f"{problem}; expected {f'one of {names}' if names else 'one, and none is listed'}"
-    )
+def _pick(kind: str, candidates: Sequence[_Named], name: str | None) -> _Named:
+    if name is None and len(candidates) == 1:
+        return candidates[0]
+    for candidate in candidates:
+        if candidate.name == name:
+            return candidate
+    problem = f"unknown {kind} {name}" if name is not None else f"select a {kind} with --name"
+    names = ", ".join(candidate.name for candidate in candidates)
+    raise ConfigError(f"{problem}; {f'expected one of {names}' if names else 'none is configured'}")
 
 
 # -- rules --------------------------------------------------------------------------------------
@@ -89,7 +85,7 @@ def _check_counts(config: Config) -> Iterator[str]:
     if not 1 <= len(config.nodes) <= MAX_NODE:
         yield f"nodes: expected 1 to {MAX_NODE:,} nodes, got {len(config.nodes) or 'none'}"
     if config.mesh.topology == "forwarder" and not config.forwarders:
-        yield "forwarders: expected at least one with mesh.topology forwarder, got none"
+        yield "forwarders: at least one is required when mesh.topology is forwarder"
 
 
 def _check_unique_names(config: Config) -> Iterator[str]:
@@ -111,7 +107,7 @@ def _check_mesh_endpoints(config: Config) -> Iterator[str]:
         if address.is_wildcard:
             yield f"{path}: expected an address that nodes can connect to, got {address}"
         elif not (address.is_loopback or config.mesh.keys or config.mesh.insecure):
-            yield f"{path}: {_exposed(address)}, mesh.keys, or mesh.insecure: true"
+            yield f"{path}: {_exposed(address)}, or set mesh.keys or mesh.insecure: true"
 
 
 def _check_forwarder_ports(config: Config) -> Iterator[str]:
@@ -127,10 +123,7 @@ def _check_sites(config: Config) -> Iterator[str]:
     )
     has_secret = any(site.secret_file is not None for site in auth.sites)
     if auth.identity == "required" and auth.mode == "accounts" and not has_secret:
-        yield (
-            "auth.sites: expected at least one with a secret_file with auth.identity required,"
-            " got none"
-        )
+        yield ("auth.sites: a site must have a secret_file when auth.identity is required")
 
 
 def _check_wildcard_urls(config: Config) -> Iterator[str]:
@@ -142,37 +135,37 @@ def _check_wildcard_urls(config: Config) -> Iterator[str]:
 def _check_tls(config: Config) -> Iterator[str]:
     for key, other in (("cert", "key"), ("key", "cert")):
         if getattr(config.tls, key) is None and getattr(config.tls, other) is not None:
-            yield f"tls.{key}: missing; expected both, or neither, with tls.{other}"
+            yield f"tls.{key}: missing; it must be set together with tls.{other}"
 
 
 def _check_https_urls(config: Config) -> Iterator[str]:
     for index, node in enumerate(config.nodes):
         if config.tls.in_use and node.url is not None and node.url.startswith("http:"):
-            yield f"nodes[{index}].url: expected https:// with tls, got {node.url}"
+            yield f"nodes[{index}].url: must use https:// when tls is set, got {node.url}"
 
 
 def _check_file_limits(config: Config) -> Iterator[str]:
-    one, all_files = config.limits.file_bytes, config.limits.file_bytes_per_conversation
-    if all_files < one:
+    per_file, total = config.limits.file_bytes, config.limits.file_bytes_per_conversation
+    if total < per_file:
         yield (
             "limits.file_bytes_per_conversation: expected at least limits.file_bytes,"
-            f" which is {one}, got {all_files}"
+            f" which is {per_file}, got {total}"
         )
 
 
 def _check_proxies(config: Config) -> Iterator[str]:
     for index, text in enumerate(config.trusted_proxies):
         if (network := parse_network(text)) is not None and network.prefixlen == 0:
-            yield f"trusted_proxies[{index}]: expected some addresses, got all: {text}"
+            yield f"trusted_proxies[{index}]: must not match every address, got {text}"
 
 
 def _check_webhooks(config: Config) -> Iterator[str]:
     urls = [hook.url for hook in config.webhooks]  # not shown, since a URL may be a secret
     for index, hook in enumerate(config.webhooks):
         if (first := urls.index(hook.url)) != index:
-            yield f"webhooks[{index}].url: is webhooks[{first}].url already"
+            yield f"webhooks[{index}].url: duplicate of webhooks[{first}].url"
         if hook.url.startswith("http:") and not hook.internal:
-            yield f"webhooks[{index}].url: expected https://, or internal: true, got http://"
+            yield f"webhooks[{index}].url: must use https:// unless internal is true"
 
 
 def _check_mail(config: Config) -> Iterator[str]:
@@ -180,14 +173,14 @@ def _check_mail(config: Config) -> Iterator[str]:
     if mail.server is None:
         return
     if mail.sender is None:
-        yield "mail.sender: missing; expected an e-mail address with mail.server"
+        yield "mail.sender: missing; required when mail.server is set"
     if (mail.user is None) != (mail.password_file is None):
-        yield "mail.user: expected both this and mail.password_file, or neither"
+        yield "mail.user: must be set together with mail.password_file"
     address = parse_address(mail.server)
     if mail.security == "none" and address is not None and not address.is_loopback:
-        yield f"mail.security: expected starttls or tls for {mail.server}, got none"
+        yield f"mail.security: must be starttls or tls for the remote server {mail.server}"
     if config.auth.mode != "accounts":
-        yield "mail.server: expected auth.mode accounts, which the links in mails require"
+        yield "mail.server: requires auth.mode accounts, because e-mail links sign customers in"
 
 
 _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
@@ -212,7 +205,7 @@ def _port_problem(address: Address) -> str:
 
 
 def _exposed(address: Address) -> str:
-    return f"{address} is beyond loopback and frames are not encrypted; expected a loopback address"
+    return f"{address} would expose unencrypted frames to the network; use a loopback address"
 
 
 def _duplicates(values: Iterator[tuple[str, str]]) -> Iterator[str]:
@@ -220,7 +213,7 @@ def _duplicates(values: Iterator[tuple[str, str]]) -> Iterator[str]:
     first: dict[str, str] = {}
     for path, value in values:
         if first.setdefault(value, path) != path:
-            yield f"{path}: {value} is {first[value]} already"
+            yield f"{path}: {value} is already used by {first[value]}"
 
 
 def _processes(config: Config) -> Iterator[tuple[str, Node | Forwarder]]:
@@ -242,7 +235,7 @@ def _endpoints_of(path: str, process: Node | Forwarder) -> Iterator[tuple[str, A
 
 
 def _addresses(config: Config) -> Iterator[tuple[str, Address]]:
-    """Yield every address with its path, those of a node one after the other."""
+    """Yield every address with its path, grouped by process."""
     for path, process in _processes(config):
         yield from _endpoints_of(path, process)
         if isinstance(process, Node) and (address := parse_listener(process.http)) is not None:

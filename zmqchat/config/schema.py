@@ -28,15 +28,15 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The complete file."""
 
     nodes: Annotated[list[Node], "All nodes of the cluster, 1 to 1,023."]
-    cluster: Annotated[str, LABEL, "Name of the cluster. Frames of other clusters are dropped."] = (
+    cluster: Annotated[str, LABEL, "Cluster name. Frames from other clusters are dropped."] = (
         "zmqchat"
     )
     database: Annotated[
         str,
         DATABASE,
         "Database for all data: an SQLite file if all nodes run on one machine, otherwise a MySQL"
-        " or MariaDB server, whose password is in the variable ZMQCHAT_DB_PASSWORD. A relative path"
-        " starts at the folder of nodes.yaml. The variable ZMQCHAT_DATABASE overrides it.",
+        " or MariaDB server, whose password is in the variable ZMQCHAT_DB_PASSWORD. An SQLite path"
+        " is relative to nodes.yaml. The variable ZMQCHAT_DATABASE overrides this key.",
     ] = "sqlite:///zmqchat.db"
     support: Support = Support()
     auth: Auth = Auth()
@@ -51,7 +51,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Origins of other pages that may use the REST API and WebSockets.",
     ] = []
     webhooks: Annotated[
-        list[Webhook], "URLs that receive events of conversations, see docs/webhooks.md."
+        list[Webhook], "URLs that receive conversation events; see docs/webhooks.md."
     ] = []
     mail: Mail = Mail()
     tls: Tls = Tls()

@@ -1,8 +1,8 @@
-"""Reads secrets: mesh keys, the cluster secret, and those of sites, webhooks and mail.
+"""Reads secrets: mesh keys, the cluster secret, and site, webhook and mail secrets.
 
 A mesh key is the secret half of a CURVE key pair, shared by all nodes and forwarders. It is written
 as 64 hexadecimal digits, not in ZeroMQ's Z85, whose $, %, #, & and quotes are special in shells,
-unit files and YAML. A second key is needed only while the first one is replaced.
+unit files and YAML. A second key is needed only during key rotation.
 
 Errors never contain a secret, since they are logged. Signing secrets are not part of `Config`, so
 that printing it cannot reveal them.
@@ -32,23 +32,23 @@ MAX_KEYS = 2  # the current one, and the previous or next one
 
 def mesh_keys(
     mesh: Mesh,
-    folder: Path,
+    directory: Path,
     environ: Mapping[str, str] = os.environ,
     *,
     file_option: str = "mesh.keys_file",
 ) -> list[str]:
     """Return the effective mesh keys, the current one first; raise `ConfigError` for invalid ones.
 
-    They come from the environment, else from a file, else from nodes.yaml. Relative paths start at
-    ``folder``; ``file_option`` is the name of the option in errors.
+    The environment takes precedence over a key file or nodes.yaml. Paths are relative to
+    ``directory``. ``file_option`` is the option name to use in error messages.
     """
     if text := environ.get(KEYS_VARIABLE, ""):
         return _validate_keys(KEYS_VARIABLE, text.replace(",", " ").split())
     if mesh.keys_file is None:
         return _validate_keys("mesh.keys", mesh.keys) if mesh.keys else []
     if mesh.keys:
-        raise ConfigError(f"{file_option}: expected either this or mesh.keys, got both")
-    path = folder / mesh.keys_file
+        raise ConfigError(f"{file_option}: cannot be combined with mesh.keys")
+    path = directory / mesh.keys_file
     return _validate_keys(f"{file_option}: {path}", _read_key_file(file_option, path))
 
 
@@ -63,7 +63,7 @@ def fingerprint(key: str) -> str:
 
 
 def append_key(path: Path, key: str) -> None:
-    """Append a key to a key file; only its owner can read a new file.
+    """Append a key to a key file; a new file is readable only by its owner.
 
     Raise `ConfigError` if the file cannot be written, or would have more than two keys.
     """
@@ -102,11 +102,11 @@ def _key_errors(where: str, keys: list[str]) -> Iterator[str]:
             got = f"{len(key)} characters"
             yield f"{where}: key {number}: expected {MESH_KEY.expected}, got {got}"
     if len({key.lower() for key in keys}) < len(keys):
-        yield f"{where}: expected different keys, got one twice"
+        yield f"{where}: the same key is listed twice"
 
 
 def site_secrets(config: Config) -> dict[str, bytes]:
-    """Read the secret of each site that has one, as `load` found it; raise `ConfigError`.
+    """Read the secret of each site that has one; raise `ConfigError`.
 
     White space and a byte-order mark around a secret are ignored, since editors add them.
     """
@@ -146,7 +146,7 @@ def check_secrets(config: Config) -> None:
 
 
 def check_files(config: Config) -> None:
-    """Read all files that the configuration names; otherwise as `check_secrets`."""
+    """Like `check_secrets`, but also check that the TLS files are readable."""
     files = {f"tls.{key}": getattr(config.tls, key) for key in ("cert", "key", "ca")}
     certificates = [
         functools.partial(_read, key, Path(path)) for key, path in files.items() if path is not None

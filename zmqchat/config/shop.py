@@ -57,8 +57,8 @@ class Support(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hours: Annotated[
         Hours,
         SHOP,
-        "Opening hours of the desk. While no agent is available, customers see when it opens next;"
-        " without hours, they see no time.",
+        "Opening hours of the desk. If set, customers see the next opening time while no agent is"
+        " available.",
     ] = Hours()
     visits: Annotated[
         bool,
@@ -69,10 +69,10 @@ class Support(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class ContactForm(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The question for a visitor's name and e-mail address."""
+    """The form that asks for a visitor's name and e-mail address."""
 
     ask: Annotated[
-        Literal["off", "optional", "required"], "Whether visitors are asked, and must answer."
+        Literal["off", "optional", "required"], "Whether the form is hidden, optional or required."
     ] = "optional"
     when: Annotated[Literal["before", "after"], "Ask before or after the first message."] = "after"
     question: Annotated[dict[str, str], "The question, instead of the built-in one."] = {}
@@ -84,12 +84,12 @@ class Look(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     colour: Annotated[
         str | None,
         COLOUR,
-        "Colour of the launcher, the header and the customer's own messages. Text on it, or in it,"
-        " stays readable.",
+        "Colour of the launcher, the header and the customer's own messages. Text colours are"
+        " adjusted automatically for contrast.",
     ] = None
     name: Annotated[str | None, TITLE, "Name of the chat, such as the name of the shop."] = None
     logo: Annotated[str | None, IMAGE_URL, "Picture for the header, square or round."] = None
-    greeting: Annotated[dict[str, str], "Greeting of the desk."] = {}
+    greeting: Annotated[dict[str, str], "Greeting shown to customers."] = {}
     position: Annotated[Literal["right", "left"], "Corner of the page for the launcher."] = "right"
     theme: Annotated[
         Literal["system", "light", "dark"],
@@ -106,8 +106,8 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     secret_file: Annotated[
         str | None,
         FILE,
-        "File with the secret that signs the site's identity tokens, 32 bytes or more. Without it,"
-        " the site cannot identify users. A relative path starts at the folder of nodes.yaml.",
+        "File containing the secret that signs the site's identity tokens, at least 32 bytes"
+        " long. Without it, the site cannot identify users. The path is relative to nodes.yaml.",
     ] = None
     origins: Annotated[
         list[Annotated[str, ORIGIN]],
@@ -152,12 +152,13 @@ class SessionRules(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     customer: Annotated[
         Literal["many", "one"],
-        "Sessions of a customer. With one, a new login closes the previous session, on any node.",
+        "Sessions per customer. If set to one, a new login closes the previous session on any"
+        " node.",
     ] = "many"
     agent: Annotated[
         Literal["many", "one"],
-        "Sessions of an agent. With auth.mode open, all desks are the same agent, so one allows a"
-        " single open desk.",
+        "Sessions per agent. With auth.mode open, all desks count as the same agent, so setting"
+        " this to one allows only a single open desk.",
     ] = "one"
 
 

@@ -28,8 +28,8 @@ def decode(data: bytes, errors: str = "strict") -> str:
 def secret(data: bytes) -> bytes:
     """Return a secret without the white space and byte-order mark that editors add.
 
-    Random bytes are a good secret, too. By chance they may begin with a BOM, but then not all
-    of the rest are Latin letters, digits and punctuation.
+    A secret may also be random bytes that happen to start with a BOM. It is therefore treated as
+    text only if the rest decodes to printable Latin characters.
     """
     if data.startswith(tuple(bom for bom, _ in _BOMS)):
         try:

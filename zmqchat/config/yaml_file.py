@@ -12,7 +12,7 @@ from zmqchat.config.text_file import decode
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import reason
 
-_MAX_DEPTH = 20  # of nested lists and mappings; the schema needs 5
+_MAX_DEPTH = 20  # maximum nesting of lists and mappings; the schema needs 5
 _UNREADABLE = "\ufffd"  # replaces a byte that could not be decoded
 
 # Typos that YAML accepts as something else, or reports in a later line.
@@ -58,7 +58,7 @@ class _Loader(yaml.SafeLoader):
         for key, _ in node.value:
             if (name := str(key.value)) in lines:
                 raise yaml.constructor.ConstructorError(
-                    problem=f"duplicate key {name}, first in line {lines[name]}",
+                    problem=f"duplicate key {name}, first defined on line {lines[name]}",
                     problem_mark=key.start_mark,
                 )
             lines[name] = key.start_mark.line + 1
@@ -94,7 +94,7 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
         cause = " ".join(", ".join(filter(None, [error.context, error.problem])).split())
         problem = f"{where}{cause}"
         if typo := _find_typo(text):
-            # In another line it may be a part of a text, and not the cause.
+            # A match on another line may just be part of a string value.
             is_cause = mark is not None and typo.startswith(f"line {mark.line + 1},")
             problem = typo if is_cause else f"{typo}; or {problem}"
         raise ConfigError(f"{path}: {problem}") from error
@@ -104,7 +104,7 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
             f"{path}: line {line}: not YAML: character U+{error.character:04X} is not allowed;"
             " save the file as UTF-8"
         ) from error
-    except (yaml.YAMLError, ValueError) as error:  # ValueError: of a date such as 2024-13-32
+    except (yaml.YAMLError, ValueError) as error:  # ValueError: an invalid date, e.g. 2024-13-32
         raise ConfigError(f"{path}: not YAML: {' '.join(str(error).split())}") from error
     if not isinstance(raw, dict) and (typo := _find_typo(text)):
         raise ConfigError(f"{path}: {typo}")
