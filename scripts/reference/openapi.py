@@ -21,7 +21,7 @@ FILE = Path(__file__).parents[2] / "docs" / "openapi.json"
 _CREDENTIALS: list[dict[str, list[str]]] = [{"bearer": []}, {"cookie": []}]
 SECURITY: dict[Right, list[dict[str, list[str]]]] = {
     right: _CREDENTIALS for right in Right if right is not Right.ANYBODY
-} | {Right.ANYBODY: [], Right.KNOWN_OR_NEW: [{}, *_CREDENTIALS]}
+} | {Right.ANYBODY: [], Right.OPTIONAL_AUTH: [{}, *_CREDENTIALS]}
 
 SCHEMES = {
     "bearer": {

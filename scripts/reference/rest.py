@@ -49,7 +49,7 @@ Below, `?` marks an optional request field, and `[…]` a list.
 
 CALLERS = {
     Right.ANYBODY: "anyone",
-    Right.KNOWN_OR_NEW: "anyone",
+    Right.OPTIONAL_AUTH: "anyone",
     Right.SIGNED_IN: "signed-in users",
     Right.AGENT: "agents",
     Right.ADMIN: "admins",

@@ -195,7 +195,7 @@ def test_stdin_password_in_unknown_encoding_is_rejected(run: Run, set_stdin: Typ
         (["user", "link", "Bob"], ERROR, "there is no account 'Bob'"),
         (["export", "--user", "Bob"], ERROR, "no data is stored about 'Bob'"),
         (["erase", "--user", "Bob", "--yes"], ERROR, "no data is stored about 'Bob'"),
-        (["erase", "--user", "super_admin", "--yes"], ERROR, "is the account of the desk"),
+        (["erase", "--user", "super_admin", "--yes"], ERROR, "is the desk's account"),
         (["erase", "--user", "Ann"], USAGE, "no terminal to prompt for confirmation; use --yes"),
         (["purge", "--older-than", "90"], USAGE, "expected a number of days such as 90d, got 90"),
         (["purge", "--older-than", "0d"], USAGE, "expected a number of days such as 90d, got 0d"),

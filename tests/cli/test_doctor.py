@@ -80,12 +80,12 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
     assert code == 1
     open_file, silent = found["wrong"]
     assert open_file.startswith(f"secrets: {tmp_path}/shop.secret is accessible to all accounts")
-    assert silent == "cluster: n1 is silent: no answer within 2 s"
+    assert silent == "cluster: n1 is not responding: timed out after 2 s"
     other = "configuration: n2 is running with a different configuration: mesh"
     assert other in found["doubtful"]
 
     cluster.stop("n2")
-    assert "cluster: n2 is silent: not running" in findings(run, cluster)[1]["wrong"]
+    assert "cluster: n2 is not responding: not running" in findings(run, cluster)[1]["wrong"]
 
 
 def test_doctor_queries_configured_nodes_without_database(

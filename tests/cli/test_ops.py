@@ -80,11 +80,11 @@ def test_status_lists_problems_first(tmp_path: Path, run: Run) -> None:
         lines = answer.out.splitlines()
         first = [line for line in lines if line.startswith("! ")]
         assert lines[: len(first)] == first
-        assert first[0].startswith("! n4 is silent: no answer within")
+        assert first[0].startswith("! n4 is not responding: timed out after")
         text = "\n".join(first)
         assert "forwarder f2 is not connected to n1, n2, n3" in text
-        assert "n3 runs with another configuration than the others: limits" in text
-        assert "n2 runs another version than the others: 0.0.1" in text
+        assert "n3 is configured differently from the other nodes: limits" in text
+        assert "n2 is running a different version from the other nodes: 0.0.1" in text
         assert re.search("^ n4 +SILENT ", answer.out, re.MULTILINE)
         cluster.send("n4", signal.SIGCONT)
 
@@ -117,7 +117,7 @@ async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:
         assert unknown.err == ["zmqchat: no node 'n1' is running; expected one of n2"]
         status = await asyncio.to_thread(run, "status")
         assert status.code == ERROR
-        assert "! n1 is silent: not running" in status.out.splitlines()
+        assert "! n1 is not responding: not running" in status.out.splitlines()
         await again.close()
 
 
@@ -166,7 +166,7 @@ def test_locked_database_is_reported_and_writes_resume(tmp_path: Path, run: Run)
             state=lambda: run("status").out,
         )
         first = run("status").out.splitlines()[0]
-        assert first.endswith("writes fail, retrying: database is locked")
+        assert first.endswith("writes are failing, retrying: database is locked")
         holder.execute("ROLLBACK")
         holder.close()
         assert json.loads(sent.result())["data"]["message"]["seq"] == 1

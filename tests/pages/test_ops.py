@@ -38,7 +38,7 @@ def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
         expect(customer.page.get_by_role("button", name="Connect again")).to_be_visible()
         expect(row).to_have_count(0)
         staff.cluster.kill("n3")
-        expect(page.get_by_text("n3 is silent: cannot be reached")).to_be_visible()
+        expect(page.get_by_text("n3 is not responding: cannot be reached")).to_be_visible()
         nodes = page.get_by_role("region", name="Nodes")
         expect(nodes.get_by_role("row", name="n3").get_by_role("cell").first).to_have_text("silent")
         is_accessible(page)

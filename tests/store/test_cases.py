@@ -166,9 +166,9 @@ async def test_case_can_be_assigned_only_to_agents(db: TempDatabase) -> None:
     async with opened(db) as store:
         await store_draft(store, draft("u1", "help"))
         for to in (None, "u1", "nobody"):
-            with pytest.raises(Refused, match="to: expected the account of an agent"):
+            with pytest.raises(Refused, match="to: expected an agent account"):
                 await store.write(cases.act, "u1", Act.GIVE, ANNA, to=to)
-        with pytest.raises(Refused, match="there is no conversation of 'u2'"):
+        with pytest.raises(Refused, match="there is no conversation with 'u2'"):
             await store.write(cases.act, "u2", Act.DONE, ANNA)
 
 

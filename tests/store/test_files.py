@@ -279,7 +279,7 @@ async def test_conversation_quota_covers_all_uploads(db: TempDatabase) -> None:
         await other.add_chunk(coming, 0, CHUNK)
         late = await one.write(files.begin, "u1", "u1")
         with pytest.raises(
-            Refused, match=f"the files of a conversation may have {room} bytes"
+            Refused, match=f"a conversation's files are limited to {room} bytes"
         ) as refused:
             await one.add_chunk(late, 0, CHUNK + b"1")
         assert refused.value.code is ErrorCode.NO_ROOM

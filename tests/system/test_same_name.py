@@ -46,7 +46,7 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
         log = cluster.log("n1")
         assert "another instance of node n1 was started at 127.0.0.1:" in log
         assert "Traceback" not in log
-        assert "n1 runs twice: another instance was at 127.0.0.1:" in run_command(
+        assert "n1 was started twice: another instance was running at 127.0.0.1:" in run_command(
             cluster, "status", check=False
         )
         assert "give every node a unique name" in run_command(cluster, "doctor", check=False)
@@ -63,7 +63,7 @@ async def test_the_older_instance_stops_and_loses_nothing(tmp_path: Path) -> Non
         assert second.stop() == 0
         with Process(tmp_path / "again.log", argv) as again:
             again.expect(r"n1 ready: .*")
-            assert "runs twice" not in run_command(cluster, "status", check=False)
+            assert "was started twice" not in run_command(cluster, "status", check=False)
 
 
 def test_an_instance_that_was_frozen_stops_when_it_wakes_up(tmp_path: Path) -> None:

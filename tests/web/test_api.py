@@ -66,7 +66,12 @@ async def test_history_is_read_in_pages(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("path", "status", "error", "words"),
     [
-        ("/chatMsg/getHistoryChat/u1?limit=0", 400, "bad_argument", "limit: expected a number 1"),
+        (
+            "/chatMsg/getHistoryChat/u1?limit=0",
+            400,
+            "bad_argument",
+            "limit: expected a number from 1",
+        ),
         ("/chatMsg/getHistoryChat/u1?limit=501", 400, "bad_argument", "1 to 500, got '501'"),
         ("/chatMsg/getHistoryChat/u1?limit=x", 400, "bad_argument", "got 'x'"),
         ("/chatMsg/getHistoryChat/u1?before=-1", 400, "bad_argument", "before"),

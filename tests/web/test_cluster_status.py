@@ -40,8 +40,8 @@ def test_external_problems_are_reported() -> None:
     )
     jumped = msgspec.structs.replace(HEALTHY, clock_jump="it jumped by +60 s, 1 min ago")
     assert [one.text for one in find_problems({"n1": node, "n2": jumped, "n3": HEALTHY})] == [
-        "mail: every delivery has failed for 2 min; n1 got: 550 no",
-        "certificate of n1: tls.pem expired",
-        "clock of n1: 60.0 s ahead of the database's clock; check NTP",
-        "clock of n2: it jumped by +60 s, 1 min ago; check NTP",
+        "mail: every delivery has failed for 2 min; last error on n1: 550 no",
+        "n1 has a certificate problem: tls.pem expired",
+        "n1 has a clock problem: 60.0 s ahead of the database's clock; check NTP",
+        "n2 has a clock problem: it jumped by +60 s, 1 min ago; check NTP",
     ]

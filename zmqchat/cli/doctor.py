@@ -78,7 +78,7 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
             continue  # its expiry is checked below
         report = wrong if problem.kind in _ERROR_KINDS else doubtful
         # The kernel still accepts connections for a hung process.
-        hangs = problem.kind is ProblemKind.SILENT and problem.detail.startswith("no answer within")
+        hangs = problem.kind is ProblemKind.SILENT and problem.detail.startswith("timed out after")
         advice = _HANG_ADVICE if hangs else _ADVICE[problem.kind]
         yield report("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():

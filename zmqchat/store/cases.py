@@ -344,7 +344,7 @@ def _entry(*row: Any) -> Entry:
 def _check_agent(database: Database, name: str | None) -> None:
     account = None if name is None else accounts.find(database, name)
     if account is None or account.disabled or not account.role.is_agent:
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"to: expected the account of an agent, got {name!r}")
+        raise Refused(ErrorCode.BAD_ARGUMENT, f"to: expected an agent account, got {name!r}")
 
 
 def _refusal(database: Database, conversation: str, act: Act | None = None) -> Refused:
@@ -354,7 +354,7 @@ def _refusal(database: Database, conversation: str, act: Act | None = None) -> R
     )
     found = fetch_rows(database, query)
     if not found:
-        return Refused(ErrorCode.NOT_FOUND, f"there is no conversation of {conversation!r}")
+        return Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
     if act is Act.DONE:
         return Refused(ErrorCode.UNREAD)
     ((assignee,),) = found

@@ -43,7 +43,7 @@ class FileLimits(NamedTuple):
             text = f"{free} bytes are free on the disk; {self.reserved} are reserved for messages"
             raise Refused(ErrorCode.DISK_FULL, text)
         if _used_bytes(database, conversation) + size > self.per_conversation:
-            text = f"the files of a conversation may have {self.per_conversation} bytes"
+            text = f"a conversation's files are limited to {self.per_conversation} bytes"
             raise Refused(ErrorCode.NO_ROOM, text)
 
 

@@ -71,9 +71,7 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
     of the ``desk``, in whose name all agents write.
     """
     if name == desk:
-        raise Refused(
-            ErrorCode.FORBIDDEN, f"{name!r} is the account of the desk and cannot be erased"
-        )
+        raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")
     if not any(count_remaining(transactions, name).values()):
         raise _not_found(transactions, name)
     account = accounts.find(transactions.database, name)

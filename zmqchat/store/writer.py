@@ -182,7 +182,7 @@ class Writer:
                     log.warning(
                         "cannot write to database %s, will retry: %s", self._dialect.where, cause
                     )
-                self.counts.write_error = f"writes fail, retrying: {cause}"
+                self.counts.write_error = f"writes are failing, retrying: {cause}"
             else:
                 if tries[ErrorKind.TRANSIENT]:
                     lasted_s = time.monotonic() - started

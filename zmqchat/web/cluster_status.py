@@ -45,24 +45,24 @@ class ProblemKind(enum.StrEnum):
 
 
 MESSAGES = {
-    ProblemKind.DATABASE: "{subject} has trouble with the database: {detail}",
-    ProblemKind.SILENT: "{subject} is silent: {detail}",
+    ProblemKind.DATABASE: "{subject} has a database problem: {detail}",
+    ProblemKind.SILENT: "{subject} is not responding: {detail}",
     ProblemKind.REFUSED: "{subject} did not report its status: {detail}",
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
-    ProblemKind.UNHEARD: "{subject} does not hear {detail}",
-    ProblemKind.TWICE: "{subject} runs twice: another instance was at {detail}",
+    ProblemKind.UNHEARD: "{subject} is not receiving heartbeats from {detail}",
+    ProblemKind.TWICE: "{subject} was started twice: another instance was running at {detail}",
     ProblemKind.RESTORE: "a backup was restored: e-mail, webhooks and automatic deletion are paused"
     " until an admin confirms it, at the desk or with zmqchat confirm-restore",
     ProblemKind.RECEIVER: "{subject}: every delivery has failed for {detail}",
-    ProblemKind.CERTIFICATE: "certificate of {subject}: {detail}",
-    ProblemKind.CLOCK: "clock of {subject}: {detail}",
+    ProblemKind.CERTIFICATE: "{subject} has a certificate problem: {detail}",
+    ProblemKind.CLOCK: "{subject} has a clock problem: {detail}",
     ProblemKind.BUSY: "{subject} is slow: its event loop was busy for {detail}",
-    ProblemKind.COMMITS: "{subject} is slow: commits take {detail}",
-    ProblemKind.DELIVERIES: "{subject} is slow: messages take {detail}",
-    ProblemKind.VERSION: "{subject} runs another version than the others: {detail}",
-    ProblemKind.OUTDATED: "{subject} runs an older release and ignores the settings made in the"
+    ProblemKind.COMMITS: "{subject} is slow: commits are taking {detail}",
+    ProblemKind.DELIVERIES: "{subject} is slow: messages are taking {detail}",
+    ProblemKind.VERSION: "{subject} is running a different version from the other nodes: {detail}",
+    ProblemKind.OUTDATED: "{subject} is on an older release and ignores settings made in the"
     " browser",
-    ProblemKind.CONFIG: "{subject} runs with another configuration than the others: {detail}",
+    ProblemKind.CONFIG: "{subject} is configured differently from the other nodes: {detail}",
 }
 
 
@@ -162,7 +162,7 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
             yield ClusterProblem.create(ProblemKind.UNHEARD, name, ", ".join(sorted(unreachable)))
         for receiver, failing_s in status.failing.items():
             error = status.answers.get(receiver, "")
-            last = f"; {name} got: {error}" if error else ""
+            last = f"; last error on {name}: {error}" if error else ""
             yield ClusterProblem.create(
                 ProblemKind.RECEIVER, receiver, f"{failing_s / 60:.0f} min{last}"
             )

@@ -51,7 +51,7 @@ SECURITY_HEADERS = ASSET_HEADERS | {
 }
 
 _encode = msgspec.json.Encoder().encode
-_COMMAND_RIGHTS = (Right.KNOWN_OR_NEW, Right.OPERATOR, Right.COMMAND)  # open to command tokens
+_COMMAND_RIGHTS = (Right.OPTIONAL_AUTH, Right.OPERATOR, Right.COMMAND)  # open to command tokens
 _ERROR_CODES = {404: ErrorCode.NOT_FOUND, 405: ErrorCode.METHOD_NOT_ALLOWED}
 
 Body = TypeVar("Body")
@@ -293,7 +293,7 @@ class ApiHandler(ReadHandler):
             excerpt = text[:MAX_DIGITS]
             raise Refused(
                 ErrorCode.BAD_ARGUMENT,
-                f"{name}: expected a number {low} to {high}, got {excerpt!r}",
+                f"{name}: expected a number from {low} to {high}, got {excerpt!r}",
             )
         return int(text)
 

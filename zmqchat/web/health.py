@@ -36,7 +36,7 @@ class ReadyHandler(ApiHandler):
 
     @operation(
         "/readyz",
-        Right.KNOWN_OR_NEW,
+        Right.OPTIONAL_AUTH,
         "Check that the node accepts clients",
         response=str | Readiness,
     )

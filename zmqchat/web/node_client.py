@@ -77,7 +77,7 @@ async def ask_all(
                             return NodeResponse(node, text.decode())
                         return _parse_response(node, response.status, text)
             except TimeoutError:
-                return NodeResponse(node, problem=f"no answer within {within_s:g} s", silent=True)
+                return NodeResponse(node, problem=f"timed out after {within_s:g} s", silent=True)
             except aiohttp.ClientConnectorCertificateError as error:
                 return NodeResponse(node, problem=_reason(error), bad_certificate=True)
             except (aiohttp.ClientError, OSError) as error:
@@ -110,7 +110,7 @@ def _reason(error: Exception) -> str:
     if isinstance(error, aiohttp.ClientConnectorError):
         number = error.os_error.errno
         return f"cannot be reached: {os.strerror(number) if number else error.os_error}"
-    return f"no answer: {error or type(error).__name__}"
+    return f"request failed: {error or type(error).__name__}"
 
 
 def _tls_reason(error: Exception) -> str:

@@ -229,7 +229,7 @@ class NodeMonitor:
             async with asyncio.timeout(timeout_s):
                 return await self._store.problems()
         except TimeoutError:
-            return {"database": f"no answer within {timeout_s:g} s"}
+            return {"database": f"timed out after {timeout_s:g} s"}
 
 
 def _buckets(histogram: Histogram) -> list[tuple[float, float]]:

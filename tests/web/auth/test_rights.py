@@ -143,7 +143,7 @@ AGENTS_TOO = (401, 200, 403, 403, 200, 200, 200, 401, 401)
 AGENTS = (401, 403, 403, 403, 200, 200, 200, 401, 401)
 ADMINS = (401, 403, 403, 403, 403, 403, 200, 401, 401)
 NO_COLLEAGUE = (401, 403, 403, 403, 403, 403, 404, 401, 401)
-KNOWN_OR_NEW = (200, 200, 200, 200, 200, 200, 200, 401, 401)
+OPTIONAL_AUTH = (200, 200, 200, 200, 200, 200, 200, 401, 401)
 
 # Sample requests with their exact statuses: path ({} is ann's name), POST body, statuses.
 # A new operation needs no row here: `test_declared_access_is_enforced` covers it.
@@ -199,7 +199,7 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ("/api/cluster", None, ADMINS),
     ("/api/cluster/sessions", {"user": "nobody"}, ADMINS),
     ("/api/cluster/drain", {"node": "n1"}, ADMINS),
-    ("/readyz", None, KNOWN_OR_NEW),
+    ("/readyz", None, OPTIONAL_AUTH),
     ("/metrics", None, ADMINS),
     ("/api/me", None, ANY_KNOWN),
     ("/api/sign-in", {"name": "x", "password": "y"}, (401,) * 9),
@@ -210,14 +210,14 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ),
     ("/api/visitor-cookie", {"act": "use"}, OPEN),
     ("/api/mail/stop?token=x", {}, (401,) * 9),
-    ("/api/sign-out", {}, KNOWN_OR_NEW),  # last, since it revokes the cookies
+    ("/api/sign-out", {}, OPTIONAL_AUTH),  # last, since it revokes the cookies
 ]
 
 
 # The statuses that each declaration implies; 200 stands for any response except a denial.
 DECLARED = {
     Right.ANYBODY: OPEN,
-    Right.KNOWN_OR_NEW: KNOWN_OR_NEW,
+    Right.OPTIONAL_AUTH: OPTIONAL_AUTH,
     Right.SIGNED_IN: ANY_KNOWN,
     Right.AGENT: AGENTS,
     Right.ADMIN: ADMINS,
@@ -256,7 +256,7 @@ async def test_declared_access_is_enforced(tmp_path: Path) -> None:
 
 def test_public_operations_are_intended() -> None:
     """A wrong declaration must not silently open an operation to anonymous callers."""
-    public = {one.path for one in OPERATIONS if one.right in (Right.ANYBODY, Right.KNOWN_OR_NEW)}
+    public = {one.path for one in OPERATIONS if one.right in (Right.ANYBODY, Right.OPTIONAL_AUTH)}
     assert public == {
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
         *("/api/visitor-cookie", "/api/mail/stop", "/api/pictures/{id}"),

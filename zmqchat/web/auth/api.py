@@ -128,7 +128,7 @@ class SignInHandler(AuthHandler):
 class SignOutHandler(AuthHandler):
     """Revokes the sign-in, and only then clears the cookie."""
 
-    @operation("/api/sign-out", Right.KNOWN_OR_NEW, "Sign out", response=None, accounts_only=True)
+    @operation("/api/sign-out", Right.OPTIONAL_AUTH, "Sign out", response=None, accounts_only=True)
     async def post(self) -> None:
         """The cookie, its renewal tokens and its sessions are revoked on all nodes."""
         if self.identity is not None:
@@ -142,7 +142,7 @@ class MeHandler(AuthHandler):
 
     @operation(
         "/api/me",
-        Right.KNOWN_OR_NEW,
+        Right.OPTIONAL_AUTH,
         "Get the caller's account and XSRF token",
         only=Only.SIGNED_IN,
         response=SignedIn,
@@ -159,7 +159,7 @@ class MeHandler(AuthHandler):
 
     @operation(
         "/api/me",
-        Right.KNOWN_OR_NEW,
+        Right.OPTIONAL_AUTH,
         "Set the first password",
         only=Only.INVITED,
         request=FirstPassword,
@@ -183,7 +183,7 @@ class IdentitiesHandler(AuthHandler):
 
     @operation(
         "/api/identity",
-        Right.KNOWN_OR_NEW,
+        Right.OPTIONAL_AUTH,
         "Create or renew a customer identity",
         request=IdentityRequest,
         response=NewIdentity,

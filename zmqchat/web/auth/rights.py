@@ -13,7 +13,7 @@ class Right(enum.Enum):
     """What a route requires."""
 
     ANYBODY = "nothing"
-    KNOWN_OR_NEW = "an identity, if one is sent"
+    OPTIONAL_AUTH = "an identity, if one is sent"
     SIGNED_IN = "an identity"
     AGENT = "an agent's identity"
     ADMIN = "an admin's identity"
@@ -25,7 +25,7 @@ class Right(enum.Enum):
 
 def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -> None:
     """Raise `Refused` unless an identity has the right that a route requires."""
-    if right in (Right.ANYBODY, Right.KNOWN_OR_NEW) or (right is Right.OPERATOR and is_operator):
+    if right in (Right.ANYBODY, Right.OPTIONAL_AUTH) or (right is Right.OPERATOR and is_operator):
         return
     if identity is None:
         raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {right.value}")
