@@ -2,27 +2,20 @@
 
 from __future__ import annotations
 
-import ast
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 ROOT = Path(__file__).parent.parent
 
-# Packages, modules and pages of the docs that are checked: add each one that has been revised.
-CHECKED = [
-    "zmqchat/cli",
-    "zmqchat/config",
-    "zmqchat/errors.py",
-    "zmqchat/file_access.py",
-    "zmqchat/log.py",
-    "zmqchat/node.py",
-    "zmqchat/process.py",
-    "zmqchat/tasks.py",
-    "docs/configuration.md",
-]
+CHECKED = ["zmqchat", "tests", "scripts", "docs", "README.md", "CONTRIBUTING.md", "CHANGELOG.md"]
+SUFFIXES = {".py", ".js", ".css", ".html", ".md", ".yaml", ".sh", ".conf", ".cnf", ".service"}
+EXEMPT = (
+    "zmqchat/store/migrations/0",  # published migrations never change
+    "zmqchat/web/pages/i18n/",  # everyday language, where "nobody" is the right word
+    "tests/test_language.py",
+)
 
 # Each with what to write instead.
 PHRASES = {
@@ -47,33 +40,40 @@ PHRASES = {
     r"of its own": "unique, separate",
     r"as (many|much|often) as (may|can) be": "the maximum",
 }
+ANY_PHRASE = re.compile(rf"\b(?:{'|'.join(PHRASES)})\b", re.IGNORECASE)
+# Tests and docs quote texts of the pages, and tests use any words as data.
+QUOTED = re.compile(r'(?<!")"[^"]+"(?!")|\*[^*]+\*')
 
 
 @pytest.mark.parametrize("path", CHECKED)
-def test_no_unusual_phrases(path: str) -> None:
-    """In help texts, log lines, errors, docstrings and docs; a failure names the alternative."""
+def test_no_unusual_phrases(path):
+    """Checks help, logs, errors, comments and docs; a failure names the alternative."""
+    files = _files(ROOT / path)
+    assert files
     found = [
-        f"{file.relative_to(ROOT)}:{line}: {match[0]!r}, better: {better}"
-        for file in _files(ROOT / path)
-        for line, text in _texts(file)
-        for phrase, better in PHRASES.items()
-        for match in re.finditer(rf"\b(?:{phrase})\b", " ".join(text.split()), re.IGNORECASE)
+        f"{file.relative_to(ROOT)}:{number}: {match[0]!r}, better: {_alternative(match[0])}"
+        for file in files
+        for number, line in enumerate(file.read_text(encoding="utf-8").splitlines(), 1)
+        for match in ANY_PHRASE.finditer(line if _is_source(file) else QUOTED.sub("", line))
     ]
     assert not found, "\n".join(found)
 
 
-def _files(path: Path) -> list[Path]:
-    files = sorted(path.rglob("*.py")) if path.is_dir() else [path]
-    assert files, f"{path} has no modules"
-    return files
+def _files(path):
+    return [
+        file
+        for file in (sorted(path.rglob("*")) if path.is_dir() else [path])
+        if file.suffix in SUFFIXES
+        and "node_modules" not in file.parts
+        and not file.relative_to(ROOT).as_posix().startswith(EXEMPT)
+    ]
 
 
-def _texts(file: Path) -> Iterator[tuple[int, str]]:
-    """Yield the string literals of a module, or the lines of a page, with their line numbers."""
-    text = file.read_text()
-    if file.suffix != ".py":
-        yield from enumerate(text.splitlines(), 1)
-        return
-    for node in ast.walk(ast.parse(text)):
-        if isinstance(node, ast.Constant) and isinstance(node.value, str):
-            yield node.lineno, node.value
+def _is_source(file):
+    return file.suffix == ".py" and file.is_relative_to(ROOT / "zmqchat")
+
+
+def _alternative(text):
+    return next(
+        better for phrase, better in PHRASES.items() if re.fullmatch(phrase, text, re.IGNORECASE)
+    )
