@@ -19,6 +19,7 @@ def read(database: Database, site: str) -> dict[str, int]:
 def record(transactions: Transactions, site: str, origin: str, listed: Sequence[str]) -> None:
     """Store a sighting, and delete those of origins that are no longer ``listed``."""
     table, database = SiteSightingTable, transactions.database
-    with transactions.write():
-        table.replace(site=site, origin=origin, seen_at=transactions.now_ms()).execute(database)
+    with transactions.write() as now_ms:
+        row = table.insert(site=site, origin=origin, seen_at=now_ms)
+        row.on_conflict_replace().execute(database)
         table.delete().where(table.site == site, table.origin.not_in(listed)).execute(database)

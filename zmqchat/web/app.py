@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from tornado.web import Application
 
 from zmqchat.web.bundle import FOLDER
@@ -48,6 +50,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
     versions = OtherVersions(services.cluster, services.config.tls)
     preview = ("/preview", PreviewHandler, {"services": services, "page": "preview.html"})
     look = ("/look", MovedHandler, {"path": "/settings/website"})
+    with_accounts: list[Any] = [preview, look] if has_accounts else []
     app = Application(
         [
             (
@@ -65,7 +68,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             (r"/chat", SitePageHandler, {"services": services, "page": "framed.html"}),
             (r"/widget\.js", WidgetHandler, {"services": services}),
             (r"/widget-look\.js", WidgetLookHandler, {"services": services}),
-            *([preview, look] if has_accounts else []),
+            *with_accounts,
             (r"/favicon\.ico", IconHandler),
             (OtherVersion(), OtherVersionHandler, {"versions": versions}),
             (PAGE_SCRIPT, PageScriptHandler),
