@@ -39,7 +39,7 @@ export function siteText(texts) {
 }
 
 /**
- * Try each tag exactly, then its base language, then other regions. Fall back to any text.
+ * Try each tag exactly, then its base language, then other regions. Return "" if none matches.
  * @param {Texts} texts
  * @param {string[]} tags
  */
@@ -50,7 +50,7 @@ export function chooseText(texts, tags) {
     const exact = related.find((other) => other.toLowerCase() === tag.toLowerCase());
     if (related.length) return texts[exact ?? baseOf(tag)] || texts[related[0]];
   }
-  return texts[available[0]] ?? "";
+  return "";
 }
 
 /** @param {string} tag */
