@@ -23,6 +23,7 @@ def kept(page: Page) -> Any:
     return dict(page.evaluate(KEPT))
 
 
+@pytest.mark.smoke
 def test_a_draft_is_kept_for_every_tab(windows: Windows, urls: list[str]) -> None:
     """Even if the page unloads before the draft was saved, and after the tab is closed."""
     customer = windows.customer(urls[0])
@@ -130,7 +131,7 @@ def test_draft_is_deleted_with_its_message_or_conversation(
 
 def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, urls: list[str]) -> None:
     for name in ("Edda", "Emil"):
-        windows.customer(urls[1]).enter(name)
+        windows.peers.customer(urls[1], name)
 
     def prepare(page: Page) -> None:
         page.add_init_script(DENY)
@@ -146,7 +147,7 @@ def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, urls: li
 
 def test_a_note_survives_a_reload(windows: Windows, urls: list[str]) -> None:
     """Like a reply draft; it is deleted once the note is added."""
-    windows.customer(urls[1]).enter("Fanny")
+    windows.peers.customer(urls[1], "Fanny")
     desk = windows.desk(urls[0])
     desk.select("Fanny")
     note = desk.page.get_by_role("textbox", name="Note for colleagues")

@@ -44,25 +44,26 @@ def test_pages_exist() -> None:
     assert [*HTML] == [f"{page}.html" for page in pages]
 
 
-@pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_no_script_interprets_text_as_markup(path: Path) -> None:
-    assert SINKS.findall(path.read_text(encoding="utf-8")) == []
+def matches(pattern: re.Pattern[str]) -> list[tuple[Path, str]]:
+    """Return every match in the scripts, with its file."""
+    return [(path, found) for path in SCRIPTS for found in pattern.findall(path.read_text("utf-8"))]
 
 
-@pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_scripts_run_in_old_browsers(path: Path) -> None:
+def test_no_script_interprets_text_as_markup() -> None:
+    assert matches(SINKS) == []
+
+
+def test_scripts_run_in_old_browsers() -> None:
     """Every page must work on a 2021 iPhone."""
-    assert TOO_NEW.findall(path.read_text(encoding="utf-8")) == []
+    assert matches(TOO_NEW) == []
 
 
-@pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_scripts_import_files_that_exist(path: Path) -> None:
+def test_scripts_import_files_that_exist() -> None:
     """Modules come from this folder, by their full names, since nothing builds them."""
-    imported = re.findall(r'^import [^;]*?from "(.+?)";$', path.read_text("utf-8"), re.MULTILINE)
-    for name in imported:
-        assert name.startswith(("./", "../")), name
-        assert (path.parent / name).resolve().is_relative_to(PAGES), name
-        assert (path.parent / name).is_file(), name
+    for path, name in matches(re.compile(r'(?m)^import [^;]*?from "(.+?)";$')):
+        assert name.startswith(("./", "../")), (path, name)
+        assert (path.parent / name).resolve().is_relative_to(PAGES), (path, name)
+        assert (path.parent / name).is_file(), (path, name)
 
 
 @pytest.mark.parametrize("page", HTML)
@@ -131,7 +132,8 @@ def test_customer_names_are_unique_across_test_files() -> None:
     users: dict[str, set[str]] = {}
     for path in Path(__file__).parent.glob("test_*.py"):
         text = path.read_text(encoding="utf-8")
-        for name in re.findall(r'\benter\((?:windows, urls, )?"([^"]+)"', text):
+        calls = r"enter\((?:windows, urls, )?|peers\.customer\(urls\[\d\], "
+        for name in re.findall(rf'\b(?:{calls})"([^"]+)"', text):
             users.setdefault(name, set()).add(path.name)
     assert len(users) > 50
     assert {name: files for name, files in users.items() if len(files) > 1} == {}

@@ -131,13 +131,13 @@ def test_html_has_no_hard_coded_text(page: str) -> None:
     assert texts.found == ["zmqchat"]
 
 
-@pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_scripts_have_no_hard_coded_text(path: Path) -> None:
+def test_scripts_have_no_hard_coded_text() -> None:
     """No string literal looks like user-visible text."""
-    code = THROWN.sub("", COMMENT.sub("", path.read_text(encoding="utf-8")))
-    literals = [left or right for left, right in LITERAL.findall(code)]
-    shown = [text for text in literals if VISIBLE.search(text) and not CODE.search(text)]
-    assert set(shown) <= TECHNICAL
+    for path in SCRIPTS:
+        code = THROWN.sub("", COMMENT.sub("", path.read_text(encoding="utf-8")))
+        literals = [left or right for left, right in LITERAL.findall(code)]
+        shown = [text for text in literals if VISIBLE.search(text) and not CODE.search(text)]
+        assert set(shown) <= TECHNICAL, path
 
 
 # Every text, label and hint that can be seen or heard and has no mark.
@@ -225,13 +225,13 @@ def is_time(text: str) -> bool:
 def test_chinese_is_chosen_by_the_browser(windows: Windows, urls: list[str]) -> None:
     """A browser that prefers Chinese gets Chinese, including the desk's tabs."""
     windows.context = {"locale": "zh-CN"}
-    customer = windows.page(f"{urls[0]}/")
-    expect(customer).to_have_title("在线客服")
-    expect(customer.locator("html")).to_have_attribute("lang", "zh-CN")
-    expect(customer.get_by_role("button", name="开始咨询")).to_be_visible()
-    desk = windows.page(f"{urls[0]}/desk")
+    page = windows.page(f"{urls[0]}/")
+    expect(page).to_have_title("在线客服")
+    expect(page.locator("html")).to_have_attribute("lang", "zh-CN")
+    expect(page.get_by_role("button", name="开始咨询")).to_be_visible()
+    page.goto(f"{urls[0]}/desk")
     for name in ("等待中", "在线", "全部"):
-        expect(desk.get_by_role("tab", name=name)).to_be_visible()
+        expect(page.get_by_role("tab", name=name)).to_be_visible()
 
 
 @pytest.mark.parametrize(("locale", "clock"), [("de-DE", "13:05"), ("en-US", "1:05 PM")])
@@ -262,6 +262,7 @@ def test_translation_fails_to_load(windows: Windows, urls: list[str]) -> None:
     expect(page.get_by_role("button", name="设置")).to_be_visible()
 
 
+@pytest.mark.smoke
 def test_the_language_is_switched(windows: Windows, urls: list[str]) -> None:
     """The page updates at once, typed text stays, and the choice survives a reload."""
     customer = windows.customer(urls[0], node=urls[0])

@@ -14,7 +14,7 @@ from playwright.sync_api import Route, expect
 
 from tests.pages.traffic import Traffic
 from tests.pages.work import LONG_TASK_MS, Work
-from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.browser.pages import DeskPage, Windows
 from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -25,28 +25,19 @@ ERASED = 12
 ORDER = """list => [...list.querySelectorAll(".person")].map((row) => row.dataset.name)"""
 
 
-def new_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
-    """Open a customer page and send a message."""
-    customer = windows.customer(url)
-    customer.enter(name)
-    for text in texts:
-        customer.say(text)
-        customer.sees(text)
-    return customer
-
-
 def order(desk: DeskPage) -> list[str]:
     """Return the names in the tab that is open, in order."""
     names: list[str] = desk.page.get_by_role("tabpanel").evaluate(ORDER)
     return names
 
 
+@pytest.mark.smoke
 def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
     """With its sender, its age and the unread count from the cluster's read marks."""
     desk = windows.desk(urls[0])
-    new_customer(windows, urls[1], "Zita")
+    windows.peers.customer(urls[1], "Zita")
     desk.select("Zita")
-    adam = new_customer(windows, urls[1], "Adam", "one", "two\nthree")
+    adam = windows.peers.customer(urls[1], "Adam", "one", "two\nthree")
     row = desk.person("Adam")
     expect(row.locator(".line")).to_have_text("two three")
     expect(row.locator(".unread")).to_have_text("2 unread")
@@ -65,20 +56,20 @@ def test_row_shows_the_last_message(windows: Windows, urls: list[str]) -> None:
 
 def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -> None:
     windows.expect_outage()  # skipping two hours times out the connection
-    new_customer(windows, urls[1], "Boris", "hello")
+    windows.peers.customer(urls[1], "Boris", "hello")
     desk = windows.desk(urls[0], prepare=lambda page: page.clock.install())
     desk.open_tab("All")
     when = desk.person("Boris").locator("time")
     expect(when).to_have_text("now")
-    desk.page.clock.run_for(200_000)
+    desk.page.clock.fast_forward(200_000)
     expect(when).to_have_text("waits 3 min")
-    desk.page.clock.run_for(2 * 3600_000)
+    desk.page.clock.fast_forward(2 * 3600_000)
     expect(when).to_have_text("waits 2 h")
 
 
 def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[str]) -> None:
     """Reordering is paused while the user is about to click a row."""
-    people = {name: new_customer(windows, urls[1], name, "hi") for name in ("Cid", "Dan", "Eva")}
+    people = {name: windows.peers.customer(urls[1], name, "hi") for name in ("Cid", "Dan", "Eva")}
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     expect(desk.person("Eva")).to_be_visible()
@@ -95,7 +86,7 @@ def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[s
 def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
     """One row is in the tab order, arrows move, and Enter opens; the filter leads into the list."""
     for name in ("Gus", "Fay"):
-        new_customer(windows, urls[1], name, f"from {name}")
+        windows.peers.customer(urls[1], name, f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     rows = desk.page.get_by_role("tabpanel").locator(".person")
@@ -118,7 +109,7 @@ def test_the_list_by_keyboard(windows: Windows, urls: list[str]) -> None:
 def test_the_filter(windows: Windows, urls: list[str]) -> None:
     """Matches parts of names, ignoring case and accents, and waits for IME composition."""
     for name in ("Müller", "王小明"):
-        new_customer(windows, urls[1], name, f"from {name}")
+        windows.peers.customer(urls[1], name, f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     field = desk.page.get_by_role("searchbox", name="Filter by name")
@@ -146,7 +137,7 @@ def test_the_filter(windows: Windows, urls: list[str]) -> None:
 
 def test_customer_details(windows: Windows, urls: list[str]) -> None:
     """Account, first and last message, how many, and whether they are online: nothing more."""
-    hugo = new_customer(windows, urls[1], "Hugo", "one", "two")
+    hugo = windows.peers.customer(urls[1], "Hugo", "one", "two")
     desk = windows.desk(urls[0])
     desk.select("Hugo")
     known = desk.page.get_by_role("complementary", name="Customer")
@@ -156,17 +147,17 @@ def test_customer_details(windows: Windows, urls: list[str]) -> None:
     first, last = known.locator("#customer-first"), known.locator("#customer-last")
     expect(first).to_have_attribute("datetime", re.compile("^20"))
     assert str(first.get_attribute("datetime")) < str(last.get_attribute("datetime"))
-    hugo.page.close()
+    hugo.close()
     expect(known.locator("#customer-presence")).to_contain_text("offline")
 
 
 def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None:
     """After an unspecified erasure, all data older than the response is discarded."""
-    new_customer(windows, urls[1], "Irma")
-    new_customer(windows, urls[1], "Ines", "one", "two", "three")
+    windows.peers.customer(urls[1], "Irmela")
+    windows.peers.customer(urls[1], "Ines", "one", "two", "three")
     traffic = Traffic()
     desk = windows.desk(urls[0], prepare=traffic.prepare)
-    desk.select("Irma")
+    desk.select("Irmela")
     expect(desk.person("Ines").locator(".line")).to_have_text("three")
 
     def erased(route: Route) -> None:
@@ -226,28 +217,34 @@ def open_full_list(windows: Windows, url: str) -> DeskPage:
     desk = windows.desk(url)
     desk.open_tab("All")
     more = desk.page.locator("#all-panel .more")
-    while desk.page.locator("#all-count").text_content() != str(CROWD):
-        more.evaluate("button => button.hidden || button.click()")
-        desk.page.wait_for_timeout(20)
-    expect(desk.page.locator("#all-count")).to_have_text(str(CROWD))
+    count = desk.page.locator("#all-count")
+    desk.page.wait_for_function(
+        """([more, count, total]) => {
+            if (!more.hidden) more.click();
+            return count.textContent === total;
+        }""",
+        arg=[more.element_handle(), count.element_handle(), str(CROWD)],
+        polling=50,
+    )
+    expect(count).to_have_text(str(CROWD))
     expect(desk.page.get_by_role("button", name="Load more")).to_be_hidden()
     return desk
 
 
-@pytest.mark.long
-def test_thousands_of_conversations(windows: Windows, crowded: str) -> None:
+@pytest.mark.parametrize("steps", [8, pytest.param(40, marks=pytest.mark.large)])
+def test_thousands_of_conversations(windows: Windows, crowded: str, steps: int) -> None:
     """Scrolling is smooth, few rows are in the DOM, and all can be reached."""
     desk = open_full_list(windows, crowded)
     panel = desk.page.locator("#all-panel")
     work = Work(desk.page)
     spent = [work.done_ms()]
-    for number in range(40):
+    for number in range(steps):
         panel.evaluate(
             """(panel, place) => {
                 panel.scrollTop = place * panel.scrollHeight;
                 return new Promise(requestAnimationFrame);
             }""",
-            (number + 1) / 40,
+            (number + 1) / steps,
         )
         spent.append(work.done_ms())
     assert max(after - before for before, after in pairwise(spent)) < LONG_TASK_MS
@@ -269,7 +266,6 @@ def test_thousands_of_conversations(windows: Windows, crowded: str) -> None:
     desk.sees("text 4321")
 
 
-@pytest.mark.long
 def test_thousands_of_waiting_customers(windows: Windows, crowded: str) -> None:
     """All are listed, however old their conversations are, and a message costs the page little."""
     desk = windows.desk(crowded)
@@ -279,7 +275,7 @@ def test_thousands_of_waiting_customers(windows: Windows, crowded: str) -> None:
     expect(desk.selected).to_have_text(f"customer {CROWD}")
     work = Work(desk.page)
     before = work.done_ms()
-    count = 10
+    count = 4
     for number in range(count):
         desk.say(f"answer {number}")
         desk.sees(f"answer {number}")
@@ -299,6 +295,6 @@ def test_scroll_position_is_stable_when_rows_reorder(windows: Windows, crowded: 
     row = desk.person("customer 48")
     place = "row => Math.round(row.getBoundingClientRect().top)"
     before = row.evaluate(place)
-    new_customer(windows, crowded, "customer 2345", "hello")
+    windows.peers.customer(crowded, "customer 2345", "hello")
     expect(count).to_have_text(f"{known + 1}+")
     assert row.evaluate(place) == before

@@ -52,13 +52,10 @@ def test_reply_is_mailed_to_a_customer_who_left(
         customer.page.locator("#reach-email").fill("zoe@example.com")
         customer.page.locator("#reach-email").press("Enter")
         expect(customer.page.locator("#reach")).to_be_hidden()
-        customer.page.context.close()
-        desk = staff.desk(windows, staff.hire("Anna"))
-        desk.open_tab("Waiting")
-        desk.page.get_by_role("tabpanel").locator(".person").click()
-        for answer in ("It left today.", "It comes tomorrow."):
-            desk.say(answer)
-            desk.sees(answer)
+        user = customer.identity["user"]
+        windows.close()
+        agent = staff.peer(windows, staff.hire("Anna"))
+        agent.say("It left today.", "It comes tomorrow.", to=user)
         wait_until(lambda: office.refused, "a mail", state=lambda: cluster.log("n1"))
         office.refusal = ""
         wait_until(lambda: office.mails, "a mail", state=lambda: cluster.log("n1"))
@@ -73,14 +70,15 @@ def test_reply_is_mailed_to_a_customer_who_left(
         stranger = windows.customer(cluster.urls[1])
         expect(stranger.box).to_be_visible()
         assert stranger.texts() == []
-        page = windows.page(opening)
+        page = stranger.page
+        page.goto(opening)
         page.get_by_role("button", name="Open the conversation").click()
         opened = CustomerPage(page)
         for said in ("Where is my order?", "It left today.", "It comes tomorrow."):
             opened.sees(said)
         opened.say("Thank you!")
-        expect(desk.bubble("Thank you!")).to_have_count(1)
-        page.context.close()
+        agent.sees("Thank you!")
+        page.close()
 
         page = windows.page(stopping)
         page.get_by_role("button", name="No more e-mails").click()
@@ -88,8 +86,7 @@ def test_reply_is_mailed_to_a_customer_who_left(
         at_once = stopping.replace("/mail#stop=", "/api/mail/stop?token=")
         with urlopen(Request(at_once, b"List-Unsubscribe=One-Click"), timeout=PATIENCE_S) as done:
             assert done.status == 200
-        desk.say("You are welcome.")
-        desk.sees("You are welcome.")
+        agent.say("You are welcome.", to=user)
 
         def waiting() -> int:
             with open_database(f"sqlite:///{cluster.database}") as transactions:

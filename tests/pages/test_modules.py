@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from tests.support.browser.contexts import ContextPool
 from tests.support.browser.pages import Windows
 from zmqchat.protocol.search_text import fold
 
@@ -17,9 +18,9 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 @pytest.fixture(scope="module")
-def page(browser: Browser, urls: list[str]) -> Iterator[Page]:
+def page(browser: Browser, contexts: ContextPool, urls: list[str]) -> Iterator[Page]:
     """Open a page that can import the modules."""
-    windows = Windows(browser)
+    windows = Windows(browser, contexts)
     yield windows.customer(urls[0]).page
     windows.close()
     assert windows.complaints == []
@@ -521,9 +522,8 @@ def test_new_opening_hours_need_no_reload(windows: Windows, urls: list[str]) -> 
     expect(page.locator("#availability")).to_contain_text("We'll be back on")
 
 
-def test_logo_url_is_encoded_once(windows: Windows, urls: list[str]) -> None:
+def test_logo_url_is_encoded_once(page: Page) -> None:
     """A URL copied from a browser is already encoded."""
-    page = windows.customer(urls[0]).page
     used = run(
         page,
         "customer/appearance.js",

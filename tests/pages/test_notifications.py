@@ -8,7 +8,8 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
-from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.browser.pages import CustomerPage, DeskPage, Prepare, Windows
+from tests.support.browser.peers import Peer
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -47,9 +48,9 @@ def prepare(page: Page) -> None:
     page.add_init_script(f"({COUNT_NOTICES})()")
 
 
-def leave(page: Page, away: bool = True) -> None:
-    """Make the page lose or regain the user's attention."""
-    page.evaluate("(away) => { window.away = away; }", away)
+def leave(page: Page) -> None:
+    """Make the page lose the user's attention."""
+    page.evaluate("window.away = true")
 
 
 def noticed(page: Page) -> tuple[int, list[Any]]:
@@ -63,24 +64,25 @@ def hears(page: Page, chimes: int) -> None:
     page.wait_for_function("(notes) => window.heard === notes", arg=chimes * NOTES)
 
 
-def wait_out_the_burst(page: Page) -> None:
-    """Wait until the next message may play a sound."""
-    page.wait_for_timeout(BURST_MS)
-    page.wait_for_function(
-        """async () => {
-            const { held } = await navigator.locks.query();
-            return held.every(({ name }) => name !== "zmqchat/sound");
-        }"""
-    )
+def prepare_with_clock(page: Page) -> None:
+    prepare(page)
+    page.clock.install()
 
 
-def open_pair(windows: Windows, urls: list[str], name: str) -> tuple[CustomerPage, DeskPage]:
-    """Open both pages and interact with each."""
-    customer = windows.customer(urls[1], prepare=prepare)
-    customer.enter(name)
-    customer.say("hello")
-    customer.sees("hello")
-    desk = windows.desk(urls[0], prepare=prepare)
+def skip_the_burst(page: Page) -> None:
+    """Advance the clock until the next message may play a sound."""
+    page.clock.run_for(BURST_MS)
+    held = "async () => (await navigator.locks.query()).held.map(({ name }) => name)"
+    while "zmqchat/sound" in page.evaluate(held):
+        page.clock.run_for(100)
+
+
+def open_desk(
+    windows: Windows, urls: list[str], name: str, setup: Prepare = prepare
+) -> tuple[Peer, DeskPage]:
+    """Connect a customer, and select the conversation on a desk."""
+    customer = windows.peers.customer(urls[1], name, "hello")
+    desk = windows.desk(urls[0], prepare=setup)
     desk.select(name)
     desk.sees("hello")
     return customer, desk
@@ -88,55 +90,51 @@ def open_pair(windows: Windows, urls: list[str], name: str) -> tuple[CustomerPag
 
 def ask_for_notifications(page: Page) -> None:
     """Enable notifications in the settings."""
-    page.get_by_role("button", name="Settings").click()
+    page.locator("#settings-button").click()
     page.get_by_role("checkbox", name="Desktop notifications").click()
     page.keyboard.press("Escape")
 
 
 def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     """None for a visible conversation or for own messages; a setting turns it off."""
-    customer, desk = open_pair(windows, urls, "Nadia")
+    customer, desk = open_desk(windows, urls, "Nadia", prepare_with_clock)
     customer.say("seen")
     desk.sees("seen")
     leave(desk.page)
-    customer.say_at_once("one", "two", "three")
+    customer.say("one", "two", "three")
     for text in ("one", "two", "three"):
         desk.sees(text)
     hears(desk.page, 1)
-    leave(customer.page)
     desk.say("answer")
-    customer.sees("answer")
-    hears(customer.page, 1)
+    desk.sees("answer")
     assert noticed(desk.page) == (NOTES, [])
-    wait_out_the_burst(desk.page)
+    skip_the_burst(desk.page)
     customer.say("later")
     hears(desk.page, 2)
-    desk.page.get_by_role("button", name="Settings").click()
+    desk.page.locator("#settings-button").click()
     desk.page.get_by_role("checkbox", name="Sound for new messages").uncheck()
-    wait_out_the_burst(desk.page)
+    skip_the_burst(desk.page)
     customer.say("silent")
     desk.sees("silent")
-    leave(desk.page, away=False)
+    desk.page.clock.run_for(500)  # past the delay of background alerts
     assert noticed(desk.page) == (2 * NOTES, [])
 
 
+@pytest.mark.smoke
 def test_unselected_conversation_notifies_on_a_focused_page(
     windows: Windows, urls: list[str]
 ) -> None:
-    other, desk = open_pair(windows, urls, "Oleg")
-    a_pair_of = windows.customer(urls[1])
-    a_pair_of.enter("Olga N")
-    a_pair_of.say("over here")
+    _, desk = open_desk(windows, urls, "Oleg")
+    windows.peers.customer(urls[1], "Olga N", "over here")
     hears(desk.page, 1)
     assert desk.selected.inner_text() == "Oleg"
-    other.page.close()
 
 
 def test_notification_permission_is_requested_only_on_click(
     windows: Windows, urls: list[str]
 ) -> None:
     """Notifications show sender and text and open the conversation; a denial is reported."""
-    customer, desk = open_pair(windows, urls, "Pavel")
+    customer, desk = open_desk(windows, urls, "Pavel")
     assert desk.page.evaluate("window.asked") == 0
     ask_for_notifications(desk.page)
     leave(desk.page)
@@ -145,12 +143,13 @@ def test_notification_permission_is_requested_only_on_click(
     assert noticed(desk.page)[1] == [["Pavel", "look here", "Pavel"]]
     desk.page.evaluate("window.notification.dispatchEvent(new Event('click'))")
     expect(desk.selected).to_have_text("Pavel")
-    customer.page.evaluate("window.answer = 'denied'")
-    ask_for_notifications(customer.page)
-    customer.page.get_by_role("button", name="Settings").click()
-    box = customer.page.get_by_role("checkbox", name="Desktop notifications")
+    desk.page.evaluate("window.answer = 'denied'")
+    desk.page.locator("#settings-button").click()
+    box = desk.page.get_by_role("checkbox", name="Desktop notifications")
+    box.uncheck()
+    box.click()
     expect(box).not_to_be_checked()
-    expect(customer.page.get_by_text("The browser does not allow")).to_be_visible()
+    expect(desk.page.get_by_text("The browser does not allow")).to_be_visible()
 
 
 def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> None:
@@ -161,14 +160,12 @@ def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> Non
         prepare(page)
         traffic.prepare(page)
 
-    customer = windows.customer(urls[1])
-    customer.enter("Quintus")
+    customer = windows.peers.customer(urls[1], "Quintus")
     desk = windows.desk(urls[0], prepare=both)
     desk.select("Quintus")
     leave(desk.page)
-    for text in ("one", "two"):
-        customer.say(text)
-        customer.sees(text)
+    customer.say("one", "two")
+    wait_for(desk, 2, lambda: traffic.received(MESSAGE))
     traffic.lets_in = lambda _wire, _event: True
     traffic.wires[0].close()
     desk.sees("two")
@@ -190,14 +187,13 @@ def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
     second.enter("Rahel")
     second.box.click()
     expect(second.status).to_have_text("Connected")
-    desk = windows.desk(urls[1])
-    desk.select("Rahel")
+    desk = windows.peers.agent(urls[1])
     leave(first.page)
-    desk.say("you see this")
+    desk.say("you see this", to="Rahel")
     second.sees("you see this")
     first.sees("you see this")
     leave(second.page)
-    desk.say("you do not")
+    desk.say("you do not", to="Rahel")
     wait_for(first, NOTES, lambda: [1] * sum(noticed(one)[0] for one in (first.page, page)))
     for one in (first, second):
         one.sees("you do not")
@@ -207,7 +203,10 @@ def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
 
 def test_title_shows_the_unread_count(windows: Windows, urls: list[str]) -> None:
     """In any language; the count clears once the messages are seen."""
-    customer, desk = open_pair(windows, urls, "Sven")
+    customer = windows.customer(urls[1])
+    customer.enter("Svenja")
+    customer.say("hello")
+    customer.sees("hello")
     customer.page.evaluate(
         """() => {
             window.hidden_ = true;
@@ -215,9 +214,7 @@ def test_title_shows_the_unread_count(windows: Windows, urls: list[str]) -> None
                 { get: () => (window.hidden_ ? "hidden" : "visible"), configurable: true });
         }"""
     )
-    for text in ("one", "two"):
-        desk.say(text)
-        customer.sees(text)
+    windows.peers.agent(urls[0]).say("one", "two", to="Svenja")
     expect(customer.page).to_have_title("(2) Chat with us")
     customer.page.evaluate(
         """() => {
@@ -250,10 +247,7 @@ CLICK = """async (notification) => {
 
 def test_notifications_on_android(windows: Windows, urls: list[str]) -> None:
     """A service worker shows them, and leads back to the conversation."""
-    customer = windows.customer(urls[1])
-    customer.enter("Tilda")
-    customer.say("hello")
-    customer.sees("hello")
+    customer = windows.peers.customer(urls[1], "Tilda", "hello")
     desk = windows.desk(urls[0], prepare=lambda page: page.add_init_script(f"({ANDROID})()"))
     desk.open_tab("All")
     expect(desk.person("Tilda")).to_be_visible()

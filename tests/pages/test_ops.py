@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 
 from tests.pages.test_appearance import is_accessible
 from tests.pages.test_budget import MAX_PAGE_BYTES, Wire
@@ -17,17 +17,25 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
+def open_cluster_page(windows: Windows, staff: Staff, role: Role, wire: Wire | None = None) -> Page:
+    url, link = staff.urls[0], staff.link(staff.hire("Cleo", role=role))
+
+    def prepare(page: Page) -> None:
+        assert page.request.post(f"{url}/api/sign-in", data={"link": link}).ok
+        if wire is not None:
+            wire.tap(page)
+
+    return windows.page(f"{url}/ops", prepare=prepare)
+
+
 def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
     """The admin disconnects a customer and sees a killed node; also on a phone."""
     with staffed(tmp_path, nodes=3) as staff:
         windows.expect_outage()
         customer = windows.customer(staff.urls[1])
         customer.enter("Kiran")
-        desk = staff.desk(windows, staff.hire("Cleo", role=Role.ADMIN))
-        page = desk.page
         wire = Wire()
-        wire.tap(page)
-        page.goto(f"{staff.urls[0]}/ops")
+        page = open_cluster_page(windows, staff, Role.ADMIN, wire)
         user = customer.identity["user"]
         row = page.get_by_role("region", name="Who is connected").get_by_role("row", name=user)
         expect(row.get_by_role("cell").nth(1)).to_have_text(re.compile("^n[123]$"))
@@ -51,6 +59,5 @@ def test_admin_monitors_the_cluster(windows: Windows, tmp_path: Path) -> None:
 
 def test_cluster_page_is_for_admins(windows: Windows, staff: Staff) -> None:
     """Agents get an explanation."""
-    page = staff.desk(windows, staff.hire("Ben")).page
-    page.goto(f"{staff.urls[0]}/ops")
+    page = open_cluster_page(windows, staff, Role.AGENT)
     expect(page.get_by_role("alert")).to_have_text("Only admins can see how the cluster does.")

@@ -9,9 +9,9 @@ from playwright.sync_api import FilePayload, FrameLocator, Page, Route, expect
 
 from tests.pages.pictures import png
 from tests.pages.test_appearance import PHONE, PHONE_WITH_KEYBOARD, fits
-from tests.pages.test_cases import press
-from tests.pages.traffic import wait_for
-from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.pages.traffic import READ, wait_for
+from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, Windows
+from tests.support.browser.peers import Peer
 from tests.support.browser.staff import Staff
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -36,11 +36,9 @@ def talk(windows: Windows, url: str, name: str, lines: int, **options: Any) -> C
     """Send more messages than fit on a phone."""
     customer = windows.customer(url, **options)
     customer.enter(name)
-    send = customer.page.get_by_role("button", name="Send", exact=True)
-    for number in range(1, lines + 1):
-        customer.box.fill(f"line {number}")
-        send.click()
-        customer.sees(f"line {number}")
+    expect(customer.status).to_have_attribute("data-state", "online")
+    customer.say_at_once(*(f"line {number}" for number in range(1, lines + 1)))
+    customer.sees(f"line {lines}")
     return customer
 
 
@@ -48,6 +46,10 @@ def test_the_page_shrinks(windows: Windows, urls: list[str]) -> None:
     """The last message stays visible when the keyboard opens, even with pending attachments."""
     windows.context = {"viewport": PHONE, **TOUCH}
     customer = talk(windows, urls[0], "Rosa P", 9)
+    sizes = customer.page.locator("input, textarea, select").evaluate_all(
+        "(fields) => fields.map((field) => parseFloat(getComputedStyle(field).fontSize))"
+    )
+    assert min(sizes) >= 16, "an iPhone zooms into fields with smaller text"
     customer.box.tap()
     customer.page.set_viewport_size(PHONE_WITH_KEYBOARD)  # type: ignore[arg-type]
     expect(customer.bubble("line 9")).to_be_in_viewport(ratio=1)
@@ -62,18 +64,17 @@ def test_the_page_shrinks(windows: Windows, urls: list[str]) -> None:
     expect(customer.bubble("line 9")).to_be_in_viewport(ratio=1)
 
 
-def answer(desk: DeskPage, text: str) -> None:
-    """Write to the customer who is selected."""
-    desk.say(text)
-    desk.sees(text)
+def mark_done(agent: Peer, user: str, last_text: str) -> None:
+    """Mark a conversation as done once the agent has received its last message."""
+    seq = agent.sees(last_text)["seq"]
+    agent.request(f"/api/conversations/{user}/case", {"act": "done", "seq": seq})
 
 
 def test_a_file_that_is_not_sent_hides_nothing(windows: Windows, urls: list[str]) -> None:
     """It stays in place and later messages scroll into view, even with the keyboard open."""
     windows.expect_outage()
     customer = talk(windows, urls[0], "Rudi P", 9)
-    desk = windows.desk(urls[1])
-    desk.select("Rudi P")
+    agent = windows.peers.agent(urls[1])
     page = customer.page
     page.set_viewport_size(PHONE_WITH_KEYBOARD)  # type: ignore[arg-type]
     broken: FilePayload = {"name": "a.png", "mimeType": "image/png", "buffer": b"no picture"}
@@ -81,9 +82,10 @@ def test_a_file_that_is_not_sent_hides_nothing(windows: Windows, urls: list[str]
     customer.say("refused")
     expect(customer.bubble("refused")).to_have_attribute("data-state", "refused")
     expect(customer.bubble("refused")).to_be_in_viewport()
-    answer(desk, "an answer")
+    agent.say("an answer", to="Rudi P")
     expect(customer.bubble("an answer")).to_be_in_viewport(ratio=1)
-    expect(desk.bubble("an answer")).to_contain_text("Read")
+    read = {"conversation": "Rudi P", "reader": "Rudi P", "seq": agent.sees("an answer")["seq"]}
+    wait_for(customer, 1, lambda: [mark for mark in agent.received(READ) if mark == read])
     customer.say("thanks")
     expect(customer.bubble("thanks")).to_be_in_viewport(ratio=1)
     page.reload()
@@ -118,15 +120,17 @@ def test_message_written_during_an_upload(windows: Windows, urls: list[str]) -> 
     expect(customer.page.locator(".message[data-state=stored]")).to_have_count(8)
 
 
-@pytest.mark.parametrize("width", [320, 360, 390, 412, 640])
-def test_the_settings_are_on_the_screen(windows: Windows, urls: list[str], width: int) -> None:
+def test_the_settings_are_on_the_screen(windows: Windows, urls: list[str]) -> None:
     """Even with another button next to the settings button, as in the widget's frame."""
-    windows.context = {"viewport": {"width": width, "height": 800}, **TOUCH}
-    page = talk(windows, urls[0], f"Rita {width}", 1).page
+    windows.context = {"viewport": PHONE, **TOUCH}
+    page = talk(windows, urls[0], "Rita P", 1).page
     page.locator(".head").evaluate("(head) => head.append(document.createElement('button'))")
-    page.locator("#settings-button").tap()
-    for part in ("#settings", "#forget"):
-        expect(page.locator(part)).to_be_in_viewport(ratio=1)
+    for width in (320, 360, 390, 412, 640):
+        page.set_viewport_size({"width": width, "height": 800})
+        page.locator("#settings-button").tap()
+        for part in ("#settings", "#forget"):
+            expect(page.locator(part), f"{part} at {width} px").to_be_in_viewport(ratio=1)
+        page.keyboard.press("Escape")
 
 
 @pytest.mark.parametrize("zoom", [1, 2])
@@ -140,12 +144,10 @@ def test_prompts_leave_room(windows: Windows, staff: Staff, zoom: int) -> None:
     reach, rating = customer.page.locator("#reach"), customer.page.locator("#rating")
     expect(reach).to_be_visible()
     assert (reach.bounding_box() or {})["height"] < 60
-    name = customer.page.locator("#who").text_content() or ""
-    windows.context = {}
-    desk = staff.desk(windows, staff.hire(f"Ada{zoom}"))
-    desk.select(name)
-    answer(desk, "hi")
-    press(desk, "Done")
+    user = customer.identity["user"]
+    agent = staff.peer(windows, staff.hire(f"Ada{zoom}"))
+    agent.say("hi", to=user)
+    mark_done(agent, user, "hi")
     expect(rating).to_be_visible()
     expect(reach).to_be_hidden()
     rating.get_by_role("button", name="Not good").tap()
@@ -162,13 +164,13 @@ def test_prompts_leave_room(windows: Windows, staff: Staff, zoom: int) -> None:
 def test_dismissed_rating_prompt_returns_only_after_a_new_message(
     windows: Windows, staff: Staff
 ) -> None:
+    agent = staff.peer(windows, staff.hire("Alma"))
     customer = windows.customer(staff.urls[0])
     customer.say("hello")
     customer.sees("hello")
     rating = customer.page.locator("#rating")
-    desk = staff.desk(windows, staff.hire("Alma"))
-    desk.select(customer.page.locator("#who").text_content() or "")
-    press(desk, "Done")
+    user = customer.identity["user"]
+    mark_done(agent, user, "hello")
     rating.get_by_role("button", name="Close").click()
     expect(rating).to_be_hidden()
     customer.page.reload()
@@ -177,7 +179,7 @@ def test_dismissed_rating_prompt_returns_only_after_a_new_message(
     expect(rating).to_be_hidden()
     customer.say("one more thing")
     customer.sees("one more thing")
-    press(desk, "Done")
+    mark_done(agent, user, "one more thing")
     expect(rating).to_be_visible()
 
 
@@ -208,14 +210,8 @@ def test_keyboard_overlays_the_page(windows: Windows, urls: list[str]) -> None:
     customer.page.evaluate("visualViewport.cover(60)")  # a browser toolbar
     assert bottom(customer.page) == (height, 0)
     assert box["width"] < PHONE_WIDTH_PX
-
-
-def test_pinch_zoom_does_not_resize_the_page(windows: Windows, urls: list[str]) -> None:
-    """The user wants to see only part of the page."""
-    windows.context = {"viewport": PHONE, **TOUCH}
-    customer = talk(windows, urls[0], "Toni P", 1, prepare=overlay_keyboard)
     customer.page.evaluate("visualViewport.scale = 2; visualViewport.cover(380)")
-    assert bottom(customer.page) == (PHONE["height"], 0)
+    assert bottom(customer.page) == (height, 0), "pinch zoom must not resize the page"
 
 
 # Text at 200 % by phone settings, and the equivalent space under browser zoom.
@@ -263,13 +259,3 @@ def test_large_text(windows: Windows, urls: list[str], kind: str) -> None:
     for part in ("#reach-email", "#reach [type=submit]"):
         page.locator(part).scroll_into_view_if_needed()
         expect(page.locator(part)).to_be_in_viewport(ratio=1)
-
-
-def test_fields_are_large_enough_for_an_iphone(windows: Windows, urls: list[str]) -> None:
-    """It zooms into a field whose text is smaller than 16 px."""
-    windows.context = {"viewport": PHONE, **TOUCH}
-    page = talk(windows, urls[0], "Vera P", 1).page
-    sizes = page.locator("input, textarea, select").evaluate_all(
-        "(fields) => fields.map((field) => parseFloat(getComputedStyle(field).fontSize))"
-    )
-    assert min(sizes) >= 16

@@ -28,7 +28,7 @@ def test_users_of_a_frozen_node_are_unknown_until_it_resumes(
         first, second = cluster.urls
         desk = windows.desk(first, node=first)
         for name, url in (("Vera", first), ("Willi", second)):
-            windows.customer(url, node=url).enter(name)
+            windows.peers.customer(url, name)
             shows(desk, name, "online", "online")
         windows.expect_outage()  # the nodes stop before the windows close
         cluster.send("n2", signal.SIGSTOP)

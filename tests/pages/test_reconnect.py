@@ -67,6 +67,7 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
         expect(desk.total).to_contain_text("1 customer")
 
 
+@pytest.mark.smoke
 def test_an_acknowledgement_is_lost(windows: Windows, urls: list[str]) -> None:
     """The message is found in the store or resent, and appears exactly once."""
     sent: list[str] = []
@@ -175,23 +176,16 @@ def test_a_close_that_asks_to_reconnect(windows: Windows, urls: list[str]) -> No
 
 
 def test_a_name_is_refused(windows: Windows, urls: list[str]) -> None:
-    """The server rejects an invalid name, and the user can correct it."""
+    """The server rejects an invalid name, and the user can correct it; names are normalised."""
     windows.expect_outage()  # the browser logs rejected requests as console errors
     customer = windows.customer(urls[0])
     for name, problem in REFUSED_NAMES.items():
         customer.enter(name)
         expect(customer.page.get_by_role("alert").first).to_contain_text(problem)
-    customer.enter("Sven")
-    expect(customer.page.get_by_text("You are Sven")).to_be_visible()
-
-
-def test_a_name_is_normalised(windows: Windows, urls: list[str]) -> None:
-    """Names are Unicode-composed and trimmed."""
-    customer = windows.customer(urls[0])
     customer.enter("  Zoe\u0301 ")
+    expect(customer.page.get_by_text("You are Zo\u00e9")).to_be_visible()
     customer.say("it is me")
     customer.sees("it is me")
-    expect(customer.page.locator("#who")).to_have_text("Zo\u00e9", use_inner_text=True)
     assert customer.page.locator("#who").inner_text() == "Zo\u00e9"
 
 

@@ -15,6 +15,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 HISTORY = re.compile(r"/getHistoryChat/|/api/conversations\?")
 
 
+@pytest.mark.smoke
 def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) -> None:
     """After a reconnect it resumes from its last message and loads no history."""
 
@@ -26,10 +27,8 @@ def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) ->
     customer.enter("Almut")
     customer.say("one")
     customer.sees("one")
-    desk = windows.desk(urls[1])
-    desk.select("Almut")
-    desk.say("missed")
-    desk.sees("missed")
+    desk = windows.peers.agent(urls[1])
+    desk.say("missed", to="Almut")
     read: list[Request] = []
     customer.page.on(
         "request", lambda request: read.append(request) if HISTORY.search(request.url) else None
@@ -38,7 +37,7 @@ def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) ->
     customer.sees("missed")
     asked = [event["data"] for event in traffic.wires[1].sent if event["key"] == RESUME]
     assert asked == [{"conversation": "Almut", "after": 1}]
-    desk.say("live again")
+    desk.say("live again", to="Almut")
     customer.sees("live again")
     assert customer.texts() == ["one", "missed", "live again"]
     assert read == []
@@ -62,10 +61,7 @@ def test_too_much_was_missed(windows: Windows, urls: list[str]) -> None:
     customer.enter("Bert")
     customer.say("one")
     customer.sees("one")
-    desk = windows.desk(urls[1])
-    desk.select("Bert")
-    desk.say("missed")
-    desk.sees("missed")
+    windows.peers.agent(urls[1]).say("missed", to="Bert")
     assert customer.texts() == ["one"]
     traffic.wires[0].close()
     customer.sees("missed")
@@ -77,14 +73,13 @@ def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[s
     traffic = Traffic(
         lets_in=lambda wire, event: wire.number > 1 or event["key"] not in {MESSAGE, CASE}
     )
+    windows.peers.customer(urls[0], "Clarissa", "hello")
     desk = windows.desk(urls[1], prepare=traffic.prepare)
     expect(desk.status).to_contain_text("Connected")
     wait_for(desk, 1, traffic.wires)
-    customer = windows.customer(urls[0])
-    customer.enter("Clemens")
-    customer.say("anybody there?")
-    customer.sees("anybody there?")
     desk.open_tab("All")
+    expect(desk.person("Clarissa")).to_be_visible()  # the list has loaded
+    windows.peers.customer(urls[0], "Clemens", "anybody there?")
     expect(desk.person("Clemens")).to_have_count(0)
     read: list[Request] = []
     desk.page.on(

@@ -7,8 +7,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
-from tests.pages.test_chat import write_many
-from tests.support.browser.pages import CustomerPage, DeskPage, Windows
+from tests.support.browser.pages import DeskPage, Windows
 from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -38,20 +37,15 @@ def desk(windows: Windows, urls: list[str]) -> DeskPage:
     return windows.desk(urls[0])
 
 
-def new_customer(windows: Windows, url: str, name: str, *texts: str) -> CustomerPage:
-    """Open a customer page and write to the desk."""
-    customer = windows.customer(url)
-    customer.enter(name)
-    for text in texts:
-        customer.say(text)
-        customer.sees(text)
-    return customer
+def numbers(count: int) -> list[str]:
+    return [f"number {number}" for number in range(1, count + 1)]
 
 
+@pytest.mark.smoke
 def test_a_word_of_two_characters(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """The hit is highlighted and opens the message; Escape returns to the lists."""
-    new_customer(windows, urls[1], "Wei", "我在北京工作", "and something else")
-    new_customer(windows, urls[1], "Xaver", "hello")
+    windows.peers.customer(urls[1], "Wei", "我在北京工作", "and something else")
+    windows.peers.customer(urls[1], "Xaver", "hello")
     desk.select("Xaver")
     search = SearchBox(desk.page)
     search.find("北京")
@@ -74,14 +68,8 @@ def test_customer_is_found_by_email_address(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
     """The address is searchable shortly after it was entered, and opens the conversation."""
-    customer = new_customer(windows, urls[1], "Tomas", "hello from Tomas")
-    customer.page.evaluate(
-        """() => fetch("/api/customers/Tomas", {
-          method: "POST",
-          headers: { "Content-Type": "application/json" },
-          body: JSON.stringify({ email: "T.Meier@example.com" }),
-        })"""
-    )
+    customer = windows.peers.customer(urls[1], "Tomas", "hello from Tomas")
+    customer.request("/api/customers/Tomas", {"email": "T.Meier@example.com"})
     search = SearchBox(desk.page)
 
     def is_found() -> bool:
@@ -95,10 +83,10 @@ def test_customer_is_found_by_email_address(
     expect(desk.bubble("hello from Tomas")).to_be_visible()
 
 
-def test_hit_on_an_old_message(windows: Windows, urls: list[str], desk: DeskPage) -> None:
+def test_hit_on_an_old_message(windows: Windows, urls: list[str]) -> None:
     """History loads around it and onward to the newest, preserving the scroll position."""
-    customer = new_customer(windows, urls[1], "Yara", "a needle in the hay")
-    write_many(customer, "Yara", 350)
+    windows.peers.customer(urls[1], "Yara", "a needle in the hay", *numbers(350))
+    desk = windows.desk(urls[0])
     desk.select("Yara")
     desk.sees("number 350")
     expect(desk.bubble("a needle in the hay")).to_have_count(0)
@@ -108,17 +96,17 @@ def test_hit_on_an_old_message(windows: Windows, urls: list[str], desk: DeskPage
     expect(desk.bubble("a needle in the hay")).to_be_in_viewport()
     desk.sees("number 350")
     expect(desk.bubble("a needle in the hay")).to_be_in_viewport()
-    assert desk.texts() == ["a needle in the hay", *(f"number {n}" for n in range(1, 351))]
+    assert desk.texts() == ["a needle in the hay", *numbers(350)]
     search.find("number 200")
     search.hit("number 200").filter(has_text="Yara").click()
     expect(desk.bubble("number 200")).to_be_in_viewport()
     expect(desk.page.locator(".message[aria-current]")).to_have_count(1)
 
 
-def test_results_are_paginated(windows: Windows, urls: list[str], desk: DeskPage) -> None:
+def test_results_are_paginated(windows: Windows, urls: list[str]) -> None:
     """Arrow keys move between hits and back to the field."""
-    customer = new_customer(windows, urls[1], "Zeno")
-    write_many(customer, "Zeno", 40)
+    windows.peers.customer(urls[1], "Zeno", *numbers(40))
+    desk = windows.desk(urls[0])
     search = SearchBox(desk.page)
     search.find("number")
     expect(search.status).to_contain_text("30 so far")
