@@ -89,7 +89,7 @@ def test_line_lengths_follow_rfcs_and_names_round_trip(name: str) -> None:
     shown, address = parseaddr(read["From"])
     assert (str(make_header(decode_header(shown))), address) == (name, "chat@shop.example")
     subject = read["Subject"].replace("\r\n", "")
-    assert str(make_header(decode_header(subject))) == f"{name}: an answer for you"
+    assert str(make_header(decode_header(subject))) == f"{name}: you have a new reply"
 
 
 def test_quoted_recipient_keeps_quotes() -> None:

@@ -181,7 +181,7 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
 
 
 def read_merged(settings: config.Config) -> MergedSettings:
-    """Add the settings made in the browser; raise `ConfigError` or `StartError`."""
+    """Add the settings configured in the browser; raise `ConfigError` or `StartError`."""
     from zmqchat.settings.merging import read_settings
 
     with open_database(settings) as transactions:
@@ -190,7 +190,7 @@ def read_merged(settings: config.Config) -> MergedSettings:
 
 
 def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
-    """Check that the settings made in the browser are valid, and their secrets readable."""
+    """Check that the settings configured in the browser are valid, and their secrets readable."""
     try:
         merged = read_merged(settings)
     except (ConfigError, StartError):  # reported with the secrets or the database
@@ -198,7 +198,7 @@ def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
     for problem in merged.problems:
         yield wrong("settings", problem, "correct it in the browser, at /settings")
     if not merged.problems:
-        yield fine("settings", "the settings made in the browser are valid")
+        yield fine("settings", "the settings configured in the browser are valid")
 
 
 def check_clock(machine: str, behind_ms: int) -> Finding:

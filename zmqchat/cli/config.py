@@ -45,7 +45,7 @@ def _pluralize(count: int, noun: str) -> str:
 def config_show(settings: config.Config, json: bool) -> None:
     """Print the effective configuration: the file, defaults and environment variables.
 
-    zmqchat settings export prints the settings made in the browser.
+    zmqchat settings export prints the settings configured in the browser.
     """
     click.echo(config.as_json(settings) if json else config.as_yaml(settings), nl=False)
 

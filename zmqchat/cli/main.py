@@ -144,7 +144,7 @@ for command in (
 @click.option(
     "--mesh",
     metavar="ADDR",
-    help="With --http: endpoint for other nodes in topology direct, as tcp://host:port.",
+    help="With --http: endpoint for other nodes in a direct mesh, as tcp://host:port.",
 )
 @click.option("--only", metavar="ADDR", hidden=True)  # for `zmqchat up` without a file
 @_insecure

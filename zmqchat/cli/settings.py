@@ -1,4 +1,4 @@
-"""`zmqchat settings`: exports and imports the settings that admins make in the browser."""
+"""`zmqchat settings`: exports and imports the settings configured in the browser."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 @click.group("settings")
 def settings_commands() -> None:
-    """Export and import the settings made in the browser."""
+    """Export and import the settings configured in the browser."""
 
 
 @settings_commands.command("export")
@@ -38,7 +38,7 @@ def export_settings(config: Config) -> None:
 @settings_commands.command("import")
 @with_config
 @click.argument("source", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE")
-@click.option("--yes", is_flag=True, help="Skip confirmation if retention periods delete data.")
+@click.option("--yes", is_flag=True, help="Do not ask, even if the import will delete old data.")
 def import_settings(config: Config, source: Path, yes: bool) -> int:
     """Import the settings from FILE in a single transaction.
 
@@ -82,4 +82,4 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
 
 def _require_accounts(config: Config) -> None:
     if config.auth.mode == "open":
-        raise ConfigError("auth.mode: stored settings require accounts, got open")
+        raise ConfigError("auth.mode: must be 'accounts' to use stored settings")

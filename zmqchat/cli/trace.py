@@ -35,7 +35,7 @@ class Line(NamedTuple):
 @click.argument("message")
 @click.option("--json", "json", is_flag=True, help="Write JSON.")
 def trace(settings: Config, message: str, json: bool) -> int:
-    """Show the delivery of MESSAGE, a 16-digit id or CUSTOMER/SEQ.
+    """Trace the delivery of MESSAGE, a 16-digit id or CUSTOMER/SEQ.
 
     Nodes remember the last few thousand messages, until they stop.
     """

@@ -34,7 +34,7 @@ def user_commands() -> None:
 @click.option(
     "--role",
     type=click.Choice([role.value for role in Role if role is not Role.BOT]),
-    help="Role, by default agent, or admin for the desk's own account.",
+    help="Account role. Default: agent (admin for the desk account).",
 )
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
 @_password_stdin

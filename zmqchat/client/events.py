@@ -202,7 +202,7 @@ def decode(text: str | bytes) -> Event | None:
         decoder = _DECODERS.get(event.key)
         return None if decoder is None else decoder.decode(event.data)
     except msgspec.ValidationError as error:
-        log.warning("ignored an event of an unknown format: %s", error)
+        log.warning("ignored an event in an unknown format: %s", error)
         return None
 
 

@@ -30,7 +30,7 @@ _POLICY = SMTP.clone(max_line_length=_LINE_CHARS, cte_type="7bit", refold_source
 TRANSLATIONS = {
     "en": {
         "desk": "Customer service",
-        "subject": "{name}: an answer for you",
+        "subject": "{name}: you have a new reply",
         "intro": "You have an answer:",
         "open": "Open the conversation",
         "note": "The link works for a week. Replies to this e-mail are not read.",

@@ -219,7 +219,7 @@ class Sender:
         if await self._store.write(leases.acquire, self._lease, self._owner):
             self._lease_until = now + LEASE_MS / 1000
             if not had_lease:
-                log.info("this node sends the events for %s", self.label)
+                log.info("this node is now delivering events to %s", self.label)
         else:
             self._lease_until = 0.0
 
@@ -230,7 +230,9 @@ class Sender:
             return
         rows = await self._store.write(event_queue.discard_expired, self._receiver, self.label)
         if rows:
-            log.warning("discarded %d events that %s rejected for a day", rows, self.label)
+            log.warning(
+                "discarded %d events for %s after a day of failed attempts", rows, self.label
+            )
 
     async def stop(self) -> None:
         """Finish sending and release the lease."""
@@ -243,5 +245,5 @@ class Sender:
                 await self._store.write(leases.release, self._lease, self._owner)
         except StoreUnavailable as error:
             log.warning(
-                "cannot store which events %s got, some may be sent twice: %s", self.label, error
+                "cannot record deliveries to %s, some may be sent twice: %s", self.label, error
             )

@@ -134,7 +134,7 @@ class WebhookClient:
         if problem and not self.problem:
             log.warning("%s rejected an event, will retry: %s", self.label, problem)
         elif self.problem and not problem:
-            log.info("%s accepts events again", self.label)
+            log.info("%s is accepting events again", self.label)
         self.problem = problem
 
     def close(self) -> None:

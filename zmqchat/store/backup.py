@@ -84,7 +84,7 @@ def save(url: str, file: Path, report: Report = ignore_progress) -> Manifest:
     Raises `StartError` if the file exists, or the database cannot be read.
     """
     if file.exists():
-        raise StartError(f"{file} already exists and is not overwritten")
+        raise StartError(f"{file} already exists; refusing to overwrite it")
     part = file.with_name(f"{file.name}.part")
     dialect = dialect_of(url)
     with open_database(url) as transactions:

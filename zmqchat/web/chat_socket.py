@@ -133,7 +133,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
                 self._refused = session
             return True
         except StoreUnavailable as error:
-            _reports.warn("cannot connect, database unavailable", "clients", str(error))
+            _reports.warn("connection rejected, database unavailable", "clients", str(error))
             return self._reject(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
         self._session = session
         self._allowance = self._limiter.events.start_session(user, agent=session.agent)

@@ -133,5 +133,5 @@ async def _get(node: NodeRecord, path: str, timeout_s: float, tls: Tls) -> _Peer
         ):
             return _PeerResponse(response.headers, await response.read())
     except (aiohttp.ClientError, TimeoutError, OSError, ConfigError) as error:
-        log.info("cannot get page files from %s: %r", node.name, error)
+        log.info("cannot fetch static files from %s: %r", node.name, error)
         return None

@@ -82,7 +82,7 @@ class CustomerPolicy:
     def check_visitors(self) -> None:
         """Raise `Refused` unless anonymous visitors have access."""
         if self.policy == "required":
-            raise Refused(ErrorCode.UNAUTHENTICATED, "this chat is open to users of its site only")
+            raise Refused(ErrorCode.UNAUTHENTICATED, "sign in to the website to use this chat")
 
 
 class OpenAuthenticator:

@@ -457,7 +457,7 @@ export const phrases = Object.freeze({
   "ops.slow_commits": "{subject} is slow: commits are taking {detail}",
   "ops.slow_messages": "{subject} is slow: messages are taking {detail}",
   "ops.other_version": "{subject} is running a different version from the other nodes: {detail}",
-  "ops.outdated": "{subject} is on an older release and ignores settings made in the browser.",
+  "ops.outdated": "{subject} is on an older release and ignores settings configured in the browser.",
   "ops.other_config": "{subject} is configured differently from the other nodes: {detail}",
   "ops.nodes": "Nodes",
   "ops.customers": "Customers",
