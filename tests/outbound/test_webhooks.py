@@ -165,7 +165,7 @@ async def test_other_node_takes_over_when_sender_is_killed(tmp_path: Path) -> No
 
         def sending() -> list[str]:
             return [
-                name for name in cluster.nodes if "this node sends the events" in cluster.log(name)
+                name for name in cluster.nodes if "is now delivering events" in cluster.log(name)
             ]
 
         names = [f"c{number}" for number in range(6)]
