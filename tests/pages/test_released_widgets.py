@@ -13,7 +13,7 @@ from playwright.sync_api import Page, expect
 from tests.compat.releases import LAST, RELEASES, by_release, released, unpack
 from tests.support.accounts import PASSWORD
 from tests.support.browser.pages import Windows
-from tests.support.browser.sites import Shop, Widget, shop_and_cluster, signed_in_desk, who
+from tests.support.browser.sites import AGENT, Shop, Widget, shop_and_cluster, who
 from tests.support.browser.staff import Staff
 from tests.support.processes import ClusterProcesses
 from zmqchat.protocol.client_events import Role
@@ -43,15 +43,18 @@ def test_a_visitor_chats_by_a_released_widget(
         page.route("**/widget.js", lambda route: route.fulfill(body=script))
 
     known = f'zmqchat("identify", {who(f"of-{release}", "Zoé")})'
+    desk = Staff(running[1]).desk(windows, AGENT, node=1)
     for name, calls in (("Ann", ""), ("Zoé", known)):
         widget = Widget(windows.page(shop.origin + shop.page(calls), prepare=prepare))
         widget.launcher.click()
         expect(widget.box).to_be_focused()
-        widget.say(f"hello from {name}")
+        greeting = f"hello from {name} at {release}"
+        widget.say(greeting)
         if calls:
             expect(widget.frame.locator("#who")).to_have_text(name)
-        desk = signed_in_desk(windows, nodes[1])
-        desk.page.get_by_text(f"hello from {name}").first.click()
+        desk.open_tab("All")
+        desk.page.get_by_role("tabpanel").get_by_text(greeting).click()
+        desk.sees(greeting)
         expect(desk.page.locator("#customer-details")).to_contain_text("Chrome")
         desk.say("it works")
         widget.sees("it works")
@@ -61,7 +64,7 @@ def test_a_visitor_chats_by_a_released_widget(
         widget.sees("it works")
         widget.frame.locator(".close").click()
         expect(widget.launcher).to_have_attribute("aria-expanded", "false")
-        desk.page.close()
+        widget.page.close()
 
 
 def test_this_widget_shows_the_chat_of_a_released_node(windows: Windows, tmp_path: Path) -> None:
