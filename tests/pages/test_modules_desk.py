@@ -1,0 +1,292 @@
+"""Unit tests of the desk's modules, run in a browser."""
+
+import json
+
+import pytest
+from playwright.sync_api import Page
+
+from tests.pages import test_modules
+from tests.pages.test_modules import run
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+page = test_modules.page  # the fixture
+
+
+def test_desk_requests_only_changes_after_reconnect(page: Page) -> None:
+    """Each request starts at the time of the previous reply."""
+    shown = run(
+        page,
+        "desk/changes.js",
+        """const log = [];
+        const changes = new m.Changes({
+            send: ({ data }) => { log.push(["asked", data.since]); return true; },
+            onHeads: (heads) => log.push(["changed", heads.length]),
+            onReadAll: () => log.push(["read all"]),
+        });
+        changes.connected(10);
+        changes.disconnected();
+        changes.connected(20);
+        changes.onResponse({ heads: [{}, {}], time: 30, complete: true });
+        changes.onResponse({ heads: [{}], time: 99, complete: true });
+        changes.disconnected();
+        changes.connected(40);
+        changes.onResponse({ heads: [], time: 50, complete: false });
+        changes.disconnected();
+        return log;""",
+    )
+    assert shown == [
+        ["read all"],
+        ["asked", 10],
+        ["changed", 2],
+        ["asked", 30],
+        ["read all"],
+    ]
+
+
+def test_presence_applies_changes_in_version_order(page: Page) -> None:
+    """Changes during a load are applied after it, stale ones are ignored, and a gap reloads."""
+    shown = run(
+        page,
+        "desk/presence.js",
+        """const lists = [
+            { names: ["ann", "bob"], unknown: ["ann"], listVersion: 7 },
+            { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20 },
+        ];
+        let reads = 0;
+        const names = { update: () => {} };
+        const p = new m.Presence(async () => lists[reads++], names, () => {});
+        const change = (listVersion, opened, closed = [], unknown = []) =>
+            p.onChange({ listVersion, opened, closed, unknown });
+        const following = p.follow("http://n1");
+        change(7, ["eve"]);
+        change(8, ["cid"], ["ann"]);
+        await following;
+        const states = [[...p.people.keys()].sort()];
+        await change(9, [], ["bob"]);
+        await change(8, ["bob"]);
+        await change(10, [], [], ["cid"]);
+        states.push([...p.people]);
+        await change(20, ["zoe"]);
+        states.push([...p.people]);
+        return [states, reads];""",
+    )
+    last = [["dan", "online"], ["fay", "unknown"]]
+    assert shown == [[["bob", "cid"], [["cid", "unknown"]], last], 2]
+
+
+def test_unread_state_ignores_stale_and_duplicate_updates(page: Page) -> None:
+    shown = run(
+        page,
+        "desk/roster.js",
+        """const r = new m.Roster();
+        const head = (lastSeq, deskReadSeq) => ({
+            conversation: "ann", lastSeq, deskReadSeq, lastMessage: null, updatedAt: "2025" });
+        const states = [];
+        const note = () => states.push(r.isUnread("ann"));
+        note();
+        r.merge(head(3, 3)); note();
+        r.onMessage({ conversation: "ann", seq: 4, createTime: "2026" }); note();
+        r.merge(head(3, 3)); note();
+        r.readByDesk("ann", 4); note();
+        r.onMessage({ conversation: "ann", seq: 4, createTime: "2026" }); note();
+        r.readByDesk("ann", 2); note();
+        return [states, r.names];""",
+    )
+    assert shown == [[False, False, True, True, False, False, False], ["ann"]]
+
+
+def test_desk_replies_do_not_count_as_unread(page: Page) -> None:
+    """Holds for replies by any agent, whether they arrive as events or with the list."""
+    shown = run(
+        page,
+        "desk/roster.js",
+        """const r = new m.Roster();
+        const message = (seq, sender, receiver) => ({
+            conversation: "ann", seq, sender, receiver, createTime: "2026" });
+        const [asks, answers] = [["ann", "desk"], ["desk", "ann"]];
+        const counts = [];
+        for (const [at, names] of [asks, answers, answers, asks, asks].entries()) {
+            r.onMessage(message(at + 1, ...names));
+            counts.push(r.unread("ann"));
+        }
+        r.merge({ conversation: "ann", lastSeq: 7, deskReadSeq: 3, updatedAt: "2027",
+            lastMessage: message(7, ...answers) });
+        return [...counts, r.unread("ann")];""",
+    )
+    assert shown == [1, 0, 0, 1, 2, 0]
+
+
+def test_full_reload_drops_missing_conversations(page: Page) -> None:
+    """Conversations active during the reload stay, and an aborted reload drops none."""
+    shown = run(
+        page,
+        "desk/roster.js",
+        """const r = new m.Roster();
+        const head = (conversation) => ({
+            conversation, lastSeq: 1, deskReadSeq: 0, lastMessage: null, updatedAt: "2025" });
+        for (const name of ["ann", "bob", "cid"]) r.merge(head(name));
+        r.startFullLoad();
+        r.merge(head("ann"));
+        const states = [r.names];
+        r.startFullLoad();
+        r.onMessage({ conversation: "dan", seq: 1, createTime: "2026" });
+        r.merge(head("cid"));
+        r.finishFullLoad();
+        return [...states, r.names];""",
+    )
+    assert shown == [["ann", "bob", "cid"], ["dan", "cid"]]
+
+
+def test_list_order_is_frozen_under_the_pointer(page: Page) -> None:
+    """Removed rows stay and new rows are appended."""
+    shown = run(
+        page,
+        "desk/stable-order.js",
+        """const panel = document.createElement("div");
+        const freed = [];
+        const order = new m.StableOrder(panel, () => freed.push("free"));
+        let pointerType = "touch";
+        const press = (type) => panel.dispatchEvent(new PointerEvent(type, { pointerType }));
+        const states = [order.arrange(["bob", "cid"])];
+        press("pointerdown");
+        states.push(order.arrange(["ann", "cid", "bob"]), order.arrange(["ann", "cid"]));
+        press("pointerup");
+        await new Promise((done) => setTimeout(done, 20));
+        states.push(freed, order.arrange(["ann", "cid"]));
+        press("pointerdown");
+        order.reset();
+        states.push(order.arrange(["cid", "ann"]));
+        pointerType = "mouse";
+        for (const type of ["pointermove", "pointerdown", "pointerup"]) press(type);
+        states.push(order.arrange(["ann"]));
+        const { now } = performance;
+        for (const later of [50_000, 100_000]) {
+            performance.now = () => now.call(performance) + later;
+            document.dispatchEvent(new KeyboardEvent("keydown"));
+        }
+        states.push(order.arrange(["ann"]));
+        delete performance.now;
+        press("pointerleave");
+        return [...states, order.arrange(["ann"])];""",
+    )
+    assert shown == [
+        ["bob", "cid"],
+        ["bob", "cid", "ann"],
+        ["bob", "cid", "ann"],
+        ["free"],
+        ["ann", "cid"],
+        ["cid", "ann"],
+        ["cid", "ann"],
+        ["cid", "ann"],
+        ["ann"],
+    ]
+
+
+def test_mentions_match_complete_names(page: Page) -> None:
+    """Chinese names need no surrounding spaces."""
+    notes = [
+        "请@小王看一下",
+        "@小王 ok",
+        "ask @Anna, please",
+        "@annabel and @anna",
+        "小王",
+        "@annabel",
+        "@小王子 你好",
+        "＠ÁNNA",
+    ]
+    shown = run(
+        page,
+        "desk/note-form.js",
+        f"""const colleagues = [["u1", "小王"], ["u2", "Anna"], ["u3", "小王子"]];
+        const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
+        return {notes}.map((note) => m.mentionsIn(note, people).mentioned
+            .map(({{ user }}) => user).join());""",
+    )
+    assert shown == ["u1", "u1", "u2", "u2", "", "", "u3", "u2"]
+
+
+def test_mentions_match_unique_first_names(page: Page) -> None:
+    """Ambiguous and unknown names are reported."""
+    notes = {
+        "@Ben, look": (["u1"], []),
+        "@ben's tent": (["u1"], []),
+        "@Li Wei and @Li Na": (["u2", "u3"], []),
+        "@Li?": ([], [["Li", "Li Wei", "Li Na"]]),
+        "@Benedict @Ben Müller": (["u1"], [["Benedict"]]),
+        "write to li@example.com or x.@ben": ([], []),
+    }
+    shown = run(
+        page,
+        "desk/note-form.js",
+        f"""const colleagues = [["u1", "Ben Müller"], ["u2", "Li Wei"], ["u3", "Li Na"]];
+        const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
+        return {list(notes)}.map((note) => {{
+            const {{ mentioned, unresolved }} = m.mentionsIn(note, people);
+            return [mentioned.map(({{ user }}) => user),
+                unresolved.map(({{ name, candidates }}) => [name, ...candidates])];
+        }});""",
+    )
+    assert [tuple(one) for one in shown] == list(notes.values())
+
+
+def test_saved_reply_placeholders_are_filled(page: Page) -> None:
+    """Covers spelling variants, special characters in names, and unnamed customers."""
+    replies = {
+        "Hi {Name}, I am { agent }.": ("Hi $& $1, I am Anna.", "Hi, I am Anna."),
+        "{name}, thanks for waiting": ("$& $1, thanks for waiting", "Thanks for waiting"),
+        "Dear {NAME},\n\nthank you.": ("Dear $& $1,\n\nthank you.", "Thank you."),
+        "Hello, {name}!": ("Hello, $& $1!", "Hello!"),
+        "｛name｝，您好！": ("$& $1，您好！", "您好！"),
+        "尊敬的{name}：您好": ("尊敬的$& $1：您好", "您好"),
+        "See {size} for {agent}'s {name}": ("See {size} for Anna's $& $1", "See {size} for Anna's"),
+    }
+    shown = run(
+        page,
+        "desk/placeholders.js",
+        f"""const names = ["$& $1", "Visitor 4693", "访客 4693", ""];
+        return {json.dumps(list(replies))}.map((text) =>
+            names.map((name) => m.fillPlaceholders(text, {{ name, agent: "Anna" }})));""",
+    )
+    assert shown == [[known, *[unknown] * 3] for known, unknown in replies.values()]
+
+
+def test_search_terms_are_highlighted(page: Page) -> None:
+    """Matching uses folded text, and excerpts never split an emoji."""
+    hits = run(
+        page,
+        "desk/highlight.js",
+        """const marked = (text, asked) => m.hitsIn(text, asked).map(([a, b]) => text.slice(a, b));
+        return [
+          marked("Frau Mu\u0308ller, MÜLLER", "muller"),
+          marked("ring 044 123 45 67 now", "0441234567"),
+          marked("ring 044 123 45 67 now", "123 67"),
+          marked("ＦＵＬＬ Straße", "strasse full"),
+          m.excerpt("😀".repeat(50), "x", 11)[1],
+        ];""",
+    )
+    assert hits == [
+        ["Mu\u0308ller", "MÜLLER"],
+        ["044 123 45 67"],
+        ["123", "67"],
+        ["ＦＵＬＬ", "Straße"],
+        "😀" * 5,
+    ]
+
+
+@pytest.mark.parametrize(
+    ("message", "language", "chosen"),
+    [
+        ("Hallo", "de-CH", "de"),
+        ("Oi", "pt-BR", "pt-br"),
+        ("Bonjour", "fr", "en"),
+        ("Hello", "zh-CN", "en"),
+        ("4711", "zh-CN", "zh"),
+        ("你好", "", "zh"),
+        ("注文について", "en", "ja"),
+    ],
+)
+def test_language_of_a_saved_reply(page: Page, message: str, language: str, chosen: str) -> None:
+    texts = {tag: tag for tag in ("de", "en", "ja", "pt", "pt-br", "zh")}
+    arguments = json.dumps([texts, {"message": message, "language": language}])
+    assert run(page, "desk/reply-language.js", f"return m.chooseText(...{arguments});") == chosen
