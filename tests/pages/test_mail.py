@@ -55,7 +55,16 @@ def test_reply_is_mailed_to_a_customer_who_left(
         user = customer.identity["user"]
         windows.close()
         agent = staff.peer(windows, staff.hire("Anna"))
-        agent.say("It left today.", "It comes tomorrow.", to=user)
+
+        def online() -> str:
+            return str(agent.request("/api/online"))
+
+        def reply_when_offline(*texts: str) -> None:
+            """Avoid the retry backoff of replies to a customer who still counts as online."""
+            wait_until(lambda: user not in online(), "the customer is offline", state=online)
+            agent.say(*texts, to=user)
+
+        reply_when_offline("It left today.", "It comes tomorrow.")
         wait_until(lambda: office.refused, "a mail", state=lambda: cluster.log("n1"))
         office.refusal = ""
         wait_until(lambda: office.mails, "a mail", state=lambda: cluster.log("n1"))
@@ -86,7 +95,7 @@ def test_reply_is_mailed_to_a_customer_who_left(
         at_once = stopping.replace("/mail#stop=", "/api/mail/stop?token=")
         with urlopen(Request(at_once, b"List-Unsubscribe=One-Click"), timeout=PATIENCE_S) as done:
             assert done.status == 200
-        agent.say("You are welcome.", to=user)
+        reply_when_offline("You are welcome.")
 
         def waiting() -> int:
             with open_database(f"sqlite:///{cluster.database}") as transactions:
