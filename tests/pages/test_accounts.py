@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 
 from tests.pages.traffic import RequestLog
 from tests.support.accounts import PASSWORD
@@ -70,13 +70,15 @@ def test_a_day_at_the_desk(windows: Windows, cluster: ClusterProcesses) -> None:
     operator.run(*add, typed=f"{PASSWORD}\n")
     first, second, third = cluster.urls
 
+    def prepare(page: Page) -> None:
+        asked.prepare(page)
+        steer(page, first)
+
     # The link opens the desk and leaves no trace.
-    page = windows.page(first + operator.link("anna"), prepare=asked.prepare)
+    page = windows.page(first + operator.link("anna"), prepare=prepare)
     page.wait_for_url(f"{first}/desk")
     desk = DeskPage(page)
     expect(desk.agent).to_have_text("Anna")
-    steer(page, first)
-    page.reload()
     desk.is_connected("n1")
     unpin(page)
     visitor = windows.customer(third, prepare=lambda page: steer(page, second))

@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 
 from tests.pages.test_appearance import watch_toasts
 from tests.pages.traffic import CASE, MESSAGE, RequestLog, Traffic, wait_for
-from tests.support.browser.pages import CustomerPage, DeskPage, Windows, steer
+from tests.support.browser.pages import CustomerPage, DeskPage, Prepare, Windows, steer
 from tests.support.browser.staff import Staff, click_sign_out, fill_in
 from tests.support.client import DESK
 
@@ -29,16 +29,18 @@ class Shift:
         self._windows = windows
         self._staff = staff
 
-    def open(self) -> DeskPage:
+    def open(self, prepare: Prepare | None = None) -> DeskPage:
         """Sign in on the first node, and wait for the desk to be connected."""
-        desk = self._staff.desk(self._windows, self.agent, prepare=self.prepare)
+
+        def watch(page: Page) -> None:
+            self.asked.prepare(page)
+            self.traffic.prepare(page)
+            if prepare is not None:
+                prepare(page)
+
+        desk = self._staff.desk(self._windows, self.agent, prepare=watch)
         expect(desk.status).to_have_text("Connected")
         return desk
-
-    def prepare(self, page: Page) -> None:
-        """Watch a page that is about to be loaded."""
-        self.asked.prepare(page)
-        self.traffic.prepare(page)
 
 
 @pytest.fixture
@@ -57,6 +59,7 @@ def new_customer(windows: Windows, staff: Staff, name: str, text: str) -> Custom
     return customer
 
 
+@pytest.mark.smoke
 def test_desk_redirects_to_sign_in_and_back(shift: Shift, windows: Windows, staff: Staff) -> None:
     desk = windows.desk(staff.urls[0])
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
@@ -66,6 +69,7 @@ def test_desk_redirects_to_sign_in_and_back(shift: Shift, windows: Windows, staf
     expect(desk.status).to_have_text("Connected")
 
 
+@pytest.mark.smoke
 def test_an_agent_writes_for_the_desk(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The sender is the desk account; the agent's name appears on the page and the message."""
     customer = new_customer(windows, staff, "Mona", "anybody?")
@@ -84,10 +88,7 @@ def test_an_agent_writes_for_the_desk(shift: Shift, windows: Windows, staff: Sta
 
 def test_the_cookie_is_kept_alive(shift: Shift) -> None:
     """The page periodically asks its node who is signed in, which renews the cookie."""
-    desk = shift.open()
-    desk.page.clock.install()
-    desk.page.reload()
-    expect(desk.status).to_have_text("Connected")
+    desk = shift.open(lambda page: page.clock.install())
     before = len(shift.asked.proofs("/api/me"))
     desk.page.clock.fast_forward(3600_000)
     wait_for(desk, before + 1, lambda: shift.asked.proofs("/api/me"))
@@ -100,7 +101,8 @@ def test_customer_who_arrived_while_offline_has_a_display_name(
     desk = shift.open()
     wait_for(desk, 1, lambda: shift.asked.proofs("/api/conversations"))
     shift.traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE}
-    new_customer(windows, staff, "Tess", "anybody?").page.close()
+    windows.peers.customer(staff.urls[1], "Tess", "anybody?").close()
+    wait_for(desk, 1, lambda: shift.traffic.received(MESSAGE))
     before = len(shift.asked.proofs("/api/conversations"))
     shift.traffic.wires[0].close()
     wait_for(desk, before + 1, lambda: shift.asked.proofs("/api/conversations"))
@@ -110,13 +112,12 @@ def test_customer_who_arrived_while_offline_has_a_display_name(
 
 def test_done_before_the_last_message_arrives(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The customer stays in the waiting list, and the agent is notified."""
-    tim = new_customer(windows, staff, "Tim", "my tent leaks")
+    tim = windows.peers.customer(staff.urls[1], "Tim", "my tent leaks")
     desk = shift.open()
     desk.select("Tim")
     desk.sees("my tent leaks")
     shift.traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE}
     tim.say("and the pegs?")
-    tim.sees("and the pegs?")
     done = desk.page.get_by_role("button", name="Done", exact=True)
     done.click()
     expect(desk.page.locator("#failure")).to_contain_text("The customer has written again.")
@@ -125,7 +126,7 @@ def test_done_before_the_last_message_arrives(shift: Shift, windows: Windows, st
 
 def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The node is notified; drafts are discarded only after confirmation."""
-    new_customer(windows, staff, "Olga", "anybody?")
+    windows.peers.customer(staff.urls[1], "Olga", "anybody?")
     desk = shift.open()
     desk.select("Olga")
     desk.box.fill("a draft")
@@ -144,7 +145,7 @@ def test_signing_out(shift: Shift, windows: Windows, staff: Staff) -> None:
 
 def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, staff: Staff) -> None:
     """The agent is warned and can cancel."""
-    new_customer(windows, staff, "Otto", "anybody?")
+    windows.peers.customer(staff.urls[1], "Otto", "anybody?")
     desk = shift.open()
     desk.select("Otto")
     desk.page.get_by_role("button", name="Take", exact=True).click()
@@ -161,7 +162,7 @@ def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, st
 def test_sign_out_in_another_tab_clears_conversations(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
-    new_customer(windows, staff, "Pia", "only for the desk")
+    windows.peers.customer(staff.urls[1], "Pia", "only for the desk")
     desk = shift.open()
     desk.select("Pia")
     desk.sees("only for the desk")
@@ -181,7 +182,7 @@ def test_another_tab_signed_in_again(
 ) -> None:
     """All tabs learn the token of the newer cookie, so their buttons keep working."""
     customer = f"Ugo {where}"
-    new_customer(windows, staff, customer, "hello")
+    windows.peers.customer(staff.urls[1], customer, "hello")
     desk = shift.open()
     # The other node receives no cookie.
     desk.page.route(f"{staff.urls[1]}/api/**", lambda route: route.abort())
@@ -243,8 +244,8 @@ def test_erased_customer_disappears_from_the_desk(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
     """The conversation is removed from the page and the lists, along with its draft."""
-    user = new_customer(windows, staff, "Paul", "forget me").identity["user"]
-    new_customer(windows, staff, "Quen", "not me")
+    user = windows.peers.customer(staff.urls[1], "Paul", "forget me").user
+    windows.peers.customer(staff.urls[1], "Quen", "not me")
     desk = shift.open()
     desk.select("Paul")
     desk.sees("forget me")
@@ -265,14 +266,12 @@ def test_unspecified_erasure_reloads_the_lists(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
     """Customers who are no longer listed are removed."""
-    rosi = new_customer(windows, staff, "Rosi", "forget me")
-    user = rosi.identity["user"]
-    rosi.page.close()
-    new_customer(windows, staff, "Saul", "not me").page.close()
-    desk = shift.open()
+    rosi = windows.peers.customer(staff.urls[1], "Rosi", "forget me")
+    user = rosi.user
+    rosi.close()
+    windows.peers.customer(staff.urls[1], "Saul", "not me").close()
     staff.cluster.start("n3")  # it has seen none of the earlier messages
-    steer(desk.page, staff.cluster.url_of["n3"])
-    desk.page.reload()
+    desk = shift.open(lambda page: steer(page, staff.cluster.url_of["n3"]))
     desk.is_connected("n3")
     desk.open_tab("All")
     desk.select("Rosi")

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
 import pytest
-from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
+from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]
 from playwright.sync_api import FilePayload, Page, expect
 
-from tests.pages.test_chat import write_many
 from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
-from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.staff import Staff
+from tests.support.processes import wait_until
+from zmqchat.protocol.client_events import Key, MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -27,16 +27,24 @@ SMALL_TARGETS = """(least) => [...document.querySelectorAll("button, input, text
     .map((element) => [element.outerHTML, element.getBoundingClientRect()])
     .filter(([, box]) => Math.round(box.height) < least || Math.round(box.width) < least)
     .map(([html]) => html)"""
+COLOR_RULES = ["color-contrast", "link-in-text-block"]
+# Returns a summary, because the full results are expensive to transfer.
+RUN_AXE = """async (options) => {
+    const { passes, violations } = await axe.run({ resultTypes: ["violations"], ...options });
+    return [passes.length, violations.flatMap(({ id, nodes }) =>
+        nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`))];
+}"""
 
 
 def is_accessible(page: Page) -> None:
-    """Run the axe accessibility checks in both themes."""
-    for theme in THEMES:
+    """Run all axe rules, and the colour rules in the dark theme, which only sets colours."""
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE_SCRIPT)
+    for theme, options, min_passes in (("dark", {"runOnly": COLOR_RULES}, 1), ("light", {}, 11)):
         page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
-        results = Axe().run(page)
-        assert len(results.response["passes"]) > 10
-        assert results.violations_count == 0, f"{theme}: {results.generate_report()}"
-    page.emulate_media(color_scheme="light")
+        passes, violations = page.evaluate(RUN_AXE, options)
+        assert not violations, f"{theme}: {violations}"
+        assert passes >= min_passes
     has_mouse = page.evaluate(
         "matchMedia('(pointer: fine) and (min-width: 641px)').matches"
         " && document.querySelector('.desk') !== null"
@@ -100,10 +108,7 @@ def test_the_customers_page_is_accessible(
 def test_the_desk_is_accessible(windows: Windows, staff: Staff) -> None:
     """With people, unread messages and a conversation, on a screen and on a phone."""
     for name in ("Nils", "Nina"):
-        customer = windows.customer(staff.urls[1])
-        customer.enter(name)
-        customer.say(f"from {name}")
-        customer.sees(f"from {name}")
+        windows.peers.customer(staff.urls[1], name, f"from {name}")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Nils")
     desk.say("an answer")
@@ -132,15 +137,13 @@ def test_transient_desk_states_are_accessible(
 ) -> None:
     """Covers new, found, chosen, rejected and blocked items in as few axe runs as possible."""
     windows.expect_outage()
-    customer = windows.customer(urls[1])
-    customer.enter("Noor")
-    customer.say("read before")
-    customer.sees("read before")
+    customer = windows.peers.customer(urls[1], "Noor", "read before")
+    customer.say(*(f"number {number}" for number in range(1, 21)))
+    agent = windows.peers.agent(urls[0])
+    agent.send(MarkRead("Noor", 1))
+    wait_until(lambda: customer.received(Key.READ), "the read mark", state=customer.texts)
+    agent.close()
     desk = windows.desk(urls[0], prepare=unsent.prepare)
-    desk.select("Noor")
-    expect(customer.bubble("read before").locator(".note")).to_have_text("Read")
-    desk.page.reload()
-    write_many(customer, "Noor", 20)
     desk.select("Noor")
     expect(desk.page.locator(".new")).to_be_in_viewport()
     expect(desk.page.locator("#newest")).to_be_visible()
@@ -207,10 +210,7 @@ def test_phone_shows_one_pane_at_a_time(windows: Windows, urls: list[str]) -> No
     """Selecting shows the conversation and Back the lists; unseen messages stay unread."""
     windows.context = {"viewport": PHONE}
     desk = windows.desk(urls[0], node=urls[0])
-    customer = windows.customer(urls[1])
-    customer.enter("Oskar")
-    customer.say("are you there?")
-    customer.sees("are you there?")
+    windows.peers.customer(urls[1], "Oskar", "are you there?")
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "true")
     expect(desk.log).to_be_hidden()
     desk.person("Oskar").click()
@@ -225,22 +225,20 @@ def test_phone_shows_one_pane_at_a_time(windows: Windows, urls: list[str]) -> No
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "false")
 
 
-@pytest.mark.parametrize("direction", ["ltr", "rtl"])
-def test_small_screen_in_both_text_directions(
-    windows: Windows, urls: list[str], direction: str
-) -> None:
+def test_small_screen_in_both_text_directions(windows: Windows, urls: list[str]) -> None:
     """Own messages align to the end of the line, and nothing overflows."""
-    windows.context = {"viewport": PHONE_WITH_KEYBOARD}
     customer = windows.customer(urls[0])
-    customer.page.evaluate("(dir) => { document.documentElement.dir = dir; }", direction)
-    customer.enter(f"Pia {direction}")
+    customer.page.set_viewport_size(PHONE_WITH_KEYBOARD)  # type: ignore[arg-type]
+    customer.enter("Pia Small")
     customer.say("مرحبا، كيف حالك؟ " * 9)
     customer.say("short")
     customer.sees("short")
-    fits(customer.page)
-    box = customer.bubble("short").bounding_box()
-    assert box is not None
-    assert (box["x"] > PHONE_WIDTH_PX / 2) is (direction == "ltr")
+    for direction in ("ltr", "rtl"):
+        customer.page.evaluate("(dir) => { document.documentElement.dir = dir; }", direction)
+        fits(customer.page)
+        box = customer.bubble("short").bounding_box()
+        assert box is not None
+        assert (box["x"] > PHONE_WIDTH_PX / 2) is (direction == "ltr"), direction
 
 
 def test_send_button_is_disabled_while_there_is_nothing_to_send(
@@ -284,29 +282,11 @@ def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
 
 
 def test_reduced_motion_disables_animations(windows: Windows, urls: list[str]) -> None:
-    windows.context = {"reduced_motion": "reduce"}
     traffic = Traffic()
     customer = windows.customer(urls[0], node=urls[0], prepare=traffic.prepare)
+    customer.page.emulate_media(reduced_motion="reduce")
     customer.enter("Sina")
     customer.is_connected("n1")
     traffic.wires[0].close()
     toast = customer.page.locator(".toast").first
     assert toast.evaluate("toast => getComputedStyle(toast).animationName") == "none"
-
-
-def test_the_view_follows_the_newest_message(windows: Windows, urls: list[str]) -> None:
-    """Sender and time appear above each message; own messages are next to the user's initial."""
-    customer: CustomerPage = windows.customer(urls[0])
-    customer.enter("Thea")
-    desk: DeskPage = windows.desk(urls[1])
-    desk.select("Thea")
-    customer.say("question")
-    desk.sees("question")
-    desk.say("answer")
-    customer.sees("answer")
-    for page, own, other in ((customer, "question", "answer"), (desk, "answer", "question")):
-        expect(page.bubble(own)).to_have_class(re.compile("own"))
-        expect(page.bubble(other)).not_to_have_class(re.compile("own"))
-        expect(page.bubble("question").locator(".avatar")).to_have_text("T")
-        expect(page.bubble("answer").locator(".avatar")).to_have_attribute("data-hue", "desk")
-        expect(page.bubble("answer")).to_be_in_viewport()

@@ -97,8 +97,9 @@ def test_picture_is_previewed_sent_and_enlarged(windows: Windows, urls: list[str
     expect(picture).to_be_focused()
 
 
-def test_picture_metadata_is_stripped(windows: Windows, urls: list[str]) -> None:
-    """The stripped picture is both displayed and downloaded."""
+def test_desk_receives_files_without_metadata_and_with_the_right_extension(
+    windows: Windows, urls: list[str]
+) -> None:
     customer = enter(windows, urls, "Arno P")
     desk = windows.desk(urls[1])
     desk.select("Arno P")
@@ -118,7 +119,14 @@ def test_picture_metadata_is_stripped(windows: Windows, urls: list[str]) -> None
         assert pictures_of.SECRET.encode() not in Path(saved.value.path()).read_bytes()
         desk.page.keyboard.press("Escape")
 
+    pdf: FilePayload = {"name": "Rechnung", "mimeType": "", "buffer": b"%PDF-1.4\n"}
+    choose(customer, pdf, {**PICTURE, "name": "misnamed.jpg", "mimeType": "image/jpeg"})
+    send(customer)
+    expect(desk.log.locator(".file .name")).to_have_text(["Rechnung.pdf"])
+    is_shown(picture_in(desk, "misnamed.png"))
 
+
+@pytest.mark.smoke
 def test_file_is_shown_as_a_card_and_downloaded_unchanged(
     windows: Windows, urls: list[str]
 ) -> None:
@@ -177,18 +185,6 @@ def test_several_files_are_sent_in_order(windows: Windows, urls: list[str]) -> N
     assert customer.texts() == ["all of them", "", ""]
 
 
-def test_files_that_only_the_node_recognises(windows: Windows, urls: list[str]) -> None:
-    """A PDF without an extension, and a picture with the wrong one."""
-    customer = enter(windows, urls, "Cora")
-    pdf: FilePayload = {"name": "Rechnung", "mimeType": "", "buffer": b"%PDF-1.4\n"}
-    choose(customer, pdf, {**PICTURE, "name": "photo.jpg", "mimeType": "image/jpeg"})
-    send(customer)
-    desk = windows.desk(urls[1])
-    desk.select("Cora")
-    expect(desk.log.locator(".file .name")).to_have_text(["Rechnung.pdf"])
-    is_shown(picture_in(desk, "photo.png"))
-
-
 GIVE = """([kind, files, text]) => {
     const transfer = new DataTransfer();
     for (const [name, type, content] of files) {
@@ -232,16 +228,10 @@ def test_pasting_and_dropping(windows: Windows, urls: list[str]) -> None:
     expect(customer.box).to_be_focused()
     expect(page.locator("#drop")).to_be_hidden()
 
-
-def test_nothing_that_is_dropped_replaces_the_page(windows: Windows, urls: list[str]) -> None:
-    """A file dropped outside the conversation is neither attached nor opened."""
-    customer = enter(windows, urls, "Dora D")
-    prevented = customer.page.evaluate(GIVE.replace('"#log"', '".head"'), ["drop", FILE, ""])
-    assert prevented == [True, True]
-    expect(chosen(customer)).to_have_count(0)
-
-
-FILE = [["a.txt", "text/plain", "YQ=="]]
+    # A file dropped outside the conversation is neither attached nor opened.
+    files = [["a.txt", "text/plain", "YQ=="]]
+    assert page.evaluate(GIVE.replace('"#log"', '".head"'), ["drop", files, ""]) == [True, True]
+    expect(chosen(customer)).to_have_count(4)
 
 
 def test_invalid_files_are_rejected_before_upload(windows: Windows, urls: list[str]) -> None:
@@ -277,23 +267,25 @@ def test_invalid_files_are_rejected_before_upload(windows: Windows, urls: list[s
 def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
     """The page maps every extension to the same type as the server."""
     page = windows.customer(urls[0]).page
-    for known in FILE_TYPES.values():
-        for ending in known.extensions:
-            told = page.evaluate(
-                """async (name) => {
-                    const m = await import("/pages/compose/file-kinds.js");
-                    const type = m.typeOf(new File(["x"], name));
-                    return [type, m.isPicture(type), m.acceptedFiles().includes(type)];
-                }""",
-                f"A{ending.upper()}",
-            )
-            assert told == [known.mime, known.is_picture, True]
+    expected = {
+        f"A{extension.upper()}": [known.mime, known.is_picture, True]
+        for known in FILE_TYPES.values()
+        for extension in known.extensions
+    }
+    classify = """async (names) => {
+        const m = await import("/pages/compose/file-kinds.js");
+        return Object.fromEntries(names.map((name) => {
+            const type = m.typeOf(new File(["x"], name));
+            return [name, [type, m.isPicture(type), m.acceptedFiles().includes(type)]];
+        }));
+    }"""
+    assert page.evaluate(classify, list(expected)) == expected
 
 
 def test_files_stay_with_their_customer(windows: Windows, urls: list[str]) -> None:
     """Files chosen for one customer are not sent to another."""
     for name in ("Finn", "Fritz"):
-        enter(windows, urls, name)
+        windows.peers.customer(urls[0], name)
     desk = windows.desk(urls[1])
     desk.select("Finn")
     choose(desk, TEXT)
@@ -488,18 +480,19 @@ def photo(width: int, height: int) -> bytes:
     return file.getvalue()
 
 
-def test_a_photo_that_is_too_large_is_scaled_down(windows: Windows, urls: list[str]) -> None:
+def test_a_photo_that_is_too_large_is_scaled_down(
+    windows: Windows, urls: list[str], tmp_path: Path
+) -> None:
     """Its orientation is preserved; a picture that cannot be decoded is rejected."""
     customer = enter(windows, urls, "Oleg")
     most = int(customer.page.locator("[name=zmqchat-file-bytes]").get_attribute("content") or 0)
     large = photo(3600, 2700)
     assert len(large) > most
-    customer.page.locator("#picker").set_input_files(
-        [
-            {"name": "IMG_1.jpeg", "mimeType": "image/jpeg", "buffer": large},
-            {"name": "IMG_2.png", "mimeType": "image/png", "buffer": bytes(most + 1)},
-        ]
-    )
+    # Playwright is slow to transfer large buffers, so the browser reads them from disk.
+    files = {tmp_path / "IMG_1.jpeg": large, tmp_path / "IMG_2.png": bytes(most + 1)}
+    for path, content in files.items():
+        path.write_bytes(content)
+    customer.page.locator("#picker").set_input_files(list(files))
     expect(customer.page.locator("#file-problem")).to_be_empty()
     send(customer, "my tent")
     customer.sees("my tent")

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 from tests.support.processes import ROOT, ZMQCHAT, Process
 from zmqchat.protocol.client_events import Role
@@ -36,17 +36,11 @@ def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
         assert process.returncode is None, process.output_tail
 
 
-def new_customer(windows: Windows, staff: Staff, name: str) -> CustomerPage:
-    """Open a customer page on a different node than the bot's."""
-    customer = windows.customer(staff.urls[1])
-    customer.enter(name)
-    return customer
-
-
 @pytest.mark.usefixtures("_bot")
 def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> None:
     """It hands over when it has no answer, and is silent while an agent has the conversation."""
-    vera = new_customer(windows, staff, "Vera")
+    vera = windows.customer(staff.urls[1])
+    vera.enter("Vera")
     vera.say("When are you open?")
     vera.sees(HOURS)
     expect(vera.page.locator("#availability")).not_to_have_text("We're here")
@@ -61,9 +55,10 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     desk.say("Oh no! Does it rain in?")
     vera.sees("Oh no! Does it rain in?")
     vera.say("Yes, so when are you open?")
-    wim = new_customer(windows, staff, "Wim")
-    wim.say("When are you open?")
-    wim.sees(HOURS)
+    vera.sees("Yes, so when are you open?")
+    windows.peers.customer(staff.urls[1], "Wim", "When are you open?").sees(HOURS)
+    desk.say("Until five.")
+    vera.sees("Until five.")
     assert vera.texts().count(HOURS) == 1
 
     desk.page.goto(f"{staff.urls[0]}/team")

@@ -68,19 +68,12 @@ def test_a_page_is_light_and_loads_nothing_from_elsewhere(
 ) -> None:
     """All of it comes from the node that was asked, in at most 100 kB."""
     wire = Wire()
-    open_page(windows, urls[0], kind, wire)
+    page = open_page(windows, urls[0], kind, wire).page
     assert wire.requests > 10
     assert wire.hosts == {urlsplit(urls[0]).netloc}
     assert wire.bytes <= MAX_PAGE_BYTES, f"{wire.bytes} bytes in {wire.requests} requests"
 
-
-@pytest.mark.parametrize("kind", ["customer", "desk"])
-def test_page_declares_all_its_scripts_up_front(
-    windows: Windows, urls: list[str], kind: str
-) -> None:
-    """None is unused, and none is discovered through a chain of imports."""
-    wire = Wire()
-    page = open_page(windows, urls[0], kind, wire).page
+    # No script is unused, and none is discovered through a chain of imports.
     named = page.locator("link[rel=modulepreload], script[type=module]").evaluate_all(
         "elements => elements.map((element) => new URL(element.href ?? element.src).pathname)"
     )

@@ -1,4 +1,4 @@
-"""Thirty customers, three agents on three nodes, and a node that dies: no customer is missed."""
+"""Many customers, three agents on three nodes, and a node that dies: no customer is missed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,6 @@ from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-CUSTOMERS = 30
 ORDER = """() => [...document.querySelectorAll("#waiting-panel .person")].map(
     (row) => row.querySelector(".name").textContent)"""
 
@@ -121,28 +120,31 @@ def thread() -> Iterator[LoopThread]:
         yield thread
 
 
-def test_no_waiting_customer_is_missed(windows: Windows, staff: Staff, thread: LoopThread) -> None:
+@pytest.mark.parametrize("count", [9, pytest.param(30, marks=pytest.mark.large)])
+def test_no_waiting_customer_is_missed(
+    windows: Windows, staff: Staff, thread: LoopThread, count: int
+) -> None:
     """Every agent's "Waiting" list is exact at each step, and empty at the end."""
     windows.expect_outage()
-    windows.context["viewport"] = {"width": 1280, "height": 3000}  # room for all rows
     desks = {}
     for node, name in enumerate(("Anna", "Ben", "Cleo")):
-        desk = staff.desk(windows, staff.hire(name), node=node)
-        steer(desk.page, staff.urls[node])
-        desk.page.reload()
+        desk = staff.desk(
+            windows, staff.hire(name), node=node, prepare=partial(steer, node=staff.urls[node])
+        )
+        desk.page.set_viewport_size({"width": 1280, "height": 300 + 90 * count})  # all rows fit
         desk.is_connected(f"n{node + 1}")
         unpin(desk.page)
         desk.open_tab("Waiting")
         desks[name] = desk
     day = Day(desks)
 
-    customers = [Customer(number) for number in range(1, CUSTOMERS + 1)]
+    customers = [Customer(number) for number in range(1, count + 1)]
     by_name = {customer.name: customer for customer in customers}
     for number, customer in enumerate(customers):
         thread.wait(customer.come(staff.urls[number % 3]))
         thread.wait(customer.write())
         day.asked(customer)
-        if number % 10 == 9:
+        if (number + 1) % (count // 3) == 0:
             day.check()
 
     # They are answered in turn; some are then done, some ask again.
@@ -156,10 +158,10 @@ def test_no_waiting_customer_is_missed(windows: Windows, staff: Staff, thread: L
         answered += 1
         if answered % 4 == 0:
             desks[agent].page.keyboard.press("Alt+E")
-        elif answered % 4 == 1 and answered < CUSTOMERS:
+        elif answered % 4 == 1 and answered < count:
             thread.wait(by_name[name].write())
             day.asked(by_name[name])
-        if answered == CUSTOMERS // 2:
+        if answered == count // 2:
             staff.cluster.kill("n2")
             for customer in customers:
                 if customer.is_at(staff.urls[1]):
@@ -172,4 +174,4 @@ def test_no_waiting_customer_is_missed(windows: Windows, staff: Staff, thread: L
         ((conversations, waiting),) = database.execute(
             "SELECT COUNT(*), COUNT(waiting_since) FROM conversation"
         )
-    assert (conversations, waiting) == (CUSTOMERS, 0)
+    assert (conversations, waiting) == (count, 0)

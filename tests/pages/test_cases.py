@@ -13,6 +13,7 @@ from playwright.sync_api import Locator, Route, expect
 from tests.pages.traffic import CASE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.staff import Staff, staffed
+from zmqchat.protocol.client_events import MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -44,7 +45,7 @@ ZOE, YAN = "Zoe Trail", "Yan Trail"
 def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     """The longest-waiting customer is listed first; both agents see assignments and notes."""
     zoe = new_customer(windows, staff.urls[0], ZOE, "my tent leaks")
-    new_customer(windows, staff.urls[1], YAN, "do you ship to Norway?").page.close()
+    windows.peers.customer(staff.urls[1], YAN, "do you ship to Norway?").close()
     anna, ben = [
         staff.desk(windows, staff.hire(name), node=node)
         for node, name in enumerate(("Anna", "Ben"))
@@ -64,7 +65,7 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     expect(ben.page.get_by_role("tabpanel")).to_contain_text(re.compile("more waits? for"))
     anna.page.get_by_role("button", name="Urgent").click()
     note = anna.page.get_by_role("textbox", name="Note for colleagues")
-    note.press_sequentially("a regular of ours")
+    note.fill("a regular of ours")
     note.press("Shift+Enter")
     note.press_sequentially("since 2019")
     note.press("Enter")
@@ -113,9 +114,10 @@ def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff:
     expect(rows(desk).filter(has_text="where is my order?")).to_contain_text("Rita Rest")
 
 
+@pytest.mark.smoke
 def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
     """All agents see the assignee, and that another agent needs to answer."""
-    new_customer(windows, staff.urls[0], "Olga Trail", "hello").page.close()
+    windows.peers.customer(staff.urls[0], "Olga Trail", "hello").close()
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.open_tab("Waiting")
@@ -128,7 +130,7 @@ def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) ->
 
 def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
     """An open list assigns at once; a closed one on Tab or Enter, without reopening."""
-    new_customer(windows, staff.urls[0], "Kay Trail", "hello").page.close()
+    windows.peers.customer(staff.urls[0], "Kay Trail", "hello").close()
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.open_tab("All")
@@ -150,7 +152,7 @@ def test_next_customer_skips_those_being_viewed(
     """Agents get different customers, and see each other in the list."""
     with staffed(tmp_path_factory.mktemp("next")) as staff:  # no other customers wait
         for name in ("Uma Next", "Una Next", "Udo Next"):
-            new_customer(windows, staff.urls[0], name, "hello").page.close()
+            windows.peers.customer(staff.urls[0], name, "hello").close()
         desks = [staff.desk(windows, staff.hire(name)) for name in ("Anna", "Ben", "Cleo")]
         for desk in desks:
             desk.open_tab("Waiting")
@@ -170,7 +172,7 @@ def test_next_customer_skips_those_being_viewed(
 def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     """They are inserted before any newer draft, in their own conversation."""
     for name in ("Ivo Trail", "Ida Trail"):
-        new_customer(windows, staff.urls[0], name, "hello")
+        windows.peers.customer(staff.urls[0], name, "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Ivo Trail")
     asked: list[Route] = []
@@ -206,7 +208,7 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
 
     It uses the language of the customer's last message.
     """
-    xiu = new_customer(windows, staff.urls[0], "Xiu", "hello")
+    xiu = windows.peers.customer(staff.urls[0], "Xiu", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Xiu")
     desk.box.press_sequentially("/")
@@ -246,23 +248,25 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
 
 def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) -> None:
     """A toast appears, and the row stays bold until opened, even after a reload."""
-    for name in ("Mia Peak", "Max Peak"):
-        new_customer(windows, staff.urls[0], name, "hello").page.close()
-    greta_name = staff.hire("Greta")
-    ben, greta = staff.desk(windows, staff.hire("Ben")), staff.desk(windows, greta_name, node=1)
-    ben.open_tab("All")
-    ben.select("Mia Peak")
-    ben.page.get_by_role("combobox", name="Give to…").select_option("Greta")
+    mia, max_ = (
+        windows.peers.customer(staff.urls[0], name, "hello") for name in ("Mia Peak", "Max Peak")
+    )
+    for customer in (mia, max_):
+        customer.close()
+    account = staff.hire("Greta")
+    ben, greta = staff.peer(windows, staff.hire("Ben")), staff.desk(windows, account, node=1)
+    greta.open_tab("All")
+    expect(greta.person("Mia Peak")).to_be_visible()
+    expect(greta.status).to_have_text("Connected")
+    ben.request(f"/api/conversations/{mia.user}/case", {"act": "give", "to": account})
     expect(greta.page.locator(".toast")).to_have_text("Ben assigned Mia Peak to you")
-    ben.select("Max Peak")
-    press(ben, "Take")
-    note = ben.page.get_by_role("textbox", name="Note for colleagues")
-    note.fill("@greta, what do you think?")
-    note.press("Enter")
+    ben.request(f"/api/conversations/{max_.user}/case", {"act": "take"})
+    ben.request(f"/api/conversations/{max_.user}/entries", {"msg": "@greta, what do you think?"})
     mentioned = "Ben mentioned you in the conversation with Max Peak"
     expect(greta.page.locator(".toast", has_text=mentioned)).to_be_visible()
-    ben.say("I have asked a colleague")  # so the desk has read it
-    ben.sees("I have asked a colleague")
+    for customer in (mia, max_):  # so that no row is bold for being unread
+        ben.send(MarkRead(customer.user, 1))
+    ben.say("I have asked a colleague", to=max_.user)
     greta.page.reload()
     greta.open_tab("Mine")
     expect(greta.page.get_by_role("tab", name="Mine 2 (2 new for you)")).to_be_visible()
@@ -279,15 +283,15 @@ def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) 
 
 def test_missed_assignment_event_is_recovered(windows: Windows, staff: Staff) -> None:
     """A later event reports more entries than the page has, so the page fetches them."""
-    new_customer(windows, staff.urls[0], "Lou Peak", "hello").page.close()
+    lou = windows.peers.customer(staff.urls[0], "Lou Peak", "hello")
+    lou.close()
+    account = staff.hire("Gero")
     traffic = Traffic(lets_in=lambda _wire, event: event["key"] != CASE)
-    gero = staff.desk(windows, staff.hire("Gero"), prepare=traffic.prepare)
+    gero = staff.desk(windows, account, prepare=traffic.prepare)
     gero.open_tab("All")
     expect(gero.person("Lou Peak")).to_be_visible()
-    ben = staff.desk(windows, staff.hire("Ben"))
-    ben.open_tab("All")  # newest first, whatever other tests left behind
-    ben.select("Lou Peak")
-    ben.page.get_by_role("combobox", name="Give to…").select_option("Gero")
+    ben = staff.peer(windows, staff.hire("Ben"))
+    ben.request(f"/api/conversations/{lou.user}/case", {"act": "give", "to": account})
 
     def given() -> list[dict[str, Any]]:
         return [event for event in traffic.received(CASE) if event["entry"] is not None]
@@ -300,10 +304,13 @@ def test_missed_assignment_event_is_recovered(windows: Windows, staff: Staff) ->
 
 def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> None:
     """An answer moves no line of the conversation, and no toast covers a button."""
-    new_customer(windows, staff.urls[0], "Emma Schmidt-Wolkenstein-Hohenfels", "hello").page.close()
+    windows.peers.customer(staff.urls[0], "Emma Schmidt-Wolkenstein-Hohenfels", "hello").close()
     staff.hire("Dora")
-    windows.context = {"viewport": {"width": 1024, "height": 768}}
-    desk = staff.desk(windows, staff.hire("Anna"))
+    desk = staff.desk(
+        windows,
+        staff.hire("Anna"),
+        prepare=lambda page: page.set_viewport_size({"width": 1024, "height": 768}),
+    )
     desk.open_tab("All")
     desk.select("Emma Schmidt-Wolkenstein-Hohenfels")
     before = desk.log.bounding_box()
@@ -336,7 +343,7 @@ def test_agent_must_send_mail_manually_without_a_mail_server(
     address = desk.page.locator("#no-mail").get_by_role("link", name="ina@example.com")
     expect(desk.page.locator("#customer-details")).to_contain_text("ina@example.com")
     expect(address).to_be_hidden()
-    ina.page.context.close()
+    ina.page.close()
     expect(address).to_be_visible()
     desk.page.reload()
     expect(desk.selected).to_have_text("Ina Peak")
@@ -346,7 +353,7 @@ def test_agent_must_send_mail_manually_without_a_mail_server(
 
 def test_earlier_conversations(windows: Windows, staff: Staff) -> None:
     """A conversation that was just closed or was reopened does not count as earlier."""
-    kim = new_customer(windows, staff.urls[0], "Kim Peak", "hello")
+    kim = windows.peers.customer(staff.urls[0], "Kim Peak", "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.open_tab("All")
     desk.select("Kim Peak")

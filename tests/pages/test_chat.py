@@ -35,34 +35,47 @@ def enter(windows: Windows, url: str, name: str) -> CustomerPage:
     return customer
 
 
+@pytest.mark.smoke
 def test_talk_both_ways(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Customer and desk see each other's messages and their own, once, through two nodes."""
+    """Both pages show each message once, through two nodes, and again after a reload."""
+    question, answer = "Is anybody there?", "我在。\nHow can I help?"
     customer = enter(windows, urls[0], "Annika")
     customer.is_connected("n1")
     desk.is_connected("n2")
     desk.select("Annika")
-    customer.say("Is anybody there?")
-    desk.sees("Is anybody there?")
-    desk.say("我在。\nHow can I help?")
-    customer.sees("我在。\nHow can I help?")
-    assert customer.texts() == desk.texts() == ["Is anybody there?", "我在。\nHow can I help?"]
-    expect(customer.bubble("Is anybody there?")).to_have_class(re.compile("own"))
+    customer.say(question)
+    desk.sees(question)
+    desk.say(answer)
+    customer.sees(answer)
+    assert customer.texts() == desk.texts() == [question, answer]
     expect(customer.box).to_have_value("")
+    for page, own, other in ((customer, question, answer), (desk, answer, question)):
+        expect(page.bubble(own)).to_have_class(re.compile("own"))
+        expect(page.bubble(other)).not_to_have_class(re.compile("own"))
+        expect(page.bubble(question).locator(".avatar")).to_have_text("A")
+        expect(page.bubble(answer).locator(".avatar")).to_have_attribute("data-hue", "desk")
+        expect(page.bubble(answer)).to_be_in_viewport()
+
+    customer.page.reload()
+    desk.page.reload()
+    desk.open_tab("All")
+    desk.select("Annika")
+    for page in (customer, desk):
+        page.sees(answer)
+        assert page.texts() == [question, answer]
 
 
-def test_desk_selects_no_conversation_automatically(
-    windows: Windows, urls: list[str], desk: DeskPage
-) -> None:
+def test_desk_selects_no_conversation_automatically(windows: Windows, urls: list[str]) -> None:
     """That would mark it as read; the page links to the waiting customer instead."""
     berta = enter(windows, urls[0], "Berta")
     berta.say("Do you ship to Norway?")
     berta.sees("Do you ship to Norway?")
-    desk.page.reload()
+    desk = windows.desk(urls[1], node=urls[1])
     expect(desk.person("Berta")).to_have_attribute("data-unread", "true")
     expect(desk.page.locator("#empty-pane")).to_contain_text(
         re.compile(r"\d+ customers? (is|are) waiting")
     )
-    enter(windows, urls[0], "Aaron")
+    windows.peers.customer(urls[0], "Aaron")
     expect(desk.person("Aaron")).to_have_attribute("aria-current", "false")
     expect(desk.selected).to_have_text("No conversation open")
     expect(berta.bubble("Do you ship to Norway?").locator(".note")).to_have_text("Sent")
@@ -75,8 +88,8 @@ def test_desk_selects_no_conversation_automatically(
 
 def test_unread_dot(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Another customer's message adds a dot that survives a reload and clears on selection."""
-    enter(windows, urls[0], "Carl")
-    dora = enter(windows, urls[0], "Dora")
+    windows.peers.customer(urls[0], "Carl")
+    dora = windows.peers.customer(urls[0], "Dora")
     desk.select("Carl")
     expect(desk.person("Dora")).to_have_attribute("data-unread", "false")
     dora.say("hello?")
@@ -104,8 +117,8 @@ def test_two_desks_have_the_same_dots(windows: Windows, shared_desk_urls: list[s
     """Read marks are stored by the cluster: another desk on another node shows no dot either."""
     urls = shared_desk_urls
     desk = windows.desk(urls[1], node=urls[1])
-    enter(windows, urls[0], "Ernst")
-    frida = enter(windows, urls[0], "Frida")
+    windows.peers.customer(urls[0], "Ernst")
+    frida = windows.peers.customer(urls[0], "Frida")
     desk.select("Ernst")
     frida.say("one")
     frida.say("two")
@@ -122,34 +135,15 @@ def test_two_desks_have_the_same_dots(windows: Windows, shared_desk_urls: list[s
     expect(other.person("Frida")).to_have_attribute("data-unread", "false")
 
 
-def test_history_after_reload(windows: Windows, urls: list[str], desk: DeskPage) -> None:
-    """Both pages show the conversation again after a reload, the customer without being asked."""
-    customer = enter(windows, urls[0], "Gerd")
-    desk.select("Gerd")
-    customer.say("first")
-    desk.sees("first")
-    desk.say("second")
-    customer.sees("second")
-    customer.page.reload()
-    customer.sees("second")
-    assert customer.texts() == ["first", "second"]
-    desk.page.reload()
-    desk.open_tab("All")
-    desk.select("Gerd")
-    desk.sees("second")
-    assert desk.texts() == ["first", "second"]
-
-
 def test_offline_customer_stays_in_the_list_of_all_users(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
     """The conversation remains available too."""
-    customer = enter(windows, urls[0], "Hanna")
+    customer = windows.peers.customer(urls[0], "Hanna")
     customer.say("bye")
-    customer.sees("bye")
     desk.open_tab("All")
     expect(desk.person("Hanna")).to_have_attribute("data-presence", "online")
-    customer.page.close()
+    customer.close()
     expect(desk.person("Hanna")).to_have_attribute("data-presence", "offline")
     desk.select("Hanna")
     desk.sees("bye")
@@ -157,6 +151,7 @@ def test_offline_customer_stays_in_the_list_of_all_users(
     expect(desk.person("Hanna")).to_have_count(0)
 
 
+@pytest.mark.smoke
 def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Markup in messages and in a name is shown literally and never runs."""
     name = "<b onclick=alert(1)>Ida</b>"
@@ -174,9 +169,8 @@ def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage
 
 def test_older_messages(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Older messages load on scrolling up, and the scroll position is preserved."""
-    customer = enter(windows, urls[0], "Ida")
-    customer.is_connected("n1")
-    write_many(customer, "Ida", 130)
+    customer = windows.peers.customer(urls[0], "Ida")
+    customer.say(*(f"number {number}" for number in range(1, 131)))
     desk.open_tab("All")
     desk.select("Ida")
     desk.sees("number 130")
@@ -196,9 +190,8 @@ def test_follows_the_newest_only_near_the_end(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
     """At the end a new message scrolls into view; further up only an indicator appears."""
-    customer = enter(windows, urls[0], "Jan")
-    customer.is_connected("n1")
-    write_many(customer, "Jan", 40)
+    customer = windows.peers.customer(urls[0], "Jan")
+    customer.say(*(f"number {number}" for number in range(1, 41)))
     desk.select("Jan")
     desk.page.get_by_role("button", name=re.compile("new messages")).click()
     expect(desk.bubble("number 40")).to_be_in_viewport()
@@ -217,8 +210,8 @@ def test_follows_the_newest_only_near_the_end(
 
 def test_drafts_stay_with_their_customer(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """A draft for one customer is not sent to another."""
-    enter(windows, urls[0], "Karl")
-    enter(windows, urls[0], "Lena")
+    windows.peers.customer(urls[0], "Karl")
+    windows.peers.customer(urls[0], "Lena")
     desk.select("Karl")
     desk.box.fill("for Karl")
     desk.select("Lena")

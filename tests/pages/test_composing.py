@@ -34,21 +34,17 @@ def press_enter(customer: CustomerPage, key_code: int = IME_KEY) -> None:
 
 
 def test_enter_and_shift_enter(customer: CustomerPage) -> None:
-    """Shift+Enter makes a new line, Enter sends."""
+    """Shift+Enter makes a new line, Enter sends unless the text is blank."""
+    customer.say("")
+    customer.say("  \n ")
+    customer.box.clear()
     customer.box.press_sequentially("one")
     customer.box.press("Shift+Enter")
     customer.box.press_sequentially("two")
     customer.box.press("Enter")
     customer.sees("one\ntwo")
     expect(customer.box).to_have_value("")
-
-
-def test_blank_message_is_not_sent(customer: CustomerPage) -> None:
-    customer.say("")
-    customer.say("  \n ")
-    customer.say("something")
-    customer.sees("something")
-    assert customer.texts() == ["something"]
+    assert customer.texts() == ["one\ntwo"]
 
 
 def test_enter_that_picks_a_candidate(customer: CustomerPage) -> None:
@@ -144,10 +140,7 @@ PICK = """(box) => {
 
 def test_enter_that_picks_a_candidate_chooses_no_reply(windows: Windows, urls: list[str]) -> None:
     """The saved replies open on every character that input methods produce for a slash."""
-    customer = windows.customer(urls[0])
-    customer.enter("Lin")
-    customer.say("hello")
-    customer.sees("hello")
+    windows.peers.customer(urls[0], "Lin", "hello")
     desk = windows.desk(urls[0])
     reply = {"name": "tent", "en": "Tents are waterproof.", "zh": ""}
     assert desk.page.request.post(f"{urls[0]}/api/replies?user=super_admin", data=reply).ok

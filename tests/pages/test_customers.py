@@ -158,7 +158,7 @@ def test_contact_form_can_be_dismissed(windows: Windows, staff: Staff) -> None:
 
     An agent stays online here, because the form does return once the desk is empty.
     """
-    staff.desk(windows, staff.hire("Ina"))
+    staff.peer(windows, staff.hire("Ina"))
     customer = windows.customer(staff.urls[0])
     customer.say("no names")
     customer.sees("no names")
@@ -192,13 +192,12 @@ def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
     expect(desk.page.locator("#customer-blocked")).to_have_text("Blocked: can't write to you")
     expect(desk.page.get_by_role("log")).to_contain_text("Anna blocked this customer")
     expect(desk.person("Spam")).to_have_count(0)
-    for _ in range(2):
+    for after_reload in (False, True):
+        if after_reload:
+            spammer.page.reload()
         expect(spammer.page.get_by_text("You can't write to us here any more.")).to_be_visible()
         expect(spammer.box).to_be_hidden()
-        spammer.page.reload()
-    neighbour = windows.customer(staff.urls[1])
-    neighbour.say("an honest question")
-    neighbour.sees("an honest question")
+    windows.peers.customer(staff.urls[1], "Neighbour", "an honest question")
     in_panel(desk, "Unblock").click()
     expect(desk.page.locator("#customer-blocked")).to_be_empty()
     spammer.page.reload()
