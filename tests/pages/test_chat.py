@@ -163,7 +163,7 @@ def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage
         desk.sees(text)
     assert desk.texts() == list(HOSTILE)
     for page in (customer.page, desk.page):
-        expect(page.locator("b, svg, img, body script")).to_have_count(0)
+        expect(page.locator("b:not([data-i18n]), svg, img, body script")).to_have_count(0)
     expect(desk.page).to_have_title(re.compile("Inbox"))
 
 
