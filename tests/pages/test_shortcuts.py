@@ -18,10 +18,7 @@ def desk(windows: Windows, urls: list[str], request: pytest.FixtureRequest) -> D
     """Open the desk after three customers wrote, C last, and select B."""
     test = request.node.name[-24:]
     for name in ("A", "B", "C"):
-        customer = windows.customer(urls[1])
-        customer.enter(f"{test} {name}")
-        customer.say(f"from {name}")
-        customer.sees(f"from {name}")
+        windows.peers.customer(urls[1], f"{test} {name}", f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
     desk.page.get_by_role("searchbox", name="Filter by name").fill(test)
@@ -46,7 +43,7 @@ def test_move_up_and_down_the_list(desk: DeskPage) -> None:
 
 
 def test_jump_to_the_longest_wait(desk: DeskPage) -> None:
-    """From A, who wrote first, to the next, and from the last to A again."""
+    """In the order of the waiting list, and from its last customer to the first."""
     desk.page.set_viewport_size({"width": 1280, "height": 10_000})  # room for all rows
     desk.open_tab("Waiting")
     desk.page.get_by_role("searchbox", name="Filter by name").fill("")
@@ -56,8 +53,8 @@ def test_jump_to_the_longest_wait(desk: DeskPage) -> None:
         "rows => rows.sort((a, b) => a.ariaPosInSet - b.ariaPosInSet)"
         ".map((row) => row.firstChild.dataset.name)"
     )
-    desk.person(names[0]).click()
-    for name in [*names[1:], names[0]]:
+    desk.person(names[-2]).click()
+    for name in (names[-1], *names[:3]):
         desk.page.keyboard.press("Alt+u")
         expect(desk.selected).to_have_text(name)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import Page, expect
 
@@ -47,6 +49,7 @@ def sign_in(windows: Windows, staff: Staff) -> SignIn:
     return SignIn(windows, staff)
 
 
+@pytest.mark.smoke
 def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
     """Name, password and Enter lead to the desk; a wrong password can be corrected at once."""
     page = sign_in.open()
@@ -81,9 +84,9 @@ def test_one_time_link(sign_in: SignIn) -> None:
     assert sign_in.attempts() == [{"link": sign_in.link}]
 
 
-def test_a_link_that_was_used(sign_in: SignIn) -> None:
+def test_a_link_that_was_used(sign_in: SignIn, windows: Windows) -> None:
     """The page reports it, offers password sign-in and removes the link from the URL."""
-    sign_in.open(fragment=f"#link={sign_in.link}").wait_for_url("**/desk")
+    windows.peers.agent(sign_in.url, sign_in.link)
     page = sign_in.open(fragment=f"#link={sign_in.link}")
     expect(page.get_by_role("alert")).to_contain_text("This link was used already")
     expect(page).to_have_url(f"{sign_in.url}/sign-in")
@@ -119,9 +122,14 @@ def test_a_link_for_an_account_without_a_password(sign_in: SignIn, staff: Staff)
     ],
 )
 def test_redirect_after_sign_in_stays_on_this_server(
-    sign_in: SignIn, wanted: str, path: str
+    sign_in: SignIn, windows: Windows, wanted: str, path: str
 ) -> None:
-    page = sign_in.open(f"?next={wanted}", fragment=f"#link={sign_in.link}")
+    def prepare(page: Page) -> None:
+        # Only the destination's URL matters, so it is not loaded.
+        elsewhere = re.compile(rf"^(?!{re.escape(sign_in.url)}/(sign-in|api/|pages/))")
+        page.route(elsewhere, lambda route: route.fulfill(content_type="text/html"))
+
+    page = windows.page(f"{sign_in.url}/sign-in?next={wanted}#link={sign_in.link}", prepare=prepare)
     page.wait_for_url(f"{sign_in.url}{path}")
 
 

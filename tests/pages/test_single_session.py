@@ -15,8 +15,7 @@ ELSEWHERE = "Disconnected: logged in elsewhere"
 
 def test_use_here(windows: Windows, urls: list[str]) -> None:
     """The active desk is the one opened last, or where "Use here" was pressed last."""
-    customer = windows.customer(urls[0], node=urls[0])
-    customer.enter("Vera")
+    customer = windows.peers.customer(urls[0], "Vera")
     first = windows.desk(urls[0], node=urls[0])
     first.is_connected("n1")
     second = windows.desk(urls[1], node=urls[1])
@@ -31,9 +30,10 @@ def test_use_here(windows: Windows, urls: list[str]) -> None:
         expect(there.status).to_have_text(ELSEWHERE)
         here.select("Vera")
         here.say(f"from {node}")
+        here.sees(f"from {node}")
         customer.sees(f"from {node}")
     assert customer.texts() == ["from n1", "from n2"]
-    customer.is_connected("n1")
+    customer.say("still connected")
 
 
 def test_reconnecting_page_keeps_its_session(windows: Windows, urls: list[str]) -> None:

@@ -16,6 +16,8 @@ from tests.support.browser.pages import ADDRESSES, PHONE_WIDTH_PX, DeskPage, Win
 from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import Role
 
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
 
 def numbers(desk: DeskPage) -> Page:
     """Follow the admin-only statistics link at the desk."""
@@ -24,7 +26,12 @@ def numbers(desk: DeskPage) -> Page:
     return desk.page
 
 
-pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+def signed_in_admin(windows: Windows, staff: Staff, name: str) -> Page:
+    """Open a blank page with an admin's session."""
+    page = windows.page("about:blank")
+    link = staff.link(staff.hire(name, role=Role.ADMIN))
+    expect(page.request.post(f"{staff.urls[0]}/api/sign-in", data={"link": link})).to_be_ok()
+    return page
 
 
 def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Staff) -> None:
@@ -116,10 +123,10 @@ def test_statistics_are_for_admins(windows: Windows, staff: Staff) -> None:
 
 def test_statistics_page_is_light_and_accessible(windows: Windows, staff: Staff) -> None:
     """On a screen and a phone, in at most 100 kB, for the selected date range."""
-    page = numbers(staff.desk(windows, staff.hire("Cleo", role=Role.ADMIN)))
+    page = signed_in_admin(windows, staff, "Cleo")
     wire = Wire()
     wire.tap(page)
-    page.reload()
+    page.goto(f"{staff.urls[0]}/numbers")
     page.get_by_role("button", name="30 days").click()
     rows = page.get_by_role("region", name="By day").get_by_role("row")
     expect(rows).to_have_count(31)
@@ -135,7 +142,7 @@ def test_statistics_page_is_light_and_accessible(windows: Windows, staff: Staff)
 def test_dates_in_the_url(windows: Windows, staff: Staff) -> None:
     """Common spellings are accepted; an invalid date is reported and recent days are shown."""
     windows.context = {"locale": "de-DE"}
-    page = numbers(staff.desk(windows, staff.hire("Dora", role=Role.ADMIN)))
+    page = signed_in_admin(windows, staff, "Dora")
     page.goto(f"{staff.urls[0]}/numbers?from=05.01.2026&to=2026/1/8")
     dates = page.locator("#days .date")
     expect(dates).to_have_text(["5 Jan", "6 Jan", "7 Jan", "8 Jan"])

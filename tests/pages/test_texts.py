@@ -25,32 +25,28 @@ LINKS = {
     "xhttps://example.com": [],
     '"https://example.com/"onclick="alert(1)': ["https://example.com/"],
 }
+ANCHORS = """(messages) => messages.map((message) => [...message.querySelectorAll("a")].map((a) =>
+    ({ innerText: a.innerText, target: a.target, rel: a.rel, href: a.getAttribute("href") })))"""
 
 
+@pytest.mark.smoke
 def test_links(windows: Windows, urls: list[str]) -> None:
     """Web URLs become links that leak nothing about this page; everything else stays text."""
     customer = windows.customer(urls[0])
     customer.enter("Corinna")
-    for text, addresses in LINKS.items():
-        customer.say(text)
-        customer.sees(text)
-        links = customer.bubble(text).locator("a")
-        assert links.all_inner_texts() == addresses, text
-        for link in links.all():
-            expect(link).to_have_attribute("target", "_blank")
-            expect(link).to_have_attribute("rel", "noopener noreferrer nofollow")
-            expect(link).to_have_attribute("href", re.compile(r"^https?://"))
+    expect(customer.status).to_have_text("Connected")
+    customer.say_at_once(*LINKS)
+    stored = customer.page.locator(".message[data-state=stored]")
+    expect(stored).to_have_count(len(LINKS))
     assert customer.texts() == list(LINKS)
-
-
-def test_a_link_leads_to_the_address_in_the_text(windows: Windows, urls: list[str]) -> None:
-    """Including non-ASCII characters."""
-    customer = windows.customer(urls[0])
-    customer.enter("Cosma")
-    customer.say("https://müller.example/löwe")
-    link = customer.page.locator(".message a")
-    expect(link).to_have_attribute("href", "https://xn--mller-kva.example/l%C3%B6we")
-    expect(link).to_have_attribute("title", "xn--mller-kva.example")
+    for (text, addresses), links in zip(LINKS.items(), stored.evaluate_all(ANCHORS), strict=True):
+        assert [link["innerText"] for link in links] == addresses, text
+        for link in links:
+            assert (link["target"], link["rel"]) == ("_blank", "noopener noreferrer nofollow"), text
+            assert re.match(r"https?://", link["href"]), text
+    non_ascii = stored.locator("a", has_text="müller")
+    expect(non_ascii).to_have_attribute("href", "https://xn--mller-kva.example/l%C3%B6we?x=1")
+    expect(non_ascii).to_have_attribute("title", "xn--mller-kva.example")
 
 
 def test_a_text_of_nothing_but_brackets_is_quick(windows: Windows, urls: list[str]) -> None:

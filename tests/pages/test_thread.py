@@ -10,11 +10,13 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.pages.test_chat import write_many
 from tests.pages.traffic import MESSAGE, READ, Event, Traffic, wait_for
 from tests.pages.work import LONG_TASK_MS, Work
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
+from tests.support.browser.peers import Peer
 from tests.support.client import DESK
+from tests.support.processes import wait_until
+from zmqchat.protocol.client_events import Key, MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -38,6 +40,20 @@ def with_history(page: Page, messages: Iterable[dict[str, Any]]) -> None:
         route.fulfill(json={"code": 1, "msg": "ok", "data": data, "hasMore": False})
 
     page.route("**/getHistoryChat/**", answer)
+
+
+def numbered(count: int) -> list[str]:
+    return [f"number {number}" for number in range(1, count + 1)]
+
+
+def with_read_message(windows: Windows, url: str, name: str) -> Peer:
+    """Connect a customer whose only message, "read before", the desk has read."""
+    customer = windows.peers.customer(url, name, "read before")
+    agent = windows.peers.agent(url)
+    agent.send(MarkRead(name, customer.sees("read before")["seq"]))
+    wait_until(lambda: customer.received(Key.READ), "the read mark", state=customer.texts)
+    agent.close()
+    return customer
 
 
 def rows(customer: CustomerPage) -> Any:
@@ -73,10 +89,12 @@ def test_days_use_the_viewers_time_zone(
 
 def test_today_becomes_yesterday(windows: Windows, urls: list[str]) -> None:
     """At midnight the names of days change on a page that stays open."""
-    customer = windows.customer(urls[0])
-    customer.page.clock.install(time=datetime.datetime(2025, 3, 1, 23, 59, tzinfo=datetime.UTC))
-    with_history(customer.page, [message(1, "2025-03-01T22:00:00.000Z")])
-    customer.page.reload()
+
+    def prepare(page: Page) -> None:
+        page.clock.install(time=datetime.datetime(2025, 3, 1, 23, 59, tzinfo=datetime.UTC))
+        with_history(page, [message(1, "2025-03-01T22:00:00.000Z")])
+
+    customer = windows.customer(urls[0], prepare=prepare)
     customer.enter("Vito")
     day = customer.page.locator(".day")
     expect(day).to_have_text("Today")
@@ -105,20 +123,13 @@ def test_messages_of_one_sender_are_grouped(windows: Windows, urls: list[str]) -
     assert authors == ["Anna", "Anna", "Bert", "Bert", "Wolf", "Wolf"]
 
 
+@pytest.mark.smoke
 def test_divider_marks_messages_that_were_unread_on_opening(
     windows: Windows, urls: list[str]
 ) -> None:
     """It stays after they are marked as read, until a reply is written."""
-    customer = windows.customer(urls[0])
-    customer.enter("Xena")
-    customer.say("read before")
-    desk = windows.desk(urls[1])
-    desk.select("Xena")
-    expect(customer.bubble("read before").locator(".note")).to_have_text("Read")
-    desk.page.close()
-    for text in ("new one", "new two"):
-        customer.say(text)
-        customer.sees(text)
+    customer = with_read_message(windows, urls[0], "Xena")
+    customer.say("new one", "new two")
     desk = windows.desk(urls[1])
     desk.open_tab("All")
     desk.select("Xena")
@@ -146,14 +157,8 @@ def how_many_below(desk: DeskPage) -> int:
 
 def test_opens_at_the_first_unread_message(windows: Windows, urls: list[str]) -> None:
     """A button counts the messages below; they are marked as read once the end was seen."""
-    customer = windows.customer(urls[0], node=urls[0])
-    customer.enter("Delia")
-    customer.say("read before")
-    desk = windows.desk(urls[1])
-    desk.select("Delia")
-    expect(customer.bubble("read before").locator(".note")).to_have_text("Read")
-    desk.page.close()
-    write_many(customer, "Delia", 150)  # more than a page of the history
+    customer = with_read_message(windows, urls[0], "Delia")
+    customer.say(*numbered(150))  # more than a page of the history
     desk = windows.desk(urls[1])
     desk.open_tab("All")
     desk.select("Delia")
@@ -177,16 +182,14 @@ def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
 
 def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str]) -> None:
     """A user who has already scrolled, searched or written stays in place."""
-    customer = windows.customer(urls[0], node=urls[0])
-    customer.enter("Edda")
-    customer.say("read before")
+    customer = with_read_message(windows, urls[0], "Edda")
+    windows.peers.customer(urls[0], "Egon", "number 1")
     desk = windows.desk(urls[1])
     desk.select("Edda")
-    expect(customer.bubble("read before").locator(".note")).to_have_text("Read")
-    write_many(customer, "Egon", 1)
+    desk.sees("read before")
     desk.open_tab("All")
     desk.select("Egon")
-    write_many(customer, "Edda", 60)
+    customer.say(*numbered(60))
     held: list[Route] = []
     hold_read_marks(desk.page, "Edda", held)
     divider, middle = desk.page.locator(".new"), desk.bubble("number 30")
@@ -223,9 +226,7 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
 
 def test_a_phone_that_shows_the_lists_meanwhile(windows: Windows, urls: list[str]) -> None:
     """The conversation still opens at the first unread message when it becomes visible."""
-    customer = windows.customer(urls[0], node=urls[0])
-    customer.enter("Fred")
-    write_many(customer, "Fred", 40)
+    windows.peers.customer(urls[0], "Fred", *numbered(40))
     held: list[Route] = []
     windows.context = {"viewport": {"width": PHONE_WIDTH_PX, "height": 760}}
     desk = windows.desk(urls[1], prepare=lambda page: hold_read_marks(page, "Fred", held))
@@ -245,10 +246,7 @@ def test_a_phone_that_shows_the_lists_meanwhile(windows: Windows, urls: list[str
 def test_button_counts_new_messages_below_and_jumps_to_them(
     windows: Windows, urls: list[str]
 ) -> None:
-    customer = windows.customer(urls[0], node=urls[0])
-    customer.enter("Yuri")
-    customer.is_connected("n1")
-    write_many(customer, "Yuri", 40)
+    customer = windows.peers.customer(urls[0], "Yuri", *numbered(40))
     desk = windows.desk(urls[1])
     desk.select("Yuri")
     to_end(desk)
@@ -298,8 +296,7 @@ def test_nothing_is_marked_read_while_the_user_is_away(windows: Windows, urls: l
     def marks() -> list[Event]:
         return [mark for mark in traffic.sent(READ) if mark["conversation"] == "Ynez"]
 
-    customer = windows.customer(urls[0])
-    customer.enter("Ynez")
+    customer = windows.peers.customer(urls[0], "Ynez")
     desk = windows.desk(urls[1], prepare=prepare)
     desk.select("Ynez")
     customer.say("somebody is there")
@@ -325,10 +322,10 @@ def test_missed_read_marks_arrive_after_reconnect(windows: Windows, urls: list[s
     customer.enter("Abel")
     customer.say("read me")
     customer.sees("read me")
-    desk = windows.desk(urls[1])
-    desk.select("Abel")
-    desk.sees("read me")
-    expect(desk.person("Abel")).to_have_attribute("data-unread", "false")
+    wait_for(customer, 1, lambda: traffic.received(MESSAGE))
+    seq = traffic.received(MESSAGE)[0]["seq"]
+    windows.peers.agent(urls[1]).send(MarkRead("Abel", seq))
+    wait_for(customer, 1, lambda: traffic.received(READ))
     expect(customer.bubble("read me").locator(".note")).to_have_text("Sent")
     traffic.wires[0].close()
     expect(customer.bubble("read me").locator(".note")).to_have_text("Read")
@@ -353,10 +350,7 @@ def test_nothing_is_marked_read_before_the_read_marks_load(
             held.pop().continue_()
         return traffic.sent(READ)
 
-    customer = windows.customer(urls[1])
-    customer.enter("Bela")
-    customer.say("unread")
-    customer.sees("unread")
+    windows.peers.customer(urls[1], "Bela", "unread")
     desk = windows.desk(urls[0], prepare=prepare)
     desk.select("Bela")
     desk.sees("unread")
@@ -369,10 +363,9 @@ def test_nothing_is_marked_read_before_the_read_marks_load(
 @pytest.mark.long
 def test_a_thousand_messages(windows: Windows, urls: list[str]) -> None:
     """All of them are reached by scrolling up, without a noticeable pause."""
+    windows.peers.customer(urls[0], "Quentin", *numbered(1000))
     customer = windows.customer(urls[0])
     customer.enter("Quentin")
-    write_many(customer, "Quentin", 1000)
-    customer.page.reload()
     log, bubbles = customer.log, customer.page.locator(".message")
     expect(bubbles.last).to_be_in_viewport()
     work = Work(customer.page)

@@ -17,11 +17,9 @@ FORGOTTEN_MS = 6000
 REPEATED_MS = 4000
 
 
-def new_customer(
-    windows: Windows, url: str, name: str, traffic: Traffic | None = None
-) -> CustomerPage:
+def new_customer(windows: Windows, url: str, name: str) -> CustomerPage:
     """Open a customer page and send one message."""
-    customer = windows.customer(url, prepare=traffic.prepare if traffic else None)
+    customer = windows.customer(url)
     customer.enter(name)
     customer.say(f"from {name}")
     customer.sees(f"from {name}")
@@ -66,7 +64,7 @@ def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
     bob.box.blur()
     expect(anna.page.locator("#typing")).to_have_text("Bob looking on")
     expect(customer.page.locator("#typing")).to_have_text("")
-    new_customer(windows, staff.urls[0], "Wanda")
+    windows.peers.customer(staff.urls[0], "Wanda", "from Wanda")
     bob.select("Wanda")
     expect(anna.page.locator("#typing")).to_have_text("")
     expect(anna.person("Wanda")).to_contain_text("Bob looking on")
@@ -76,7 +74,7 @@ def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
 
 def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> None:
     """For example when the sender's node dies; the user's own other tabs are ignored."""
-    customer = new_customer(windows, urls[0], "Ursula")
+    windows.peers.customer(urls[0], "Ursula", "from Ursula")
     traffic = Traffic()
     desk = windows.desk(urls[1], prepare=traffic.prepare)
     desk.select("Ursula")
@@ -90,7 +88,6 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
     expect(line).to_have_text("Eve looking on")
     desk.page.clock.run_for(2000)
     expect(line).to_have_text("")
-    expect(customer.page.locator("#typing")).to_have_text("")
 
 
 def test_typing_is_refreshed_while_it_lasts(windows: Windows, urls: list[str]) -> None:

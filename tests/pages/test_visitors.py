@@ -142,7 +142,7 @@ def test_invalid_identity_is_discarded(visit: Visit, staff: Staff, how: str) -> 
     """The page deletes everything written under it and starts over."""
     visit.traffic.lets_out = lambda _wire, event: event["key"] != MESSAGE
     customer = visit.open()
-    customer.enter("Cleo")
+    expect(customer.status).to_have_text("Connected")
     customer.say("never stored")
     customer.box.fill("a draft")
     first = bearer(customer)
@@ -166,7 +166,6 @@ def test_invalid_identity_is_discarded(visit: Visit, staff: Staff, how: str) -> 
 def test_a_conversation_is_forgotten(visit: Visit) -> None:
     """A confirmation explains what is lost; the next user of the browser finds nothing."""
     customer = visit.open()
-    customer.enter("Eva")
     customer.say("stored")
     customer.sees("stored")
     expect(customer.page.get_by_role("button", name="Forget")).to_be_hidden()  # in the settings
@@ -187,7 +186,6 @@ def test_a_conversation_is_forgotten(visit: Visit) -> None:
 def test_another_tab_forgets(visit: Visit) -> None:
     """A tab clears its visitor when another tab forgets them."""
     first = visit.open()
-    first.enter("Fay")
     first.say("stored")
     first.sees("stored")
     first.box.fill("a draft")
@@ -253,7 +251,6 @@ def test_site_identity_required(windows: Windows, tmp_path: Path) -> None:
 def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
     """The page forgets the person as soon as the node has found out."""
     customer = visit.open()
-    customer.enter("Hal")
     customer.say("stored")
     customer.sees("stored")
     user = customer.identity["user"]
@@ -266,7 +263,6 @@ def test_erased_while_the_page_is_open(visit: Visit, staff: Staff) -> None:
 def test_unspecified_erasure(visit: Visit, staff: Staff, who: str) -> None:
     """The page reloads its data and continues if another user was erased."""
     customer = visit.open()
-    customer.enter("Ike")
     customer.say("stored")
     customer.sees("stored")
     user = customer.identity["user"]
@@ -284,7 +280,6 @@ def test_unspecified_erasure(visit: Visit, staff: Staff, who: str) -> None:
 def test_rejected_tickets(visit: Visit) -> None:
     """The page tries two new tickets, then shows an error and waits for the user."""
     customer = visit.open()
-    customer.enter("Jim")
     expect(customer.status).to_have_text("Connected")
     answers: list[APIResponse] = []
 
@@ -310,16 +305,16 @@ def test_rejected_tickets(visit: Visit) -> None:
 def test_a_disabled_account(visit: Visit, staff: Staff) -> None:
     """The page reports it and does not reconnect; a reload creates no new identity."""
     customer = visit.open()
-    customer.enter("Kimi")
     customer.say("stored")
     customer.sees("stored")
     customer.box.fill("a draft")
     staff.disable(customer.identity["user"])
-    for _ in range(2):
+    for reloaded in (False, True):
+        if reloaded:
+            customer.page.reload()
         expect(customer.status).to_have_text("Disconnected: this account may not be used any more")
         expect(customer.page.get_by_role("button", name="again")).to_be_hidden()
         assert "a draft" not in "".join(customer.page.evaluate(KEPT))
-        customer.page.reload()
 
 
 def test_too_many_requests(visit: Visit) -> None:
@@ -356,7 +351,6 @@ def test_too_many_messages(windows: Windows, tmp_path: Path) -> None:
         visit = Visit(windows, cluster.urls[0])
         visit.traffic.lets_out = note
         customer = visit.open()
-        customer.enter("Max")
         expect(customer.status).to_have_text("Connected")
         texts = ["one", "two", "three", "four", "five"]
         customer.say_at_once(*texts)

@@ -7,10 +7,14 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, BrowserContext
 
+from tests.support.browser.pages import Windows
+from tests.support.browser.peers import Peer
 from tests.support.browser.sites import (
+    AGENT,
     Shop,
     shop_and_cluster,
 )
+from tests.support.browser.staff import Staff
 from tests.support.processes import ClusterProcesses
 
 
@@ -40,3 +44,9 @@ def context(browser: Browser) -> Iterator[BrowserContext]:
     """Open a browser context in which console errors are expected."""
     with browser.new_context() as context:
         yield context
+
+
+@pytest.fixture
+def agent(windows: Windows, running: tuple[Shop, ClusterProcesses]) -> Peer:
+    """The site's agent, connected without a page."""
+    return Staff(running[1]).peer(windows, AGENT)

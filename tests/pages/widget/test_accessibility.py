@@ -56,7 +56,8 @@ def test_chat_fills_a_phone_screen(windows: Windows, shop: Shop) -> None:
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
-    widget.enter("Pia")
+    widget.launcher.click()
+    widget.is_new()
     for height in (844, 420):
         page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": height})
         page.wait_for_function(

@@ -26,24 +26,21 @@ def test_a_page_without_a_charset(windows: Windows, shop: Shop) -> None:
     expect(widget.launcher).to_have_attribute("aria-label", re.compile("[一-龥]"))
 
 
-@pytest.mark.parametrize(
-    ("data", "lang", "label"),
-    [
-        ('data-site="shop" data-lang="zh"', "en", "打开对话"),
-        ('data-site="shop"', "zh-CN", "打开对话"),
-        ('data-site="shop" data-lang="en-GB"', "zh", "Open chat"),
-        ('data-site="shop"', "fr", "Open chat"),
-    ],
-)
-def test_language_precedence_is_tag_then_page_then_browser(
-    windows: Windows, shop: Shop, data: str, lang: str, label: str
-) -> None:
-    widget = open_page(windows, shop.origin + shop.page(data=data, lang=lang))
-    widget.is_labelled(label)
-    widget.launcher.click()
-    send, close = ("发送", "关闭对话") if label == "打开对话" else ("Send", "Close chat")
-    expect(widget.frame.get_by_role("button", name=send)).to_be_visible()
-    expect(widget.frame.get_by_role("button", name=close)).to_be_visible()
+def test_language_precedence_is_tag_then_page_then_browser(windows: Windows, shop: Shop) -> None:
+    chinese, english = ("打开对话", "发送", "关闭对话"), ("Open chat", "Send", "Close chat")
+    widget = open_page(windows, shop.origin + shop.page())
+    for data, lang, (label, *buttons) in (
+        ('data-lang="zh"', "en", chinese),
+        ('data-lang="en-GB"', "zh", english),
+        ("", "zh-CN", chinese),
+        ("", "fr", english),
+    ):
+        case = f"tag: {data}, page: {lang}"
+        widget.page.goto(shop.origin + shop.page(data=f'data-site="shop" {data}', lang=lang))
+        expect(widget.launcher, case).to_have_attribute("aria-label", label)
+        widget.launcher.click()
+        for name in buttons:
+            expect(widget.frame.get_by_role("button", name=name), case).to_be_visible()
 
 
 def test_site_styles_do_not_affect_the_launcher(windows: Windows, shop: Shop) -> None:

@@ -20,6 +20,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 EXAMPLE = Path(__file__).parents[3] / "docs/example-host.html"
 
 
+@pytest.mark.smoke
 def test_a_visitor_chats_on_a_site(windows: Windows, shop: Shop, nodes: list[str]) -> None:
     """The host page stores data on behalf of the frame, and both sides see the messages."""
     widget = open_page(windows, shop.origin + shop.page())
@@ -48,7 +49,7 @@ def test_a_visitor_chats_on_a_site(windows: Windows, shop: Shop, nodes: list[str
 
 def test_chat_works_until_reload_without_any_storage(windows: Windows, shop: Shop) -> None:
     widget = open_page(windows, shop.origin + shop.page(), script=DENY)
-    widget.enter("Bea")
+    widget.launcher.click()
     widget.say("from memory")
     widget.launcher.click()
     widget.launcher.click()
@@ -132,7 +133,8 @@ AGAIN = """() => new Promise((loaded) => {
 def test_duplicate_script_tag(windows: Windows, shop: Shop) -> None:
     """There is one chat, which `shutdown` ends; a tag that runs later brings it back."""
     widget = open_page(windows, shop.origin + shop.page())
-    widget.enter("Kim")
+    widget.launcher.click()
+    widget.is_new()
     widget.page.evaluate(AGAIN)
     widget.say("one chat")
     expect(widget.launcher).to_have_count(1)

@@ -48,6 +48,7 @@ def test_users_of_the_site(windows: Windows, shop: Shop, nodes: list[str]) -> No
     widget.is_new()  # anonymous
 
 
+@pytest.mark.smoke
 def test_page_without_identify_hides_the_previous_users_conversation(
     windows: Windows, shop: Shop
 ) -> None:
@@ -146,7 +147,7 @@ def test_two_tabs_of_the_site(windows: Windows, shop: Shop) -> None:
     """A shutdown or a different user in one tab ends the other tab's conversation."""
     path = shop.page()
     first = open_page(windows, shop.origin + path)
-    first.enter("Una")
+    first.launcher.click()
     first.say("from the first tab")
     page = first.page.context.new_page()
     page.add_init_script(DENY_FRAMES)

@@ -14,6 +14,8 @@ from tests.support.browser.sites import (
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+FRAME_TIMEOUT_MS = 6000
+
 
 def test_unlisted_origin(context: BrowserContext, shop: Shop) -> None:
     """The page cannot show the chat, and explains what its owner must do."""
@@ -54,7 +56,7 @@ SAY = """([from, type]) => {
 def test_messages_from_other_windows_are_ignored(windows: Windows, shop: Shop) -> None:
     """By both the page and the frame, whatever their origin."""
     widget = open_page(windows, shop.origin + shop.page())
-    widget.enter("Olaf")
+    widget.launcher.click()
     expect(widget.status).to_contain_text("Connected")
     for said in ("close", "unread", "keep", "message", "error"):
         widget.page.evaluate(SAY, ["to page", said])
@@ -93,7 +95,11 @@ def test_frame_that_navigated_to_another_origin_is_ignored(
             headers={"Content-Security-Policy": "sandbox allow-scripts"},
         ),
     )
+    page.clock.install()
+    page.add_init_script("addEventListener('message', () => { window.received = true; })")
     page.goto(shop.origin + shop.page('zmqchat("open")'))
     widget = Widget(page)
+    page.wait_for_function("() => window.received")
+    page.clock.fast_forward(FRAME_TIMEOUT_MS)
     assert widget.wait_for("error")[0]["code"] == "unreachable"
     assert widget.said("unread") == []

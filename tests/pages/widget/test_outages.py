@@ -36,10 +36,11 @@ def test_a_slow_network(windows: Windows, shop: Shop) -> None:
 
 def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
     """The widget fails over when the node that served it dies."""
+    windows.pool = None  # a cached widget.js would list another cluster's nodes
     with shop_and_cluster(tmp_path) as (shop, cluster):
         windows.expect_outage()
         widget = open_page(windows, shop.origin + shop.page())
-        widget.enter("Mia")
+        widget.launcher.click()
         widget.say("before")
         cluster.kill("n1")
         widget.box.fill("meanwhile")
@@ -48,7 +49,7 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
         widget.sees("meanwhile")
         widget.launcher.click()
         desk = signed_in_desk(windows, cluster.urls[1])
-        desk.select("Mia")
+        desk.page.get_by_text("meanwhile").first.click()
         desk.say("still here")
         widget.is_labelled("Open chat, 1 unread")
         widget.launcher.click()
@@ -57,6 +58,7 @@ def test_the_node_is_killed(windows: Windows, tmp_path: Path) -> None:
 
 def test_the_nodes_are_frozen(windows: Windows, tmp_path: Path) -> None:
     """A phone can close the chat meanwhile, and loads it from whichever node answers again."""
+    windows.pool = None  # a cached widget.js would list another cluster's nodes
     with shop_and_cluster(tmp_path) as (shop, cluster):
         windows.expect_outage()
         widget = open_page(windows, shop.origin + shop.page())

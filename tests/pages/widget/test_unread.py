@@ -7,32 +7,31 @@ from playwright.sync_api import Page, expect
 
 from tests.pages.traffic import Traffic
 from tests.support.browser.pages import ADDRESSES, Windows, unpin
+from tests.support.browser.peers import Peer
 from tests.support.browser.sites import (
     DENY_FRAMES,
     Shop,
     Widget,
     open_page,
-    signed_in_desk,
 )
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_unread_messages(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+def test_unread_messages(windows: Windows, shop: Shop, agent: Peer) -> None:
     """They are counted while the chat is closed, across reloads, until it is opened."""
     widget = open_page(windows, shop.origin + shop.page())
-    widget.enter("Rex")
+    widget.launcher.click()
     widget.say("call me back")
-    desk = signed_in_desk(windows, nodes[1])
-    desk.select("Rex")
-    desk.say("we look")
+    user = widget.user
+    agent.say("we look", to=user)
     widget.sees("we look")
     assert widget.said("unread") == []
     widget.launcher.click()
     widget.is_labelled("Open chat")
-    desk.say("one")
+    agent.say("one", to=user)
     widget.is_labelled("Open chat, 1 unread")
-    desk.say("two")
+    agent.say("two", to=user)
     widget.is_labelled("Open chat, 2 unread")
     expect(widget.page.locator("zmqchat-widget span")).to_have_text("2")
     assert [one["count"] for one in widget.said("unread")] == [1, 2]
@@ -44,7 +43,7 @@ def test_unread_messages(windows: Windows, shop: Shop, nodes: list[str]) -> None
 
     widget.page.reload()
     widget.is_labelled("Open chat, 2 unread")
-    desk.say("three")
+    agent.say("three", to=user)
     widget.is_labelled("Open chat, 3 unread")
     assert [one["text"] for one in widget.said("message")] == ["three"]  # the others are old
 
@@ -61,7 +60,7 @@ def test_unread_messages(windows: Windows, shop: Shop, nodes: list[str]) -> None
     widget.is_labelled("Open chat")
 
 
-def test_messages_that_were_missed(windows: Windows, shop: Shop, nodes: list[str]) -> None:
+def test_messages_that_were_missed(windows: Windows, shop: Shop, agent: Peer) -> None:
     """They count as unread, but resent messages trigger no notification."""
     windows.expect_outage()
     traffic = Traffic()
@@ -71,19 +70,17 @@ def test_messages_that_were_missed(windows: Windows, shop: Shop, nodes: list[str
         traffic.prepare(page)
 
     widget = Widget(windows.page(shop.origin + shop.page(), prepare=prepare))
-    widget.enter("Irma")
+    widget.launcher.click()
     widget.say("before")
     widget.launcher.click()
-    desk = signed_in_desk(windows, nodes[1])
-    desk.select("Irma")
+    user = widget.user
     widget.page.route(ADDRESSES, lambda route: route.abort())
     traffic.wires[0].close()
-    desk.say("missed")
-    desk.sees("missed")
+    agent.say("missed", to=user)
     assert len(traffic.wires) == 1
     unpin(widget.page)
     widget.is_labelled("Open chat, 1 unread")
-    desk.say("live")
+    agent.say("live", to=user)
     widget.is_labelled("Open chat, 2 unread")
     assert [one["text"] for one in widget.said("message")] == ["before", "live"]
     states = [one["status"] for one in widget.said("status")]

@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import Any
 
 import jwt
-from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped]
+from axe_playwright_python.base import AXE_SCRIPT  # type: ignore[import-untyped]
 from playwright.sync_api import Frame, FrameLocator, Locator, Page, expect
 
 from tests.support.accounts import PASSWORD
+from tests.support.browser.contexts import IDLE_URL
 from tests.support.browser.pages import DeskPage, Windows, open_contact_form
-from tests.support.browser.staff import fill_in
 from tests.support.processes import ClusterProcesses, OwnArgv, Process
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts
@@ -59,6 +59,11 @@ DENY = """for (const name of ["localStorage", "sessionStorage"]) {
     Object.defineProperty(window, name, { get });
 }"""
 DENY_FRAMES = f"if (window !== top) {{ {DENY} }}"
+AXE_VIOLATIONS = """async () => {
+    const { violations } = await axe.run({ resultTypes: ["violations"] });
+    return violations.flatMap(({ id, nodes }) =>
+        nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
+}"""
 
 
 class Shop:
@@ -133,9 +138,12 @@ def who(user: str, name: str, **options: str) -> str:
 
 
 def signed_in_desk(windows: Windows, url: str) -> DeskPage:
-    page = windows.page(f"{url}/sign-in")
-    fill_in(page, AGENT)
-    desk = DeskPage(page)
+    def sign_in(page: Page) -> None:
+        credentials = {"name": AGENT, "password": PASSWORD}
+        response = page.request.post(f"{url}/api/sign-in", data=credentials)
+        assert response.ok, response.text()
+
+    desk = windows.desk(url, prepare=sign_in)
     expect(desk.total).to_contain_text("online")
     return desk
 
@@ -152,6 +160,12 @@ class Widget:
         self.name = self.frame.locator("#reach-name")
         self.box = self.frame.locator("#text")
         self.status = self.frame.locator("#status")
+
+    @property
+    def user(self) -> str:
+        """The customer's account, from the identity that the host page stores."""
+        (key,) = (key for key in self.kept() if key.endswith("zmqchat-identity"))
+        return str(self.page.evaluate("(key) => JSON.parse(localStorage[key]).user", key))
 
     def call(self, *call: object) -> None:
         """Call the widget, as a script of the page does."""
@@ -211,11 +225,17 @@ def open_page(windows: Windows, address: str, *, script: str = DENY_FRAMES) -> W
 
     def prepare(page: Page) -> None:
         page.add_init_script(script)
+        page.route(IDLE_URL, lambda route: route.fulfill(content_type="text/html"), times=1)
 
-    return Widget(windows.page(address, prepare=prepare))
+    # Starting on the nodes' site selects a pooled context, whose renderer the frame reuses.
+    page = windows.page(IDLE_URL, prepare=prepare)
+    page.goto(address)
+    return Widget(page)
 
 
 def is_accessible(page: Page | Frame) -> None:
     """Run the axe accessibility checks."""
-    results = Axe().run(page)
-    assert results.violations_count == 0, results.generate_report()
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE_SCRIPT)
+    violations = page.evaluate(AXE_VIOLATIONS)
+    assert not violations, violations
