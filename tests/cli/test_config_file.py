@@ -91,7 +91,7 @@ def test_up_reports_that_other_commands_use_service_config(services: Path) -> No
     settings = config.Config(nodes=[], auth=config.Auth(mode="open"))
     lines = up.welcome(settings, None)
     assert lines("http://127.0.0.1:1") == [
-        "to customize it, create a nodes.yaml in this directory: zmqchat init"
+        "optional, to change ports or the database: zmqchat init"
     ]
     (file := services / "nodes.yaml").touch()
     assert lines("http://127.0.0.1:1") == [

@@ -214,7 +214,7 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     desk.box.press_sequentially("/")
     desk.page.get_by_role("option", name=re.compile("No saved replies yet")).click()
     editor = desk.page.get_by_role("dialog", name="Saved replies")
-    expect(editor.get_by_label("Name", exact=True)).to_be_focused()
+    expect(editor.get_by_label("Short title")).to_be_focused()
     desk.page.keyboard.type("greeting")
     desk.page.keyboard.press("Escape")
     desk.page.get_by_role("button", name="Stay").click()
@@ -225,6 +225,7 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
         editor.get_by_role("textbox", name=language).fill(text)
     editor.get_by_role("button", name="Save").click()
     expect(editor.get_by_label("Saved replies").locator("option")).to_have_count(2)
+    expect(editor.get_by_label("Short title")).to_have_value("greeting")
     editor.get_by_role("button", name="Close").click()
     expect(desk.page.locator("dialog")).to_have_count(0)  # the text box has the focus again
     desk.page.keyboard.type("/greet")

@@ -77,8 +77,8 @@ def chat(programs: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[F
     log = tmp_path_factory.mktemp("log") / "up.log"
     with Process(log, (str(programs / "zmqchat"), "up"), cwd=folder, env={"PYTHONPATH": ""}) as up:
         url = up.expect(r"up \| customer (http://\S+)/  desk \1/desk  \(n1\)")[1]
-        link = up.expect(r"up \| sign in to the desk \(one-time link, valid for 15 min\): (\S+)")[1]
         up.expect(r"up \| .*: zmqchat init")
+        link = up.expect(r"up \| sign in to the desk \(one-time link, valid for 15 min\): (\S+)")[1]
         yield FirstChat(url, link)
     assert {file.name for file in folder.iterdir()} == {"zmqchat.db", "zmqchat.db.migrate"}
 
@@ -91,7 +91,7 @@ def test_a_first_answer(chat: FirstChat, windows: Windows) -> None:
     page = windows.page(chat.desk_link)
     page.get_by_label("Your name").fill("Anna")
     page.get_by_label("New password").fill("long enough")
-    page.get_by_role("button", name="Save and open the desk").click()
+    page.get_by_role("button", name="Save and continue").click()
     page.wait_for_url("**/desk")
     desk = DeskPage(page)
     desk.page.get_by_text(question).first.click()

@@ -104,7 +104,7 @@ def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
             expect(box(page, label)).to_be_focused()
             page.keyboard.insert_text(text)
             page.keyboard.press("Enter")
-        page.get_by_label("To", exact=True).fill("5.30pm")
+        page.get_by_label("To", exact=True).fill("5.30")
         is_accessible(page)
         click(page, "Continue")
         page.get_by_label("Green").check()
@@ -182,20 +182,29 @@ def test_sites_locked_values_and_hours(windows, start):
     expect(page.get_by_text("No opening hours yet")).to_be_visible()
     page.get_by_label("Open on Monday").check()
     field(page, "Monday").get_by_label("To", exact=True).fill("12.30")
-    click(page, "Add a shift")
-    page.keyboard.insert_text("2pm")
+    click(page, "Add a break or more hours")
+    page.keyboard.insert_text("2")
     page.keyboard.press("Enter")
     expect(field(page, "Monday")).to_contain_text("Enter both times")
-    page.keyboard.insert_text(" to 6pm")
+    page.keyboard.insert_text(" to 6")
     click(page, "Same for Tuesday to Friday")
     is_saved(page, "Friday")
     expect(page.get_by_text(re.compile("(Open|Closed) now"))).to_be_visible()
+    page.get_by_label("Open on Saturday").check()
+    click(field(page, "Saturday"), "Add a break or more hours")
+    page.keyboard.insert_text("12.30-14")
+    page.keyboard.press("Enter")
+    expect(field(page, "Saturday").get_by_label("To", exact=True).first).to_have_value(
+        re.compile("12:30")
+    )
+    expect(field(page, "Saturday")).to_contain_text("Closed for a break from 12:30")
     enter(page, "First day", "2040-12-31")
     enter(page, "Last day (optional)", "2041-01-01")
     click(page, "Add days off")
     is_saved(page, "Holidays and other days when you're closed")
     hours = stored(page, "support")
     assert hours["hours.fri"] == "9:00-12:30, 14:00-18:00"
+    assert hours["hours.sat"] == "9:00-12:30, 14:00-17:00"
     assert hours["hours.time_zone"] == "Europe/Berlin"
     assert hours["hours.closed"] == ["2040-12-31", "2041-01-01"]
     page.set_viewport_size({"width": 360, "height": 740})
@@ -226,14 +235,14 @@ def test_mail_webhooks_retention_and_upgrade_notice(windows, start, tmp_path, mo
     with LoopThread("webhook", PATIENCE_S) as thread:
         serving = contextlib.AsyncExitStack()
         thread.wait(serving.enter_async_context(hook.serving()))
-        click(page, "Send a test event")
+        click(page, "Send a test")
         expect(page.locator(".delivery")).to_contain_text("thank you")
         thread.wait(serving.aclose())
     page.get_by_text("Last deliveries").click()
     expect(page.get_by_text("Delivered · Test")).to_be_visible()
     box(page, "Pause").check()
     is_saved(page, "Pause")
-    enter(page, "Address that receives the events", "crm.example/events")  # no event follows
+    enter(page, "Address to notify", "crm.example/events")  # no event follows
     click(page, "Add the webhook")
     expect(page.get_by_role("button", name="Copy the key")).to_be_focused()
     is_accessible(page)

@@ -46,7 +46,7 @@ def test_colleague_from_invitation_to_deactivation(windows: Windows, staff: Staf
     windows.expect_outage()
     hers = windows.page(link.replace(staff.urls[0], staff.urls[1]))
     hers.get_by_label("New password").fill("long enough")
-    hers.get_by_role("button", name="Save and open the desk").click()
+    hers.get_by_role("button", name="Save and continue").click()
     hers.wait_for_url("**/desk")
     page.get_by_role("button", name="Close").click()
     expect(row).to_contain_text("Here")
@@ -90,7 +90,7 @@ def test_names_roles_and_forgotten_passwords(windows: Windows, staff: Staff) -> 
     link = dialog.get_by_role("textbox").input_value()
     his = windows.page(link.replace("#", "?next=/desk#"))  # skips the first start
     his.get_by_label("New password").fill("another password")
-    his.get_by_role("button", name="Save and open the desk").click()
+    his.get_by_role("button", name="Save and continue").click()
     click_sign_out(his)
     his.wait_for_url("**/sign-in**")
     fill_in(his, name, "another password")

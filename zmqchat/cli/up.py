@@ -61,25 +61,30 @@ def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
     """Return a function that builds the final startup lines from a node's URL."""
 
     def lines(url: str) -> list[str]:
-        result = [_desk_link(config, url)] if config.auth.mode == "accounts" else []
+        result = []
         if file is None and (used := find_file()) is not None:
             result.append(f"other commands use {used}; for a configuration here, run: zmqchat init")
         elif file is None:
-            result.append("to customize it, create a nodes.yaml in this directory: zmqchat init")
+            result.append("optional, to change ports or the database: zmqchat init")
+        if config.auth.mode == "accounts":
+            result += _sign_in_lines(config, url)  # last, where they are easiest to find
         return result
 
     return lines
 
 
-def _desk_link(config: Config, url: str) -> str:
-    """Return a line with a sign-in link for the desk account, which has no password at first."""
+def _sign_in_lines(config: Config, url: str) -> list[str]:
+    """Return lines with a sign-in link for the desk account, which has no password at first."""
     try:
         with open_database(config.database) as transactions:
             token = make_link(transactions, config.support.account)
     except ZmqchatError as error:
-        return f"cannot create a sign-in link for the desk: {error}"
+        return [f"cannot create a sign-in link for the desk: {error}"]
     link = f"{url}/sign-in#link={token}"
-    return f"sign in to the desk (one-time link, valid for {LINK_MINUTES} min): {link}"
+    return [
+        "==> START HERE: open the link below to set up the chat and answer customers",
+        f"sign in to the desk (one-time link, valid for {LINK_MINUTES} min): {link}",
+    ]
 
 
 def run(

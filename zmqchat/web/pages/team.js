@@ -8,6 +8,7 @@
 import { goToSignIn } from "./net/account.js";
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
 import { fullTime } from "./desk/relative-time.js";
+import { IS_LOCAL } from "./forms/local-address.js";
 import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
@@ -39,6 +40,7 @@ let colleagues = [];
 let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
+let suggestedAccount = "";
 
 const account = await signedInAgent();
 activateAppHeader(account);
@@ -54,6 +56,8 @@ async function start() {
   byId("cancel", HTMLButtonElement).addEventListener("click", () => dialog.close());
   byId("colleague-form", HTMLFormElement).addEventListener("submit", onSubmit);
   byId("copy", HTMLButtonElement).addEventListener("click", copyLink);
+  byId("link-local", HTMLElement).hidden = !IS_LOCAL;
+  fields.displayName.addEventListener("input", suggestAccount);
   watchLanguage(show);
   await attempt(read);
   byId("team", HTMLElement).hidden = false;
@@ -161,6 +165,16 @@ function edit(colleague) {
   setText(save, t(colleague ? "replies.save" : "team.make_link"));
   setText(byId("colleague-problem", HTMLElement), "");
   dialog.showModal();
+}
+
+/** Suggest an unused account name based on the first name, unless the admin has typed one. */
+function suggestAccount() {
+  if (edited || !["", suggestedAccount].includes(fields.user.value)) return;
+  const name = fields.displayName.value.toLowerCase().match(/[\p{L}\p{M}\d]+/u)?.[0] ?? "";
+  const taken = new Set(colleagues.map(({ user }) => user.toLowerCase()));
+  suggestedAccount = name;
+  for (let number = 2; taken.has(suggestedAccount); number++) suggestedAccount = name + number;
+  fields.user.value = suggestedAccount;
 }
 
 /** @param {SubmitEvent} event */

@@ -12,7 +12,8 @@
 
 import { allowUnload } from "./compose/unload-guard.js";
 import { textControl } from "./forms/controls.js";
-import { copyButton, link, liveRegion, row } from "./forms/parts.js";
+import { IS_LOCAL } from "./forms/local-address.js";
+import { copyButton, hint, link, liveRegion, row } from "./forms/parts.js";
 import { addressesControl, showSighting } from "./settings/addresses.js";
 import { attempt, poll, request } from "./settings/api.js";
 import { cardOf, loadCards } from "./settings/cards.js";
@@ -83,7 +84,7 @@ function makeSteps(site) {
     [t("welcome.address"), address],
     [t("welcome.hours"), quickHours(cardOf("support"))],
     [t("welcome.colour"), colour],
-    [t("welcome.ready"), lastStep(site)],
+    [t(IS_LOCAL ? "welcome.ready_locally" : "welcome.ready"), lastStep(site)],
   ];
 }
 
@@ -127,9 +128,11 @@ function lastStep(site) {
     showSighting(status, sightings[0], t("welcome.waiting"));
   });
   const actions = row(copyButton(t("code.copy"), code, ""), developerLink(code));
-  const parts = [make("p", "", t("code.hint")), code, actions, ...localAddressWarning()];
+  const parts = [...localAddressWarning(), make("p", "", t("code.hint")), code, actions];
+  const { server, sender } = cardOf("mail").values;
+  const later = hint(t("welcome.later"), " ", server && sender ? "" : t("welcome.no_mail"));
   return {
-    element: make("div", "form-stack", ...parts, missing, status),
+    element: make("div", "form-stack", ...parts, missing, status, later),
     save: () => attempt(problem, () => request("/api/setup/finish", {})),
   };
 }

@@ -17,9 +17,10 @@ const NEW = Object.freeze({ name: "", texts: {} });
 /**
  * @param {Api} api
  * @param {string} [initial] name of the reply to start with; by default a new one
+ * @param {string[]} [languages] offered in addition to those that replies already use
  * @returns {Promise<void>} resolves when the dialog closes
  */
-export async function editReplies(api, initial) {
+export async function editReplies(api, initial, languages = []) {
   const problem = make("p", "problem");
   problem.setAttribute("role", "alert");
   const saved = make("p");
@@ -67,24 +68,29 @@ export async function editReplies(api, initial) {
   const show = () => {
     shown = replies[Number(choice.value)] ?? NEW;
     name.value = shown.name;
-    const inUse = replies.flatMap((reply) => Object.keys(reply.texts));
+    const inUse = [...languages, ...replies.flatMap((reply) => Object.keys(reply.texts))];
     texts.show(shown.texts, inUse.length > 0 ? inUse : [currentLanguage()]);
     unchanged = snapshot();
     remove.hidden = shown === NEW;
   };
-  const read = async () => {
+  /** @param {string} [selected] */
+  const read = async (selected) => {
     replies = await api.replies();
     const rows = [t("replies.new"), ...replies.map((reply) => reply.name)];
     const options = rows.map((label, index) => new Option(label, String(index - 1)));
     choice.replaceChildren(...options);
+    choice.value = String(replies.findIndex((reply) => reply.name === selected));
     show();
   };
-  /** @param {() => Promise<void>} action */
-  const attempt = async (action) => {
+  /**
+   * @param {() => Promise<void>} action
+   * @param {string} [selected] name of the reply to show afterwards
+   */
+  const attempt = async (action, selected) => {
     problem.textContent = saved.textContent = "";
     try {
       await action();
-      await read();
+      await read(selected);
     } catch (error) {
       problem.textContent = describeError(error);
     }
@@ -120,11 +126,10 @@ export async function editReplies(api, initial) {
     attempt(async () => {
       await api.saveReply({ ...edited, insteadOf });
       saved.textContent = t("replies.saved", { name: name.value });
-    });
+    }, edited.name.trim());
   });
   document.body.append(dialog);
-  await attempt(async () => {}); // load the replies before the user types
-  choice.value = String(replies.findIndex((reply) => reply.name === initial));
+  await attempt(async () => {}, initial); // load the replies before the user types
   show();
   dialog.showModal();
   name.focus();

@@ -49,7 +49,8 @@ export class ReplyTexts {
     if (field === undefined) {
       field = Object.assign(make("textarea"), { lang: tag, dir: "auto" });
       this.#fields.set(tag, field);
-      this.#adder.before(make("label", "", make("span", "", languageName(tag)), field));
+      const label = t("replies.text", { language: languageName(tag) });
+      this.#adder.before(make("label", "", make("span", "", label), field));
     }
     return field;
   }

@@ -52,14 +52,15 @@ export const phrases = Object.freeze({
   "invalid.server": "Enter the server and its port, such as smtp.shop.example:587.",
   "invalid.sender": "Enter an e-mail address, such as chat@shop.example.",
   "invalid.url": "Enter a web address, such as https://shop.example.",
-  "invalid.locked": "This is set in nodes.yaml on the server and can only be changed there.",
+  "invalid.locked":
+    "This is fixed on the server (in nodes.yaml). Ask the person who installed the chat to change it.",
   "invalid.required": "This can't be empty.",
   "invalid.required.server": "Enter the server first.",
   "invalid.duplicate": "This has already been added.",
   "invalid.too_long": "This is too long. Please shorten it.",
   "invalid.https_required": "The address must start with https://.",
   "invalid.internal_address":
-    "This address is in a private network. Only nodes.yaml can allow that.",
+    "This address is in a private network. Ask the person who installed the chat to allow it (in nodes.yaml).",
   "invalid.not_public": "Nothing was sent: the address is in a private network.",
   "invalid.encryption_required": "This server needs encryption. Choose STARTTLS or SSL/TLS.",
   "invalid.secret_required": "While only signed-in customers can chat, a website must have a key.",
@@ -113,6 +114,7 @@ export const phrases = Object.freeze({
   "logo.address": "Or paste a picture's address",
   "logo.uploaded": "An uploaded picture",
   "logo.broken": "No picture could be loaded from this address.",
+  "logo.hint": "A square picture fits best.",
 
   "preview.title": "Preview",
   "preview.open": "Open",
@@ -120,16 +122,23 @@ export const phrases = Object.freeze({
   "preview.edit": "Edit",
 
   "code.title": "Code for your pages",
-  "code.hint": "Paste this code into every page of your website, just before </body>.",
+  "code.hint":
+    "Paste this code at the end of every page. Most website builders have a box for it, called “Custom code” or “Footer code”.",
   "code.copy": "Copy the code",
   "code.send": "Send it to your web developer",
   "code.subject": "Please add the chat to our website",
   "code.local":
-    "This code only works on this computer. For customers, open this page at the chat's public address and copy the code there.",
+    "Customers can't see the chat yet. Ask your web developer or the person who installed it for a public address, such as chat.shop.example. Then sign in there and copy the code again.",
+  "code.instructions": "Please add this code to every page of our website, just before </body>.",
+  "code.local_title": "For now, this works only on this computer",
+  "code.local_mail":
+    "Our chat (zmqchat) runs at {address}, which works only on my computer. Please give it a public HTTPS address first, and use that address in the code below.",
+  "code.local_link":
+    "This link works only on this computer. To invite someone who uses another device, ask the person who installed the chat for a public address, and create the link there.",
 
   "identity.title": "Signed-in customers",
   "identity.hint":
-    "If customers have an account in your shop, the chat can recognise them. Your shop's server signs their name with a secret key.",
+    "Optional. If customers sign in to your shop, the chat can show you who they are. Your web developer sets this up with a key that you create here.",
   "identity.code": "Code for your shop's server",
   "identity.language": "Programming language",
   "identity.sign": "Put the key in the environment variable CHAT_KEY, never in a page.",
@@ -171,6 +180,8 @@ export const phrases = Object.freeze({
   "texts.after": "After it",
   "texts.question": "Question",
   "texts.replies_hint": "Ready-made answers that your team can insert in any conversation.",
+  "texts.built_in":
+    "You can write the texts on this page in any language. The chat's own buttons and notices are available only in English and Chinese.",
 
   "hours.unset": "No opening hours yet. Customers read: “{text}”.",
   "hours.is_open": "Open now. Customers read: “{text}”.",
@@ -183,9 +194,9 @@ export const phrases = Object.freeze({
   "hours.day_closed": "Closed",
   "hours.from": "From",
   "hours.to": "To",
-  "hours.overnight": "Ends the next day",
-  "hours.add_shift": "Add a shift",
-  "hours.remove_shift": "Remove this shift",
+  "hours.overnight": "Ends the next day.",
+  "hours.add_shift": "Add a break or more hours",
+  "hours.remove_shift": "Remove these hours",
   "hours.same": "Same for Tuesday to Friday",
   "hours.zone": "Time zone",
   "hours.own_zone": "{zone}, as on this device",
@@ -197,6 +208,12 @@ export const phrases = Object.freeze({
   "hours.uses_common":
     "This website uses the hours for all websites. Switch on a day to set its own.",
   "hours.use_common": "Use the hours for all websites",
+  "hours.break": "+ Break",
+  "hours.break_hint":
+    "Closed for lunch? Choose “+ Break” and enter when it starts and ends. Times outside that day's hours are added as extra opening hours.",
+  "hours.break_added": "Closed for a break from {start} to {end}.",
+  "hours.merged":
+    "These times overlap, so they are combined. A break must start after you open and end before you close.",
 
   "days_off.title": "Days off",
   "days_off.label": "Holidays and other days when you're closed",
@@ -231,6 +248,8 @@ export const phrases = Object.freeze({
   "email.test": "Try it",
   "email.to": "Send to",
   "email.send_test": "Send a test e-mail",
+  "email.security_hint":
+    "Protects e-mails on their way. Leave it as it is unless your e-mail provider says otherwise.",
 
   "test.sending": "Sending…",
   "test.accepted": "The server accepted it.",
@@ -239,26 +258,26 @@ export const phrases = Object.freeze({
 
   "webhooks.new": "New webhook",
   "webhooks.hint":
-    "A webhook notifies another program, such as your CRM, of what happens in the chat.",
-  "webhooks.new_url": "Address that receives the events",
+    "Optional, for developers. A webhook notifies another program, such as your customer database, when something happens in the chat.",
+  "webhooks.new_url": "Address to notify",
   "webhooks.no_url": "Enter an address first.",
   "webhooks.add": "Add the webhook",
-  "webhooks.events": "Events",
+  "webhooks.events": "When to notify",
   "webhooks.message": "New message",
   "webhooks.opened": "Conversation opened",
   "webhooks.waiting": "Customer waiting",
   "webhooks.done": "Conversation done",
   "webhooks.rated": "Conversation rated",
   "webhooks.pause": "Pause",
-  "webhooks.pause_hint": "Events wait until you resume.",
+  "webhooks.pause_hint": "Notifications wait until you resume.",
   "webhooks.inactive": "Nothing is sent until this webhook has a key.",
-  "webhooks.test": "Send a test event",
+  "webhooks.test": "Send a test",
   "webhooks.test_event": "Test",
   "webhooks.deliveries": "Last deliveries",
   "webhooks.no_deliveries": "Nothing has been sent yet.",
   "webhooks.delivered": "Delivered",
   "webhooks.failed": "Failed",
-  "webhooks.delete_question": "Delete this webhook? {url} will get no more events.",
+  "webhooks.delete_question": "Delete this webhook? {url} will no longer be notified.",
 
   "data.retention": "How long data is kept",
   "data.retention_hint":
@@ -276,6 +295,17 @@ export const phrases = Object.freeze({
     "Your team sees the customer's current page, language, browser and local time.",
   "data.types": "Files that can be sent",
   "data.types_hint": "Untick them all to turn files off.",
+  "data.with_conversation": "As long as the conversation",
+
+  "file_kind.picture": "Picture ({format})",
+  "file_kind.audio": "Audio ({format})",
+  "file_kind.email": "Saved e-mail ({format})",
+  "file_kind.contact": "Contact card ({format})",
+  "file_kind.calendar": "Appointment ({format})",
+  "file_kind.archive": "Zipped folder ({format})",
+  "file_kind.spreadsheet": "Spreadsheet ({format})",
+  "file_kind.slides": "Slides ({format})",
+  "file_kind.document": "Document ({format})",
 
   "welcome.title": "Welcome to zmqchat",
   "welcome.position": "{step} of {count}",
@@ -296,6 +326,10 @@ export const phrases = Object.freeze({
   "welcome.waiting": "Waiting for the chat to appear on your website…",
   "welcome.no_address": "Enter your website's address so that the code works there",
   "welcome.inbox": "Go to the inbox",
+  "welcome.ready_locally": "Your chat is ready to try",
+  "welcome.later":
+    "In Settings, add your logo under “Your website” and breaks under “Opening hours”.",
+  "welcome.no_mail": "The chat sends no e-mails until you set that up under “E-mail”.",
 
   "profile.about": "About you",
   "profile.picture": "Picture",

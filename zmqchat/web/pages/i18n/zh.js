@@ -234,7 +234,7 @@ export const phrases = Object.freeze({
   "replies.title": "快捷回复",
   "replies.hint": "{name} 会替换为客户名称，{agent} 会替换为您的名称。",
   "replies.new": "新建回复",
-  "replies.name": "名称",
+  "replies.name": "简短标题（仅团队可见）",
   "replies.other_language": "其他语言…",
   "replies.add_language": "添加",
   "replies.save": "保存",
@@ -247,6 +247,7 @@ export const phrases = Object.freeze({
   "replies.close": "关闭",
   "replies.edit": "编辑快捷回复…",
   "replies.none": "还没有快捷回复。添加第一条…",
+  "replies.text": "回复内容（{language}）",
 
   "people.from": "来自{name}",
   "people.draft": "草稿",
@@ -363,7 +364,7 @@ export const phrases = Object.freeze({
   "first_password.intro": "此链接只能使用一次。以后请用账号和密码登录。",
   "first_password.display_name": "您的名字（客户和同事可见）",
   "first_password.password": "新密码，至少 8 个字符",
-  "first_password.save": "保存并打开客服工作台",
+  "first_password.save": "保存并继续",
   "first_password.later": "以后再说",
   "first_password.bad": "请换一个密码：至少 8 个字符，不能全部相同，也不能与账号同名。",
 

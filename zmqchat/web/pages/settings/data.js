@@ -12,6 +12,17 @@ import { settingField } from "./setting.js";
 
 const YEAR = 365;
 const PERIODS = [null, ...[10, 6, 3, 2, 1].map((years) => years * YEAR), 180, 90, 30, 7];
+/** @type {[mediaType: RegExp, label: import("../i18n.js").Key][]} */
+const FILE_KINDS = [
+  [/^image/, "file_kind.picture"],
+  [/^audio/, "file_kind.audio"],
+  [/^message/, "file_kind.email"],
+  [/vcard/, "file_kind.contact"],
+  [/calendar/, "file_kind.calendar"],
+  [/zip/, "file_kind.archive"],
+  [/csv|spreadsheet/, "file_kind.spreadsheet"],
+  [/presentation/, "file_kind.slides"],
+];
 
 export function dataPage() {
   const retention = formCard(
@@ -21,8 +32,12 @@ export function dataPage() {
     periodField("files", t("data.files")),
     periodField("audit", t("data.audit")),
   );
-  const types = checklistControl(Object.entries(FILE_TYPES));
-  types.element.classList.add("file-types");
+  const types = checklistControl(
+    Object.entries(FILE_TYPES).map(([type, format]) => {
+      const kind = FILE_KINDS.find(([pattern]) => pattern.test(type))?.[1];
+      return [type, t(kind ?? "file_kind.document", { format })];
+    }),
+  );
   const collection = formCard(
     t("data.collection"),
     settingField(cardOf("support"), "visits", t("data.visits"), switchControl(), {
@@ -38,7 +53,9 @@ export function dataPage() {
  * @param {string} label
  */
 function periodField(kind, label) {
-  const menu = menuControl(PERIODS, describePeriod);
+  const menu = menuControl(PERIODS, (days) => {
+    return kind === "files" && days === null ? t("data.with_conversation") : describePeriod(days);
+  });
   return settingField(cardOf("retention"), `${kind}_days`, label, menu, { confirm });
 
   /** @param {number | null} days */

@@ -1,10 +1,10 @@
 /** The script tag that embeds the chat, and ways to share it. */
 
-import { codeBlock, hint, link } from "../forms/parts.js";
+import { IS_LOCAL } from "../forms/local-address.js";
+import { codeBlock, link, panel } from "../forms/parts.js";
+import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { widgetTag } from "./code-samples.js";
-
-const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
 
 /** @param {import("./cards.js").Card} site */
 export function embedCode(site) {
@@ -14,12 +14,13 @@ export function embedCode(site) {
 /** @param {HTMLElement} code */
 export function developerLink(code) {
   const subject = encodeURIComponent(t("code.subject"));
-  const text = [t("code.hint"), code.textContent].join("\n\n");
+  const warning = IS_LOCAL ? [t("code.local_mail", { address: location.origin })] : [];
+  const text = [...warning, t("code.instructions"), code.textContent].join("\n\n");
   const body = encodeURIComponent(text.replaceAll("\n", "\r\n"));
   return link(t("code.send"), `mailto:?subject=${subject}&body=${body}`);
 }
 
 /** @returns {Node[]} a warning if customers cannot reach the address in the code */
 export function localAddressWarning() {
-  return LOOPBACK.test(location.hostname) ? [hint(t("code.local"))] : [];
+  return IS_LOCAL ? [panel(t("code.local_title"), make("p", "", t("code.local")))] : [];
 }

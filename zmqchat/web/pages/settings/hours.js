@@ -106,7 +106,7 @@ function weekCard(card) {
   monday.element.addEventListener("input", () => (same.hidden = editable.length === 0));
   const week = make("div", "week", ...days.map((day) => day.element));
   const notes = card.section === "site" ? [commonHoursNote(card)] : [];
-  return formCard(t("hours.week"), ...notes, week, zoneField(card));
+  return formCard(t("hours.week"), ...notes, week, hint(t("hours.break_hint")), zoneField(card));
 }
 
 /** @param {Card} card */

@@ -58,7 +58,9 @@ function serverCard(card) {
   return formCard(
     t("email.server_title"),
     settingField(card, "server", t("email.server"), server, { help, implied }),
-    settingField(card, "security", t("email.security"), security),
+    settingField(card, "security", t("email.security"), security, {
+      help: t("email.security_hint"),
+    }),
     settingField(card, "user", t("email.user"), textControl(VERBATIM)),
     passwordField(card),
   );

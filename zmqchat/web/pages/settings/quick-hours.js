@@ -7,10 +7,11 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { dayName } from "./formats.js";
 import { describeProblem } from "./problems.js";
+import { parseDay } from "./shop-times.js";
 import {
   CLOSED,
   DAYS,
-  endsNextDay,
+  explainDay,
   hasHours,
   inheritedHours,
   initialZone,
@@ -36,15 +37,17 @@ export function quickHours(card) {
   controls.addEventListener("input", () => {
     isEdited = true;
     field.clear();
-    setText(note, endsNextDay(shift.get()) ? t("hours.overnight") : "");
+    setText(note, explainDay(parseDay(shift.get())));
   });
   return { element: field.element, save };
 
   async function save() {
     if (hasHours(card) && !isEdited) return true;
-    const week = DAYS.map((day) => [day, days.get().includes(day) ? shift.get() : CLOSED]);
+    const { hours } = parseDay(shift.get());
+    const week = DAYS.map((day) => [day, days.get().includes(day) ? hours : CLOSED]);
     try {
       await card.save({ ...initialZone(card), ...Object.fromEntries(week) });
+      if (!hours.includes(",")) shift.set(hours);
       return true;
     } catch (error) {
       field.showProblem(describeProblem(error));

@@ -40,7 +40,7 @@ export function textsPage() {
     /** @type {HTMLElement | null} */ (messages.querySelector(`[lang="${tag}"]`))?.focus();
   });
   site.watch(() => usedLanguages(site).forEach(addLanguage));
-  const cards = [...siteMenu(site), languages, messages, contact, repliesCard()];
+  const cards = [...siteMenu(site), languages, messages, contact, repliesCard(site)];
   return { cards, aside, actions: [toggle] };
 
   /** @param {string} tag */
@@ -88,6 +88,7 @@ function languagesCard(site, add) {
   const adder = row(labelled(menu.element, t("texts.another")), button(t("texts.add"), addChosen));
   return formCard(
     t("texts.languages"),
+    hint(t("texts.built_in")),
     settingField(site, "language", t("texts.main"), menuControl(tags, languageName), {
       help: t("texts.main_hint"),
     }),
@@ -115,7 +116,8 @@ function contactCard(site, question) {
   return formCard(t("texts.contact"), askField, whenField, question);
 }
 
-function repliesCard() {
+/** @param {Card} site */
+function repliesCard(site) {
   /** @type {import("../desk/reply-editor.js").Api} */
   const api = {
     replies: () => request("/api/replies"),
@@ -139,7 +141,7 @@ function repliesCard() {
 
   /** @param {string} [name] */
   async function edit(name) {
-    await editReplies(api, name);
+    await editReplies(api, name, usedLanguages(site));
     add.focus();
     await attempt(problem, load);
   }

@@ -86,7 +86,7 @@ function appearanceCard(site) {
     settingField(site, "look.greeting", t("texts.greeting"), greeting, {
       help: link(t("website.more_languages"), "/settings/texts"),
     }),
-    settingField(site, "look.logo", t("logo.title"), logoControl()),
+    settingField(site, "look.logo", t("logo.title"), logoControl(), { help: t("logo.hint") }),
     row(
       settingField(site, "look.position", t("website.corner"), corner),
       settingField(site, "look.theme", t("website.theme"), theme),

@@ -1,13 +1,14 @@
 /**
- * The weekly hours of a card. The server parses and normalises the times.
+ * The weekly hours of a card.
  *
  * @typedef {import("./cards.js").Card} Card
  */
 
 import { input, notifyChange, switchControl, VERBATIM } from "../forms/controls.js";
-import { hint, iconButton, labelled } from "../forms/parts.js";
+import { button, iconButton, labelled, liveRegion } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
+import { displayTimes, formatTime, parseDay, RANGE } from "./shop-times.js";
 
 export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day) => `hours.${day}`);
 export const WORKDAYS = DAYS.slice(0, 5);
@@ -16,7 +17,6 @@ export const ZONE = "hours.time_zone";
 export const CLOSED = "closed";
 export const USUAL_SHIFT = "9:00-17:00";
 export const BROWSER_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-const RANGE = /\s*(?:[-–—]|to|until)\s*/;
 
 /** @param {Card} card */
 export function hasHours({ values }) {
@@ -53,7 +53,7 @@ export function shiftControl() {
     },
     /** @param {string} shift */
     set(shift) {
-      const times = shift.trim().split(RANGE);
+      const times = displayTimes(shift);
       boxes.forEach((box, index) => {
         if (box.value !== times[index]) box.value = times[index] ?? "";
       });
@@ -71,16 +71,20 @@ export function dayControl(name, inherited) {
   const shifts = [];
   const isOpen = switchControl();
   const list = make("div", "shifts");
-  const note = hint();
+  const note = liveRegion("form-hint");
   const toggle = labelled(isOpen.element, t("hours.open_on", { day: name }));
   const element = make("div", "day-hours", toggle, make("div", "", list, note));
   addShift().set(USUAL_SHIFT);
-  toggle.addEventListener("input", showState);
-  return { element, get, set };
+  let typed = parse(); // its explanation stays visible after saving
+  element.addEventListener("input", () => {
+    typed = parse();
+    showState();
+  });
+  return { element, get: () => parse().hours, set };
 
-  function get() {
+  function parse() {
     const texts = shifts.map((shift) => shift.get()).filter(Boolean);
-    return (isOpen.get() && texts.join(", ")) || CLOSED;
+    return parseDay((isOpen.get() && texts.join(", ")) || CLOSED);
   }
 
   /** @param {string} value */
@@ -94,13 +98,13 @@ export function dayControl(name, inherited) {
     } else if (!shifts[0].get()) {
       shifts[0].set(USUAL_SHIFT);
     }
+    if (hours !== typed.hours) typed = { ...parse(), breaks: [], isMerged: false };
     showState();
   }
 
   function showState() {
     list.hidden = !isOpen.get();
-    const overnight = get().split(",").some(endsNextDay) ? t("hours.overnight") : "";
-    setText(note, isOpen.get() ? overnight : t("hours.day_closed"));
+    setText(note, isOpen.get() ? explainDay(typed) : t("hours.day_closed"));
   }
 
   /** @returns {ReturnType<typeof shiftControl>} */
@@ -114,7 +118,7 @@ export function dayControl(name, inherited) {
     };
     shift.element.append(
       shifts.length === 0
-        ? iconButton("add", t("hours.add_shift"), add)
+        ? labelled(button(t("hours.break"), add, "quiet"), t("hours.add_shift"))
         : iconButton("remove", t("hours.remove_shift"), remove),
     );
     shifts.push(shift);
@@ -129,10 +133,15 @@ export function dayControl(name, inherited) {
   }
 }
 
-/** @param {string} shift such as 22:00-6:00 */
-export function endsNextDay(shift) {
-  const [from, to] = shift
-    .split("-")
-    .map((time) => Number(time.match(/(\d+)[:.](\d\d)$/)?.slice(1).join("")));
-  return to < from;
+/**
+ * Explain anything surprising about how a day's hours were interpreted.
+ * @param {ReturnType<typeof parseDay>} day
+ */
+export function explainDay({ breaks, isMerged, isOvernight }) {
+  const notes = breaks.map(([start, end]) => {
+    return t("hours.break_added", { start: formatTime(start), end: formatTime(end) });
+  });
+  if (isMerged) notes.push(t("hours.merged"));
+  if (isOvernight) notes.push(t("hours.overnight"));
+  return notes.join(" ");
 }
