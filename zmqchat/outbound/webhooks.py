@@ -132,7 +132,7 @@ class WebhookClient:
 
     def _set_problem(self, problem: str) -> None:
         if problem and not self.problem:
-            log.warning("%s rejected an event, will retry: %s", self.label, problem)
+            log.warning("%s: delivery failed, will retry: %s", self.label, problem)
         elif self.problem and not problem:
             log.info("%s is accepting events again", self.label)
         self.problem = problem
