@@ -26,6 +26,7 @@ from typing import Any, TypeVar
 
 import hypothesis
 import pytest
+from xdist.scheduler import LoadFileScheduling
 
 from tests.support import mysql
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
@@ -36,6 +37,7 @@ T = TypeVar("T")
 # Packages whose threads call into the event loop. Their tests run in asyncio's debug mode, which
 # detects calls from the wrong thread but makes tests a third slower.
 THREADED = {"store", "mesh"}
+BROWSER_WORKERS = 2
 
 PATIENT = hypothesis.settings(
     deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
@@ -155,8 +157,8 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Select the tests, and order the shuffled files so that both cores stay busy.
 
-    Page tests come first and together, since they share a browser. Cluster tests, which mostly
-    wait, alternate with the CPU-bound rest.
+    Page tests come first and together, since they share a browser. The other workers start at the
+    end, where cluster tests, which mostly wait, alternate with the CPU-bound rest.
     """
     if not config.getoption("--all"):
         markers = ["large"] if config.getoption("--long") else ["large", "long"]
@@ -165,12 +167,28 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         _deselect(config, items, lambda item: not _needs_server(item))
     folders: dict[str, dict[Path, list[pytest.Item]]] = {"pages": {}, "system": {}, "other": {}}
     for item in items:
-        name = item.path.parent.name
+        name = item.path.relative_to(config.rootpath).parts[1]
         folder = folders[name if name in folders else "other"]
         folder.setdefault(item.path, []).append(item)
     pages, clusters, others = (files.values() for files in folders.values())
     turns = itertools.chain(*itertools.zip_longest(clusters, others, fillvalue=[]))
-    items[:] = itertools.chain(*pages, *turns)
+    items[:] = itertools.chain(*pages, *reversed(list(turns)))
+
+
+class TwoEndedScheduling(LoadFileScheduling):
+    """Gives files from the start of the queue to `BROWSER_WORKERS`, and from its end to the rest.
+
+    Every worker that runs page tests needs a browser and several nodes, which use CPU while idle.
+    """
+
+    def _assign_work_unit(self, node) -> None:
+        if int(node.gateway.id.removeprefix("gw")) >= BROWSER_WORKERS:
+            self.workqueue.move_to_end(next(reversed(self.workqueue)), last=False)
+        super()._assign_work_unit(node)
+
+
+def pytest_xdist_make_scheduler(config: pytest.Config, log) -> LoadFileScheduling:
+    return TwoEndedScheduling(config, log)
 
 
 def _deselect(
