@@ -40,7 +40,7 @@ def _bot(staff: Staff, tmp_path: Path) -> Iterator[None]:
 def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> None:
     """It hands over when it has no answer, and is silent while an agent has the conversation."""
     vera = windows.customer(staff.urls[1])
-    vera.enter("Vera")
+    vera.enter("Verena")
     vera.say("When are you open?")
     vera.sees(HOURS)
     expect(vera.page.locator("#availability")).not_to_have_text("We're here")
@@ -49,7 +49,7 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
 
     desk = staff.desk(windows, staff.hire("Ida", role=Role.ADMIN))
     desk.open_tab("Waiting")
-    desk.select("Vera")
+    desk.select("Verena")
     expect(desk.bubble(HOURS).locator(".author")).to_have_text(f"{NAME} (bot)")
     expect(desk.page.get_by_role("option", name=NAME)).to_have_count(0)  # in "Give to…"
     desk.say("Oh no! Does it rain in?")

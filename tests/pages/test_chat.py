@@ -154,7 +154,7 @@ def test_offline_customer_stays_in_the_list_of_all_users(
 @pytest.mark.smoke
 def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Markup in messages and in a name is shown literally and never runs."""
-    name = "<b onclick=alert(1)>Ida</b>"
+    name = "<b onclick=alert(1)>Idris</b>"
     customer = enter(windows, urls[0], name)
     desk.select(name)
     for text in HOSTILE:
@@ -169,10 +169,10 @@ def test_text_is_shown_as_text(windows: Windows, urls: list[str], desk: DeskPage
 
 def test_older_messages(windows: Windows, urls: list[str], desk: DeskPage) -> None:
     """Older messages load on scrolling up, and the scroll position is preserved."""
-    customer = windows.peers.customer(urls[0], "Ida")
+    customer = windows.peers.customer(urls[0], "Idris")
     customer.say(*(f"number {number}" for number in range(1, 131)))
     desk.open_tab("All")
-    desk.select("Ida")
+    desk.select("Idris")
     desk.sees("number 130")
     assert desk.texts()[0] == "number 31"
     top = desk.bubble("number 31")

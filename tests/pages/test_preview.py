@@ -34,13 +34,16 @@ def test_preview_follows_typed_values_without_side_effects(windows, staff):
         "look.theme": "dark",
         "look.greeting": {"pt-br": "Oi", "pt": "Olá", "zh-tw": "你好", "de": "Hallo {x}"},
         "language": "de",
-        "away_message": {"it": "Siamo fuori"},
+        "away_message": {"de": "Bis bald"},
         "contact.ask": "required",
         "contact.when": "before",
     }
     for tag, text in {"pt-BR": "Oi", "pt-PT": "Olá", "zh": "你好", "fr": "Hallo {x}"}.items():
         show(values, language=tag, away=True)
-        expect(log.locator(".aside")).to_have_text([text, "Siamo fuori"])
+        expect(log.locator(".aside")).to_have_text([text, "Bis bald"])
+    show(values | {"language": "en"}, language="fr")
+    expect(log.locator(".aside").first).to_contain_text("How can we help")  # the built-in text
+    show(values, away=True)
     expect(page.get_by_role("heading")).to_have_text("Wool & Yarn")
     expect(launcher).to_have_css("background-color", "rgb(0, 102, 51)")
     expect(page.locator("#reach")).to_be_visible()

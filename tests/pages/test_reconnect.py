@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 REFUSED_NAMES = {
     "x" * 65: "1 to 64 characters",
     "a\u0007b": "none that cannot be seen",
-    DESK: "the desk's own",
+    DESK: "is reserved",
     "   ": "enter a name",
 }
 WELCOME = 0

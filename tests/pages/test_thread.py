@@ -183,12 +183,12 @@ def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
 def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str]) -> None:
     """A user who has already scrolled, searched or written stays in place."""
     customer = with_read_message(windows, urls[0], "Edda")
-    windows.peers.customer(urls[0], "Egon", "number 1")
+    windows.peers.customer(urls[0], "Egbert", "number 1")
     desk = windows.desk(urls[1])
     desk.select("Edda")
     desk.sees("read before")
     desk.open_tab("All")
-    desk.select("Egon")
+    desk.select("Egbert")
     customer.say(*numbered(60))
     held: list[Route] = []
     hold_read_marks(desk.page, "Edda", held)
@@ -206,7 +206,7 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     expect(divider).to_be_attached()
     assert middle.bounding_box() == pytest.approx(place, abs=1)
 
-    desk.select("Egon")
+    desk.select("Egbert")
     desk.page.get_by_role("searchbox", name="Search messages").fill("number 30")
     desk.page.keyboard.press("Enter")
     desk.page.locator(".hit", has_text="Edda").click()
@@ -216,7 +216,7 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     expect(middle).to_be_in_viewport()
     desk.page.get_by_role("button", name="Close").click()
 
-    desk.select("Egon")
+    desk.select("Egbert")
     desk.select("Edda")
     desk.say("an answer")
     becomes_known()

@@ -33,7 +33,7 @@ async def test_bot_works_without_counting_as_an_agent(tmp_path: Path) -> None:
         first, second = cluster.urls
         with open_database(f"sqlite:///{cluster.database}") as transactions:
             accounts.add_user(transactions, "anna", role=Role.AGENT, password=PASSWORD)
-        token = (await operate(cluster, "token", "create", "faq")).strip()
+        token = (await operate(cluster, "token", "create", "faq")).splitlines()[0]
         faq = bearer("faq", token)
         bot = await connected(second, faq)
         assert bot.of(Key.WELCOME)[0]["data"]["role"] == "bot"
@@ -85,7 +85,7 @@ async def test_bot_works_without_counting_as_an_agent(tmp_path: Path) -> None:
         for url in cluster.urls:
             assert error_of(await ask(f"{url}/api/team", faq)) == (403, "disabled")
         await banned(bot)
-        newer = bearer("faq", (await operate(cluster, "token", "create", "faq")).strip())
+        newer = bearer("faq", (await operate(cluster, "token", "create", "faq")).splitlines()[0])
         assert error_of(await ask(f"{first}/api/me", faq)) == (401, "unauthenticated")
         assert data_of(await ask(f"{second}/api/me", newer))["role"] == "bot"
         for customer in (zoe, yan):

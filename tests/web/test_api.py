@@ -246,7 +246,7 @@ async def test_database_errors_are_not_exposed(
             await websocket_connect(socket_address(node.record.url, DESK))
         assert refused.value.response is not None
         assert b"internal" not in refused.value.response.body
-    assert caplog.text.count("rejected, database unavailable: Access denied") == 1
+    assert caplog.text.count("requests: rejected, database unavailable: Access denied") == 1
 
 
 async def test_bad_requests_do_not_flood_the_log(
