@@ -90,6 +90,18 @@ class Erased(msgspec.Struct, frozen=True):
     conversation: str | None
 
 
+class Hidden(msgspec.Struct, frozen=True):
+    """HIDDEN: this conversation is no longer accessible; reload all lists if it is None."""
+
+    conversation: str | None
+
+
+class QueuePosition(msgspec.Struct, frozen=True):
+    """QUEUE: the number of customers ahead in the queue, or None if not queued."""
+
+    ahead: int | None
+
+
 class Failure(msgspec.Struct, frozen=True, rename="camel"):
     """ERROR: the node rejected an event from this client."""
 
@@ -144,6 +156,8 @@ Event = (
     | MayRate
     | CustomerChange
     | Erased
+    | Hidden
+    | QueuePosition
     | Failure
     | ReOpen
     | Ack
@@ -180,6 +194,8 @@ _DECODERS: dict[int, msgspec.json.Decoder[Event]] = {
         Key.ANNOUNCEMENT: Announcement,
         Key.RATE: MayRate,
         Key.CUSTOMER: CustomerChange,
+        Key.HIDDEN: Hidden,
+        Key.QUEUE: QueuePosition,
     }.items()
 }
 _KEYS: dict[type[ClientEvent], Key] = {

@@ -51,6 +51,8 @@ class Key(enum.IntEnum):
     RATE = 17
     ANNOUNCEMENT = 18
     CUSTOMER = 19
+    HIDDEN = 20
+    QUEUE = 21
 
 
 class Role(enum.StrEnum):

@@ -244,4 +244,14 @@ def erased_frame(conversation: str | None) -> bytes:
     return _frame(Key.ERASED, {"conversation": conversation})
 
 
+def hidden_frame(conversation: str | None) -> bytes:
+    """HIDDEN (key 20): the agent lost access to a conversation, or must reload all lists."""
+    return _frame(Key.HIDDEN, {"conversation": conversation})
+
+
+def queue_frame(ahead: int | None) -> bytes:
+    """QUEUE (key 21): the number of customers ahead in the queue, or None if not queued."""
+    return _frame(Key.QUEUE, {"ahead": ahead})
+
+
 PING_FRAME = _frame(Key.PING, {})  # a node's answer to a client's PING
