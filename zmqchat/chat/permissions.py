@@ -28,6 +28,9 @@ class Identity(NamedTuple):
     sign_in: str = ""  # id of the sign-in; "" without one
     has_password: bool = False
     picture: str | None = None  # avatar URL; not set for WebSocket sessions
+    # Set for REST requests only; WebSocket sessions outlive changes, and use `TeamDirectory`.
+    auditor: bool = False
+    lead: bool = False
 
     @property
     def agent(self) -> bool:

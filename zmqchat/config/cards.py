@@ -1,7 +1,7 @@
 """Cards: the groups of configuration keys that admins can set in the browser.
 
-A card is a section of nodes.yaml, or one site or webhook. Its values are addressed by dotted paths
-such as ``look.colour``. To add a setting, mark its key `SHOP`; to add a card, list it here.
+A card is a section of nodes.yaml, or one site, webhook or team. Its values are addressed by dotted
+paths such as ``look.colour``. To add a setting, mark its key `SHOP`; to add a card, list it here.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from zmqchat.config.key_specs import SHOP, KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.shop import Auth, Files, Retention, Site, Support
+from zmqchat.config.teams import ReadLog, Routing, Team
 
 SINGLE = "-"  # the item of a section that has only one card
 
@@ -30,8 +31,11 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "files": Files(),
     "mail": Mail(),
     "retention": Retention(),
+    "team": Team(id="", name=""),
+    "routing": Routing(),
+    "read_log": ReadLog(),
 }
-LIST_SECTIONS = ("site", "webhook")
+LIST_SECTIONS = ("site", "webhook", "team")
 SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
 
 Values = dict[str, Any]  # keyed by dotted path
@@ -39,7 +43,7 @@ _Section = TypeVar("_Section", bound=msgspec.Struct)
 
 
 class CardId(NamedTuple):
-    """Identifies a card by its section and, where needed, a site name or webhook id."""
+    """Identifies a card by its section and, where needed, a site name, webhook id or team id."""
 
     section: str
     item: str = SINGLE
@@ -91,5 +95,6 @@ def file_cards(config: Config) -> dict[CardId, msgspec.Struct]:
     return {
         **{CardId("site", site.name): site for site in config.auth.sites},
         **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},
+        **{CardId("team", team.id): team for team in config.teams},
         **{CardId(section): getattr(config, section) for section in SINGLE_SECTIONS},
     }

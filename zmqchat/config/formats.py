@@ -171,6 +171,14 @@ LABEL = ValueFormat(
     " or digit",
     lambda text: len(text) <= MAX_NAME_CHARS and _LABEL.fullmatch(text) is not None,
 )
+TEAM_ID = ValueFormat(
+    "1 to 32 lower-case letters, digits or dashes, starting with a letter or digit",
+    lambda text: re.fullmatch(r"[a-z0-9][a-z0-9-]{0,31}", text) is not None,
+)
+PAGE_PREFIX = ValueFormat(
+    "a path such as /pricing, or a URL such as https://shop.example.com/pricing",
+    lambda text: _is_http_url(f"https://host{text}" if text.startswith("/") else text),
+)
 ACCOUNT = ValueFormat(
     f"a name of 1 to {MAX_NAME_CHARS} characters, without control characters",
     lambda text: name_problem(text) is None,

@@ -15,6 +15,7 @@ from zmqchat.config.formats import (
     HOST_PORT,
     HTTP_URL,
     ORIGIN,
+    TEAM_ID,
     TEXT,
     TITLE,
 )
@@ -52,6 +53,11 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " are rejected, even if the host name resolves to one only at connection time.",
     ] = False
     paused: Annotated[bool, SHOP, "Suspend deliveries to this webhook."] = False
+    teams: Annotated[
+        list[Annotated[str, TEAM_ID]],
+        SHOP,
+        "Send events only for conversations of these teams. If empty, all events are sent.",
+    ] = []
 
 
 class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -9,8 +9,11 @@ from collections.abc import Callable
 from zmqchat.config import Config, Webhook
 from zmqchat.config.cards import CardId
 from zmqchat.settings.merging import MergedSettings, SettingsSources
-from zmqchat.store import shop_settings
+from zmqchat.settings.teams import TeamDirectory
+from zmqchat.store import shop_settings, teams
 from zmqchat.store.database import Store
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.records import AccountRecord
 from zmqchat.store.shop_settings import StoredSettings
 from zmqchat.tasks import Repeating
 
@@ -33,6 +36,7 @@ class LiveSettings:
         self._callbacks: list[Callable[[], object]] = []
         self._reloading = asyncio.Lock()  # an older read must not replace a newer one
         self.merged = MergedSettings(sources, self._stored)
+        self.teams = TeamDirectory()
         self.recheck = Repeating("reload the settings", self.reload, lambda: POLL_S)
 
     @property
@@ -79,9 +83,19 @@ class LiveSettings:
         if self.file.auth.mode == "open":
             return
         async with self._reloading:
-            stored = await self._store.read(shop_settings.read)
-            if stored != self._stored:
+            teams_in_use, stored, staff = await self._store.read(_read)
+            is_changed = stored != self._stored
+            if is_changed:
                 self._apply(stored)
+            self.teams.update(self.config, staff, teams_in_use)
+            if is_changed:
+                self._notify()
+
+    async def catch_up(self, account: AccountRecord) -> None:
+        """Reload if an agent's account has changed, so that no request uses outdated rights."""
+        known = self.teams.staff.get(account.name)
+        if known is None or known.changed_at_ms != account.changed_at_ms:
+            await self.reload()
 
     def _apply(self, stored: StoredSettings) -> None:
         reported = self.merged.problems
@@ -89,8 +103,17 @@ class LiveSettings:
         for problem in self.merged.problems:
             if problem not in reported:
                 log.warning("cannot use a stored setting: %s", problem)
+
+    def _notify(self) -> None:
         for callback in self._callbacks:
             try:
                 callback()
             except Exception:  # the other components must still get the change
                 log.exception("cannot apply the changed settings")
+
+
+def _read(
+    database: Database,
+) -> tuple[frozenset[str], StoredSettings, dict[str, teams.StaffMember]]:
+    # In this order, a team that is created concurrently is never mistaken for a deleted one.
+    return teams.in_use(database), shop_settings.read(database), teams.read_staff(database)

@@ -124,8 +124,8 @@ class Card:
 
 
 def new_card(card_id: CardId) -> Card:
-    name = {"name": card_id.item} if card_id.section == "site" else {}
-    return Card(card_id, with_values(DEFAULTS[card_id.section], name))
+    key = {"site": "name", "team": "id"}.get(card_id.section)
+    return Card(card_id, with_values(DEFAULTS[card_id.section], {key: card_id.item} if key else {}))
 
 
 def decode_values(row: CardRow) -> Values | None:
@@ -177,6 +177,10 @@ class MergedSettings:
             | {
                 "auth.sites": [card.part for card in self._section("site")],
                 "webhooks": [card.part for card in hooks if card.secret],
+                "teams": [
+                    replace(card.part, name=card.part.name or card.id.item)
+                    for card in self._section("team")
+                ],
                 "mail": self._usable_mail(mail.part),
             },
         )

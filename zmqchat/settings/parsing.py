@@ -25,6 +25,7 @@ _DEFAULT_MAX_CHARS = 1000
 _ADDRESSES = (formats.ORIGIN, formats.HTTP_URL, formats.IMAGE_URL, formats.HOST_PORT)
 _DAY_MINUTES = 24 * 60
 _WEBHOOK_ID = re.compile(r"[a-z0-9]{1,32}")
+_URL_PUNCTUATION = "%/?#[]@!$&*+,;=:"
 _URL = re.compile(r"(?:(?P<scheme>[A-Za-z]+)://)?(?P<host>[^/?#\s]+)(?P<rest>(?:[/?#].*)?)")
 
 
@@ -54,6 +55,8 @@ def is_valid_id(card: CardId) -> bool:
         return card.section in SINGLE_SECTIONS and card.item == SINGLE
     if card.section == "site":
         return formats.LABEL.is_valid(card.item)
+    if card.section == "team":
+        return formats.TEAM_ID.is_valid(card.item)
     return _WEBHOOK_ID.fullmatch(card.item) is not None
 
 
@@ -143,7 +146,15 @@ def _split_url(text: str) -> tuple[str, str]:
 
 def _parse_url(text: str) -> str:
     origin, rest = _split_url(text)
-    return origin + quote(rest, safe="%/?#[]@!$&*+,;=:")
+    return origin + quote(rest, safe=_URL_PUNCTUATION)
+
+
+def _parse_page_prefix(text: str) -> str:
+    """Accept ``pricing``, ``/pricing/*`` and ``shop.example.com/pricing``."""
+    text = text.partition("#")[0].removesuffix("*")
+    if "://" in _split_url(text)[0] and not text.startswith("/"):
+        return _parse_url(text)
+    return quote("/" + text.removeprefix("/"), safe=_URL_PUNCTUATION + "'()") if text else text
 
 
 def _parse_mail_server(text: str) -> str:
@@ -172,6 +183,7 @@ _PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
     formats.ORIGIN: lambda text: _split_url(text)[0],
     formats.HTTP_URL: _parse_url,
     formats.IMAGE_URL: _parse_url,
+    formats.PAGE_PREFIX: _parse_page_prefix,
     formats.HOST_PORT: _parse_mail_server,
     formats.SHIFTS: normalize_hours,
     formats.TITLE: _one_line,

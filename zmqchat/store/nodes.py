@@ -21,8 +21,8 @@ from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
 REPLACED_FOR_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
-# Raised by each release whose features need all nodes to be upgraded. 1: settings in the database.
-FEATURE_LEVEL = 1
+# Raised by each release whose features need all nodes to be upgraded.
+FEATURE_LEVEL = 2  # 1: settings in the database; 2: teams and auditors
 
 
 def register(

@@ -157,6 +157,7 @@ class AccountRecord(msgspec.Struct, frozen=True):
     changed_at_ms: int  # the last change of any field
     email: str = ""  # team members only; used for password resets
     picture: str | None = None  # the picture's key
+    auditor: bool = False  # an agent who reads everything and changes nothing
 
     @property
     def picture_url(self) -> str | None:
@@ -170,7 +171,7 @@ class AccountRecord(msgspec.Struct, frozen=True):
             "displayName": self.display_name,
             "hasPassword": self.password_hash is not None,
             "disabled": self.disabled,
-        }
+        } | ({"auditor": True} if self.auditor else {})
 
 
 class TokenStatus(msgspec.Struct, frozen=True):

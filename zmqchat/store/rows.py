@@ -121,13 +121,24 @@ ACCOUNT_ROW = (
     UserTable.is_bot,
     UserTable.email,
     UserTable.picture,
+    UserTable.is_auditor,
 )
 
 
 def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
-    name, role, display_name, hashed, version, disabled_at, changed_at, is_bot, email, picture = row
-    disabled = disabled_at is not None
+    name, role, display_name, hashed, version, disabled_at, changed_at, is_bot = row[:8]
+    email, picture, is_auditor = row[8:]
+    disabled = bool(disabled_at)  # see `models.AUDITOR_DISABLED_AT`
     role = Role.BOT if is_bot else Role(role)
     return AccountRecord(
-        name, role, display_name, hashed, version, disabled, changed_at, email or "", picture
+        name,
+        role,
+        display_name,
+        hashed,
+        version,
+        disabled,
+        changed_at,
+        email or "",
+        picture,
+        bool(is_auditor),
     )

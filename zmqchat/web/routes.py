@@ -17,8 +17,10 @@ from zmqchat.web import (
     original_api,
     pictures,
     profile,
+    read_log,
     staff,
     statistics,
+    teams,
     trace,
 )
 from zmqchat.web.auth import api as auth
@@ -35,7 +37,7 @@ SECTIONS = {
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
     "Desk": (desk,),
-    "Administration": (staff, statistics),
+    "Administration": (staff, teams, statistics, read_log),
     "Settings": (cards, sites, outbound, status),
     "Monitoring and nodes": (health, ops, trace),
 }

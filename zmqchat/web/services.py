@@ -13,6 +13,7 @@ from zmqchat.config import Config
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
 from zmqchat.tasks import Tasks
@@ -43,3 +44,7 @@ class Services(NamedTuple):
     def config(self) -> Config:
         """The configuration in effect; it changes while the node runs, so do not store it."""
         return self.settings.config
+
+    @property
+    def teams(self) -> TeamDirectory:
+        return self.settings.teams

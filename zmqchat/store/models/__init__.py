@@ -11,6 +11,7 @@ To add a table:
 """
 
 from zmqchat.store.models.accounts import (
+    AUDITOR_DISABLED_AT,
     AuditTable,
     ErasureTable,
     LoginTable,
@@ -49,8 +50,10 @@ from zmqchat.store.models.settings import (
     ShopSettingTable,
     SiteSightingTable,
 )
+from zmqchat.store.models.teams import ReadLogTable, TeamMemberTable
 
 __all__ = [
+    "AUDITOR_DISABLED_AT",
     "KIND_FILE",
     "KIND_TEXT",
     "AnnouncementTable",
@@ -68,6 +71,7 @@ __all__ = [
     "MessageTable",
     "NodeTable",
     "PictureTable",
+    "ReadLogTable",
     "ReplyTranslationTable",
     "SavedReplyTable",
     "ScheduledMessageTable",
@@ -79,6 +83,7 @@ __all__ = [
     "SignOutTable",
     "SiteSightingTable",
     "Table",
+    "TeamMemberTable",
     "UserTable",
     "UserWordTable",
     "WebhookDeliveryTable",

@@ -6,6 +6,10 @@ import peewee
 
 from zmqchat.store.models.base import Table
 
+# The ``disabled_at`` of an enabled auditor. The previous release does not know auditors: it treats
+# the account as disabled, instead of granting it an agent's write access.
+AUDITOR_DISABLED_AT = 0
+
 
 class UserTable(Table):
     """An account: a person or bot that signs in, or a customer with a display name."""
@@ -25,6 +29,7 @@ class UserTable(Table):
     created_at = peewee.BigIntegerField()
     email = peewee.CharField(254, null=True)
     picture = peewee.CharField(32, null=True)  # the picture's key
+    is_auditor = peewee.BooleanField(default=False)  # see `AUDITOR_DISABLED_AT`
 
 
 class LoginTable(Table):

@@ -27,6 +27,7 @@ class ConversationTable(Table):
     is_urgent = peewee.BooleanField(default=False)
     # Start of the wait that was answered last; 0 if there was none.
     waited_since = peewee.BigIntegerField(null=True)
+    team = peewee.CharField(32, null=True, index=True)  # the team may have been deleted
 
     class Meta:
         indexes = ((("assignee", "is_done", "updated_at"), False),)

@@ -33,6 +33,8 @@ class CaseEntryTable(Table):
     msg = peewee.TextField()
     client_id = peewee.CharField(64, null=True)
     create_time = peewee.BigIntegerField()
+    team = peewee.CharField(32, null=True)  # the team that the case was assigned to
+    reason = peewee.CharField(16, null=True)  # set for automatic changes
 
     class Meta:
         indexes = ((("kind", "create_time"), False),)

@@ -61,6 +61,7 @@ def make_access(
         cluster.peers.own,
         now_ms=clock.now_ms,
         customers=customers,
+        settings=settings,
         is_secure=proxies.is_secure,
     )
     sign_ins = SignIns(

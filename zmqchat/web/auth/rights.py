@@ -16,6 +16,8 @@ class Right(enum.Enum):
     OPTIONAL_AUTH = "an identity, if one is sent"
     SIGNED_IN = "an identity"
     AGENT = "an agent's identity"
+    LEAD = "a team lead's, auditor's or admin's identity"
+    AUDITOR = "an auditor's or admin's identity"
     ADMIN = "an admin's identity"
     OPERATOR = (
         "an admin's identity, or a request from an operator address to a node's own host name"
@@ -29,9 +31,12 @@ def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -
         return
     if identity is None:
         raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {right.value}")
+    is_admin = identity.role is Role.ADMIN
     granted = {
         Right.SIGNED_IN: True,
         Right.AGENT: identity.agent,
+        Right.LEAD: is_admin or identity.auditor or identity.lead,
+        Right.AUDITOR: is_admin or identity.auditor,
     }
-    if not granted.get(right, identity.role is Role.ADMIN):
+    if not granted.get(right, is_admin):
         raise Refused(ErrorCode.FORBIDDEN, f"requires {right.value}, not a {identity.role}'s")

@@ -29,6 +29,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import TICKET_S, BadToken, Purpose, Ticket, Tokens, UserToken
+from zmqchat.settings.live import LiveSettings
 from zmqchat.store import access_checks
 from zmqchat.store.database import Store
 from zmqchat.store.records import AccountRecord, NodeRecord
@@ -66,6 +67,7 @@ class TokenAuthenticator:
         *,
         now_ms: Callable[[], int],
         customers: CustomerPolicy,
+        settings: LiveSettings,
         is_secure: Callable[[HTTPServerRequest], bool],
     ) -> None:
         self._tokens = tokens
@@ -74,6 +76,7 @@ class TokenAuthenticator:
         self._own = own
         self._now_ms = now_ms
         self._customers = customers
+        self._settings = settings
         self._is_secure = is_secure
         self._nonces = Nonces()
 
@@ -173,6 +176,8 @@ class TokenAuthenticator:
         if status.is_signed_out:
             text = "this session was signed out"
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
+        if account.role.is_agent:
+            await self._settings.catch_up(account)
         return self.identity_of(account)._replace(sign_in=token.jti)
 
     def _without_account(self, token: UserToken, *, is_erased: bool) -> Identity:
@@ -188,6 +193,7 @@ class TokenAuthenticator:
         return Identity(token.sub, Role.CUSTOMER, self.desk, token.name)
 
     def identity_of(self, account: AccountRecord) -> Identity:
+        viewer = self._settings.teams.viewer_for(account.name, account.role)
         return Identity(
             account.name,
             account.role,
@@ -196,6 +202,8 @@ class TokenAuthenticator:
             account.password_version,
             has_password=account.password_hash is not None,
             picture=account.picture_url,
+            auditor=viewer.auditor,
+            lead=bool(viewer.leads),
         )
 
     # Issued tokens.

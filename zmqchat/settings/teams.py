@@ -1,0 +1,89 @@
+"""A node's in-memory directory of teams, members and viewers; `LiveSettings` refreshes it."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Mapping
+from typing import Protocol
+
+from zmqchat.config import Config, Team
+from zmqchat.protocol.client_events import Role
+from zmqchat.store.teams import StaffMember
+from zmqchat.store.visibility import Viewer
+
+log = logging.getLogger(__name__)
+
+
+class _Caller(Protocol):
+    """The fields of `chat.permissions.Identity` that this lower layer needs."""
+
+    @property
+    def user(self) -> str: ...
+
+    @property
+    def role(self) -> Role: ...
+
+
+class TeamDirectory:
+    """Looks up membership and access without a database query."""
+
+    def __init__(self) -> None:
+        self.by_id: dict[str, Team] = {}
+        self.restricted = False  # teams exist, and routing.visibility is "teams"
+        self.auditors: frozenset[str] = frozenset()
+        self.staff: Mapping[str, StaffMember] = {}
+        self._members: dict[str, frozenset[str]] = {}
+        self._unstaffed: frozenset[str] = frozenset()
+        self._viewers: dict[str, Viewer] = {}
+        self._callbacks: list[Callable[[], object]] = []
+
+    def viewer(self, identity: _Caller) -> Viewer:
+        """Return a caller's current access, even if their role has changed since sign-in."""
+        return self.viewer_for(identity.user, identity.role)
+
+    def viewer_for(self, user: str, role: Role = Role.AGENT) -> Viewer:
+        """Return an account's access; ``role`` applies if it is not in the directory."""
+        return self._viewers.get(user) or Viewer(user, self._visible_teams(role, frozenset()))
+
+    def members(self, team: str | None) -> frozenset[str]:
+        """Return the enabled members except auditors; without any, the team counts as no team."""
+        return self._members.get(team or "", frozenset())
+
+    def on_change(self, callback: Callable[[], object]) -> None:
+        """Call a function in the event loop after teams, members or viewers have changed."""
+        self._callbacks.append(callback)
+
+    def update(
+        self, config: Config, staff: Mapping[str, StaffMember], in_use: frozenset[str]
+    ) -> None:
+        """Replace the contents; ``in_use`` lists the teams that conversations refer to."""
+        before = (self.by_id, self.restricted, self._members, self._viewers)
+        self.staff = staff
+        self.by_id = {team.id: team for team in config.teams}
+        self.restricted = bool(self.by_id) and config.routing.visibility == "teams"
+        self.auditors = frozenset(name for name in staff if staff[name].auditor)
+        active = [name for name in staff if staff[name].active]
+        self._members = {
+            team: frozenset(name for name in active if team in staff[name].teams)
+            for team in self.by_id
+        }
+        self._unstaffed = frozenset(
+            team for team in in_use.union(self.by_id) if not self.members(team)
+        )
+        self._viewers = {name: self._build_viewer(name, staff[name]) for name in staff}
+        if before != (self.by_id, self.restricted, self._members, self._viewers):
+            for callback in self._callbacks:
+                try:
+                    callback()
+                except Exception:  # the other components must still get the change
+                    log.exception("cannot apply the changed teams")
+
+    def _build_viewer(self, name: str, account: StaffMember) -> Viewer:
+        if account.auditor:
+            return Viewer(name, auditor=True)
+        teams = frozenset(account.teams.keys() & self.by_id.keys())
+        leads = frozenset(team for team in teams if account.teams[team])
+        return Viewer(name, self._visible_teams(account.role, teams), teams=teams, leads=leads)
+
+    def _visible_teams(self, role: Role, own: frozenset[str]) -> frozenset[str] | None:
+        return own | self._unstaffed if self.restricted and role is Role.AGENT else None

@@ -1,0 +1,30 @@
+"""Tables for team membership and the read log. Teams themselves are settings."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+
+
+class TeamMemberTable(Table):
+    """An agent's membership in a team."""
+
+    id = peewee.BigAutoField()
+    team = peewee.CharField(32)
+    agent = peewee.CharField(64)
+    is_lead = peewee.BooleanField(default=False)
+
+    class Meta:
+        indexes = ((("agent", "team"), True),)
+
+
+class ReadLogTable(Table):
+    """Records that an agent opened a conversation, searched or exported."""
+
+    id = peewee.BigAutoField()
+    at = peewee.BigIntegerField(index=True)
+    agent = peewee.CharField(64, index=True)
+    kind = peewee.CharField(16)
+    conversation = peewee.CharField(64, null=True, index=True)  # the customer's name
+    detail = peewee.CharField(255, null=True)

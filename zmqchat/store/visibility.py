@@ -1,0 +1,54 @@
+"""Decides which conversations an agent may see and change.
+
+The rule has two forms that must agree: `may_see` for live events and `visible` for queries.
+`zmqchat.settings.teams` builds the viewers. A customer's access to their own conversation is
+checked in `zmqchat.chat.permissions`.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import peewee
+
+from zmqchat.store.models import ConversationTable
+
+
+class Viewer(NamedTuple):
+    """A snapshot of one account's access to conversations."""
+
+    user: str
+    # Own teams, and those that are deleted or have no active member. None means no restriction.
+    # This is an allowlist, so that a team stays hidden on a node that has not loaded it yet.
+    visible_teams: frozenset[str] | None = None
+    auditor: bool = False
+    teams: frozenset[str] = frozenset()
+    leads: frozenset[str] = frozenset()
+
+    @property
+    def restricted(self) -> bool:
+        return self.visible_teams is not None
+
+
+UNRESTRICTED = Viewer("")  # for commands and background jobs
+
+
+def may_see(viewer: Viewer, team: str | None, assignee: str | None) -> bool:
+    """Whether a viewer may see an existing conversation with this team and assignee."""
+    allowed = viewer.visible_teams
+    return allowed is None or team is None or team in allowed or assignee == viewer.user
+
+
+def may_change(viewer: Viewer, team: str | None, assignee: str | None) -> bool:
+    return not viewer.auditor and may_see(viewer, team, assignee)
+
+
+def visible(viewer: Viewer) -> Any:
+    """Return `may_see` as a condition on `ConversationTable`."""
+    if viewer.visible_teams is None:
+        return peewee.SQL("1 = 1")
+    team, assignee = ConversationTable.team, ConversationTable.assignee
+    # COALESCE avoids NULL results, and keeps the database on the index that orders the query.
+    return peewee.fn.COALESCE(team, "").in_(["", *sorted(viewer.visible_teams)]) | (
+        assignee.is_null(False) & (assignee == viewer.user)
+    )

@@ -1,0 +1,1 @@
+"""REST API for teams and their members."""
