@@ -112,6 +112,7 @@ def test_resume_responses() -> None:
                         "version": 3,
                         "entries": 1,
                         "urgent": False,
+                        "team": None,
                     },
                 }
             ],

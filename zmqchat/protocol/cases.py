@@ -1,4 +1,4 @@
-"""The case of a conversation: its status, waiting time and assignee.
+"""The case of a conversation: its status, waiting time, assignee and team.
 
     what happens               status   waiting since                  assignee
     the customer writes        open     unchanged; now, if none        unchanged
@@ -6,6 +6,7 @@
     a bot writes               same     none                           unchanged
     take, give back            open     unchanged                      the agent, none
     give                       open     unchanged, if not answered     the other agent
+    give to a team             open     unchanged, if not answered     none
     done                       done     none                           unchanged
     reopen                     open     unchanged, if not answered     unchanged
     wait (mark as unanswered)  open     since the last question        unchanged
@@ -17,11 +18,15 @@
 A customer who is already waiting keeps the earlier time. Agent actions, internal notes and the
 customer's rating are recorded as case entries. Customers are only notified that they can rate a
 case once it is done.
+
+The team is chosen when the conversation is created, and only ``give`` changes it. With automatic
+assignment, a customer who reopens a case joins the queue again, without an assignee.
 """
 
 from __future__ import annotations
 
 import enum
+from typing import Annotated
 
 import msgspec
 
@@ -55,7 +60,25 @@ class Rating(enum.StrEnum):
     BAD = "bad"
 
 
+class AssignmentReason(enum.StrEnum):
+    """Why the assignee was changed automatically. Used as `Entry.reason`."""
+
+    AVAILABLE = "available"  # the agent had the fewest open cases
+    KNOWN_AGENT = "known_agent"  # the agent was the last to answer this customer
+    AGENT_LEFT = "agent_left"  # the previous assignee is away or disconnected
+    NO_RESPONSE = "no_response"  # the previous assignee did not respond in time
+
+
 NOTE = "note"  # `Entry.kind` for an agent's internal note
+
+
+class Route(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """Unverified values that select the team for a new conversation; they are not stored."""
+
+    site: Annotated[str, msgspec.Meta(max_length=64)] = ""
+    page: Annotated[str, msgspec.Meta(max_length=1000)] = ""  # URL without the query string
+    language: Annotated[str, msgspec.Meta(max_length=64)] = ""  # such as fr-CH
+    team: Annotated[str, msgspec.Meta(max_length=64)] = ""  # id of the team the customer chose
 
 
 class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
@@ -67,15 +90,18 @@ class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
     version: int
     entries: int  # number of entries
     urgent: bool = False  # urgent cases are listed first
+    team: str | None = None  # the team's id
 
 
-class Entry(msgspec.Struct, frozen=True, rename="camel"):
+class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     """A case history entry: an agent's action, an internal note or a customer's rating."""
 
     id: int
     kind: str  # an `Act`, a `Rating`, or `NOTE`
-    author: str  # the author's account name
+    author: str  # the author's account name; "" for automatic changes
     agent: str  # the author's display name at that time
     to: str | None  # the agent who got the case; for a rating, the assignee
     msg: str
     create_time: str
+    team: str | None = None  # the team that got the case; "" if the team was removed from it
+    reason: str | None = None  # an `AssignmentReason`, for automatic changes

@@ -40,6 +40,8 @@ _ENTRY_ROW = (
     CaseEntryTable.given_to,
     CaseEntryTable.msg,
     CaseEntryTable.create_time,
+    CaseEntryTable.team,
+    CaseEntryTable.reason,
 )
 
 MAX_ENTRIES = 500  # per case; the newest are returned
@@ -55,14 +57,17 @@ def act(
     to: str | None = None,
     seen: str | None = None,
     seq: int | None = None,
+    team: str | None = None,
 ) -> tuple[Case, Entry]:
     """Change a case for an agent, given as account and display name; return its new state.
 
     The assignee changes only if the current one matches ``seen``: if two agents take a case at the
     same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
     the customer is waiting and has written after ``seq``, the newest message that the agent has
-    seen.
+    seen. ``give`` also moves the case to ``team``, if set; "" removes it from its team.
     """
+    if act is not Act.GIVE:
+        to = team = None
     # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
@@ -84,9 +89,8 @@ def act(
                 values[ConversationTable.waiting_since] = waiting
                 resumed = None if last is None or last.has_asked_again else last.id
         if act in _ASSIGNING:
-            if act is Act.GIVE:
-                _check_agent(database, to)
-            assignee = {Act.TAKE: agent[0], Act.GIVE: to}.get(act)
+            values |= _handover(database, to, team) if act is Act.GIVE else {}
+            assignee = agent[0] if act is Act.TAKE else to
             where &= _assigned_to(seen) | _assigned_to(assignee)  # already set if this is a retry
             values[ConversationTable.assignee] = assignee
         if act is Act.DONE and seq is not None:
@@ -97,8 +101,7 @@ def act(
             EndedWaitTable.delete().where(EndedWaitTable.id == resumed).execute(database)
         if ends:
             _end_wait(database, now_ms, conversation)
-        given_to = to if act is Act.GIVE else None
-        case, entry = _add_entry(database, now_ms, conversation, act, agent, to=given_to)
+        case, entry = _add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
 
@@ -245,11 +248,14 @@ def entries(database: Database, conversation: str, after: int = 0) -> list[Entry
     return _entries(database, conversation, CaseEntryTable.id > after)
 
 
-def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[str, Entry]]:
+def addressed_to(
+    database: Database, agent: str, since_ms: int, visible: Any = None
+) -> list[tuple[str, Entry]]:
     """List entries for an agent since a time, each with its conversation, oldest first.
 
     These are assignments to the agent by a colleague, and notes with any mention: the caller
     filters them by name. An entry is omitted if the agent has since added one to the same case.
+    ``visible`` is an optional condition on the conversation.
     """
     later = CaseEntryTable.alias()
     reacted = later.select().where(
@@ -262,6 +268,8 @@ def addressed_to(database: Database, agent: str, since_ms: int) -> list[tuple[st
         CaseEntryTable.msg.contains("@") | CaseEntryTable.msg.contains("＠")
     )
     recent = (CaseEntryTable.create_time >= since_ms) & (CaseEntryTable.author != agent)
+    if visible is not None:
+        recent &= visible
     found: list[tuple[str, Entry]] = []
     for kind in (assigned, mentions):  # each uses a different index
         query = (
@@ -298,6 +306,8 @@ def _add_entry(
     to: str | None = None,
     msg: str = "",
     client_id: str | None = None,
+    team: str | None = None,
+    reason: str | None = None,
 ) -> tuple[Case, Entry]:
     row = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == conversation
@@ -311,9 +321,11 @@ def _add_entry(
         "msg": msg,
         "client_id": client_id,
         "create_time": now_ms,
+        "team": team,
+        "reason": reason,
     }
     entry_id = int(CaseEntryTable.insert(values).execute(database))
-    entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms))
+    entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms), team, reason)
     return _case(database, conversation), entry
 
 
@@ -337,8 +349,15 @@ def _entries(
 
 
 def _entry(*row: Any) -> Entry:
-    row_id, kind, author, agent, to, msg, create_time = row
-    return Entry(row_id, kind, author, agent, to, msg, iso_time(create_time))
+    row_id, kind, author, agent, to, msg, create_time, team, reason = row
+    return Entry(row_id, kind, author, agent, to, msg, iso_time(create_time), team, reason)
+
+
+def _handover(database: Database, to: str | None, team: str | None) -> dict[Any, Any]:
+    """Validate the recipient of ``give``, and return the column update for its team."""
+    if to is not None or team is None:
+        _check_agent(database, to)
+    return {} if team is None else {ConversationTable.team: team or None}
 
 
 def _check_agent(database: Database, name: str | None) -> None:

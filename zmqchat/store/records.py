@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import Case
+from zmqchat.protocol.cases import Case, Route
 from zmqchat.protocol.client_events import File, Message, Role
 
 PICTURE_PATH = "/api/pictures/"  # followed by the key
@@ -28,6 +28,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     login_epoch: int | None = None  # the session's epoch, if the author is limited to one session
     file: str | None = None  # an upload id; the file name is used if msg is empty
     takes: bool = True  # assigns an unassigned case to its author, an agent; not for bots
+    route: Route | None = None  # selects the team if this message creates the conversation
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

@@ -28,6 +28,7 @@ def make_case(
     version: int,
     entries: int,
     is_urgent: int,
+    team: str | None,
 ) -> Case:
     return Case(
         Status.DONE if is_done else Status.OPEN,
@@ -36,6 +37,7 @@ def make_case(
         version,
         entries,
         bool(is_urgent),
+        team,
     )
 
 
@@ -105,6 +107,7 @@ CASE_ROW = (
     ConversationTable.case_version,
     ConversationTable.entries,
     ConversationTable.is_urgent,
+    ConversationTable.team,
 )
 MESSAGE_COLUMNS = ", ".join(map(_column, MessageRow._fields))
 FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)

@@ -115,10 +115,11 @@ class HeadRow(NamedTuple):
     case_version: int
     entries: int
     is_urgent: int
+    team: str | None
     waited_since: int | None  # start of the most recently ended wait, or 0 if there was none
 
     def to_case(self) -> Case:
-        return make_case(*self[5:11])
+        return make_case(*self[5:12])
 
 
 HEAD_COLUMNS = ", ".join(HeadRow._fields)

@@ -47,7 +47,23 @@ _MAX_ROWS = 256  # rows per statement: 3,072 of the 32,766 values that SQLite al
 _cached_sql = functools.cache(for_rows)
 _encode = msgspec.json.Encoder().encode
 _decode_heads = msgspec.json.Decoder(
-    list[tuple[int, str, int, int, int, int, int | None, str | None, int, int, int, int | None]]
+    list[
+        tuple[
+            int,
+            str,
+            int,
+            int,
+            int,
+            int,
+            int | None,
+            str | None,
+            int,
+            int,
+            int,
+            str | None,
+            int | None,
+        ]
+    ]
 ).decode
 _decode_logins = msgspec.json.Decoder(list[tuple[str, int, str, int]]).decode
 
