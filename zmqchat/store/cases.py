@@ -362,7 +362,7 @@ def _handover(database: Database, to: str | None, team: str | None) -> dict[Any,
 
 def _check_agent(database: Database, name: str | None) -> None:
     account = None if name is None else accounts.find(database, name)
-    if account is None or account.disabled or not account.role.is_agent:
+    if account is None or account.disabled or account.auditor or not account.role.is_agent:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"to: expected an agent account, got {name!r}")
 
 

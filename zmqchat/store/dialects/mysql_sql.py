@@ -61,7 +61,7 @@ class MysqlStatements:
     ) -> set[str]:
         disabled = (
             "SELECT name FROM user FORCE INDEX (user_name)"
-            " WHERE name IN ([%s]) AND disabled_at IS NOT NULL"
+            " WHERE name IN ([%s]) AND disabled_at > 0"
         )
         # The second condition keeps the server from scanning a covering index.
         erased = (

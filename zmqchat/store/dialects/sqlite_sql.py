@@ -87,7 +87,7 @@ class SqliteStatements:
         # All names are passed as one JSON value, so that this is always the same statement.
         cursor.execute(
             "SELECT name FROM user WHERE name IN (SELECT value FROM json_each(?))"
-            " AND disabled_at IS NOT NULL UNION ALL"
+            " AND disabled_at > 0 UNION ALL"
             " SELECT name_hash FROM erasure WHERE name_hash IN (SELECT value FROM json_each(?))",
             (_encode(names), _encode(hashes)),
         )
