@@ -282,7 +282,9 @@ class RunningNode:
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
         tokens = Tokens(secret, config.cluster)
         self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
-        monitor = NodeMonitor(config, store, clock, chat, bus, self._outbound, certificate)
+        monitor = NodeMonitor(
+            config, store, clock, chat, bus, self._outbound, certificate, settings.teams
+        )
         self.services = Services(
             settings=settings,
             store=store,

@@ -21,6 +21,8 @@ auth:
 support: {hours: {mon: "9:00-17:00", closed: ["2026-12-25"]}}
 webhooks: [{url: "https://crm.invalid/hook", events: [done]}]
 retention: {files_days: 30}
+teams: [{id: sales, name: Sales, pages: [/pricing]}]
+routing: {default_team: sales, visibility: teams}
 """
 
 

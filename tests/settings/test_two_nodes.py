@@ -16,7 +16,7 @@ from tests.store import test_retention
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, connected, data_of, visitor
 from tests.support.client import until
-from zmqchat.config import Node
+from zmqchat.config import Node, ReadLog, Routing, Team
 from zmqchat.config.cards import DEFAULTS, CardId, shop_keys
 from zmqchat.protocol.client_events import Key
 from zmqchat.settings import editing, live
@@ -56,11 +56,33 @@ VISIBLE = {
     "auth/-": {"identity": "off"},
 }
 RETENTION = {"conversations_days": 70, "files_days": 30, "audit_days": 40}
+TEAM_SETTINGS = {
+    "team/sales": {
+        "name": "Sales",
+        "label": {"de": "Verkauf"},
+        "offered": False,
+        "sites": ["shop"],
+        "pages": ["/pricing"],
+        "languages": ["de"],
+    },
+    "routing/-": {
+        "default_team": "sales",
+        "ask_customer": True,
+        "visibility": "teams",
+        "auto_assign": True,
+        "max_open": 2,
+        "reaction_s": 30,
+        "prefer_known_agent": False,
+        "show_queue_position": True,
+    },
+    "read_log/-": {"enabled": True, "days": 7},
+}
 # These have their own tests below.
 BACKGROUND = {
     "mail/-": ["server", "security", *MAIL],
-    "webhook/crm": ["url", "events", "paused"],
+    "webhook/crm": ["url", "events", "paused", "teams"],
     "retention/-": RETENTION,
+    **TEAM_SETTINGS,
 }
 
 
@@ -181,3 +203,17 @@ async def test_other_node_deletes_by_the_retention_periods(tmp_path, monkeypatch
         await first.change("retention/-", RETENTION)
         await until("the deletion", audited, audited)
     assert audited() == [("deleted files 2, messages 2, audit entries 2",)]
+
+
+async def test_team_settings_reach_the_other_node(tmp_path):
+    async with two_nodes(tmp_path) as (first, second):
+        for card, changes in TEAM_SETTINGS.items():
+            await first.change(card, changes)
+        await first.change("webhook/crm", {"url": "https://crm.invalid", "teams": ["sales"]})
+        await synchronized(first, second)
+        settings = second.settings
+        assert settings.teams.by_id == {"sales": Team("sales", **TEAM_SETTINGS["team/sales"])}
+        assert settings.teams.restricted
+        assert settings.config.routing == Routing(**TEAM_SETTINGS["routing/-"])
+        assert settings.config.read_log == ReadLog(**TEAM_SETTINGS["read_log/-"])
+        assert settings.webhooks["crm"].teams == ["sales"]

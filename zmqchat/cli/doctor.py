@@ -117,6 +117,7 @@ _ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or w
     "commits": "check the database disk",
     "deliveries": "check the CPU load on its machine, and the database disk",
     "version": "finish the upgrade: restart the older nodes",
+    "visibility": "stop {} now, and upgrade it before starting it again",
     "outdated": "finish the upgrade: upgrade and restart {}",
     "config": "restart it when all machines have the same nodes.yaml",
 }

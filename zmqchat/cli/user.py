@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from zmqchat.store.records import AccountRecord
 
 LINK_PATH = "/sign-in#link="
+AUDITOR = "auditor"  # stored as an agent with a flag
 
 _name = click.argument("name", callback=account_name)
 _password_stdin = click.option(
@@ -33,7 +34,7 @@ def user_commands() -> None:
 @_name
 @click.option(
     "--role",
-    type=click.Choice([role.value for role in Role if role is not Role.BOT]),
+    type=click.Choice([*(role.value for role in Role if role is not Role.BOT), AUDITOR]),
     help="Account role. Default: agent (admin for the desk account).",
 )
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
@@ -43,7 +44,10 @@ def user_add(
 ) -> None:
     """Create the account NAME and prompt for its password; customers have none."""
     default = Role.ADMIN if name == settings.support.account else Role.AGENT
-    chosen = default if role is None else Role(role)
+    auditor = role == AUDITOR
+    chosen = Role.AGENT if auditor else Role(role or default)
+    if auditor and default is Role.ADMIN:
+        raise click.UsageError("the desk's own account cannot be an auditor")
     if chosen is Role.CUSTOMER and password_stdin:
         raise click.UsageError("a customer's account has no password")
 
@@ -52,9 +56,14 @@ def user_add(
     password = None if chosen is Role.CUSTOMER else _new_password(from_stdin=password_stdin)
     with open_database(settings, may_create=True) as transactions:
         accounts.add_user(
-            transactions, name, role=chosen, display_name=display_name, password=password
+            transactions,
+            name,
+            role=chosen,
+            display_name=display_name,
+            password=password,
+            auditor=auditor,
         )
-    click.echo(f"added {name}, role {chosen.value}")
+    click.echo(f"added {name}, role {role or default}")
 
 
 @user_commands.command("passwd")
@@ -126,7 +135,7 @@ def _new_password(*, from_stdin: bool) -> str:
 def _row(account: AccountRecord) -> tuple[str, ...]:
     return (
         account.name,
-        account.role,
+        AUDITOR if account.auditor else account.role,
         account.display_name,
         "no" if account.password_hash is None else "yes",
         "disabled" if account.disabled else "",

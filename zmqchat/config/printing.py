@@ -66,9 +66,9 @@ _PER_NODE_SECTIONS = frozenset({"nodes", "database", "tls", "trusted_proxies", "
 # Keys that the previous release lacks. They count only when set, so that both releases compute the
 # same hashes for the same file.
 _NEW_KEYS: dict[type, set[str]] = {
-    Config: {"retention"},
+    Config: {"retention", "teams", "routing", "read_log"},
     Site: {"language", "away_message", "contact"},
-    Webhook: {"paused"},
+    Webhook: {"paused", "teams"},
     Mail: {"name", "colour", "internal"},
 }
 # Fixed at the value of the previous release, since the default grows with each new file type.

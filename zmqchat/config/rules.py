@@ -126,6 +126,14 @@ def _check_sites(config: Config) -> Iterator[str]:
         yield ("auth.sites: a site must have a secret_file when auth.identity is required")
 
 
+def _check_teams(config: Config) -> Iterator[str]:
+    yield from _duplicates(
+        (f"teams[{index}].id", team.id) for index, team in enumerate(config.teams)
+    )
+    if config.teams and config.auth.mode == "open":
+        yield "teams: not supported when auth.mode is open"
+
+
 def _check_wildcard_urls(config: Config) -> Iterator[str]:
     for index, node in enumerate(config.nodes):
         if node.http_address.is_wildcard and node.url is None:
@@ -190,6 +198,7 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
     _check_mesh_endpoints,
     _check_forwarder_ports,
     _check_sites,
+    _check_teams,
     _check_wildcard_urls,
     _check_tls,
     _check_https_urls,

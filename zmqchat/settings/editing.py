@@ -18,6 +18,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.merging import (
     MAIL,
+    ROUTING,
     Card,
     MergedSettings,
     SecretState,
@@ -27,7 +28,7 @@ from zmqchat.settings.merging import (
     new_card,
 )
 from zmqchat.settings.parsing import InvalidSetting, SettingProblem, parse_changes, problem
-from zmqchat.store import audit_log, pictures, settings, shop_settings
+from zmqchat.store import audit_log, nodes, pictures, settings, shop_settings, teams
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.shop_settings import CardRow
 from zmqchat.store.transactions import OPERATOR, Transactions
@@ -92,7 +93,7 @@ def change_all(
 
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
-    """Delete a site or webhook, or reset another card, with its secret; raise `Refused`."""
+    """Delete a site, webhook or team, or reset another card, with its secret; raise `Refused`."""
     if card_id.section == "site" and shop_settings.has_customers(
         transactions.reading, card_id.item
     ):
@@ -104,6 +105,10 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
         if card.row.version:
             shop_settings.delete(transactions.database, card_id)
             edit.record("setting_deleted", card, card.stored, {})
+        if card_id.section == "team":
+            teams.delete_members(transactions.database, card_id.item)
+            if (routing := edit.card(ROUTING)).part.default_team == card_id.item:
+                edit.change(routing, {"default_team": None})
 
 
 def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secret: str) -> Card:
@@ -170,8 +175,9 @@ class _Edit:
             for path, value in values.items()
             if value != current[path] or path in ignored
         }
-        if problems := [*_locked_values(card, changes)] or [*self._bad_addresses(card, changes)]:
-            raise InvalidSetting(problems)
+        for check in (_locked_values, self._bad_addresses, self._team_problems):
+            if problems := list(check(card, changes)):
+                raise InvalidSetting(problems)
         if not changes and card.id in self.merged.cards:
             return
         self.save(card, changes)
@@ -185,7 +191,7 @@ class _Edit:
 
     def save(self, card: Card, changes: Values) -> None:
         if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites and webhooks")
+            raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites, webhooks and teams")
         stored = decode_values(card.row) or {}  # including keys of a newer release
         values = {path: value for path, value in stored.items() if path not in changes}
         text = msgspec.json.encode(values | without_defaults(card.id.section, changes)).decode()
@@ -211,6 +217,15 @@ class _Edit:
         )
         audit_log.add(self._transactions, self._now_ms, entry)
         self.merged = self._merge()
+
+    def _team_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+        if card.id.section == "team" and not (card.part.name or "name" in changes):
+            yield problem(card.id, "name", "required", "must not be empty")
+        restricts = card.id == ROUTING and changes.get("visibility") == "teams"
+        if restricts and (outdated := nodes.outdated(self._database)):
+            yield problem(
+                ROUTING, "visibility", "old_nodes", f"upgrade {', '.join(outdated)} first"
+            )
 
     def _bad_addresses(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         text = "addresses in the internal network must be allowed in nodes.yaml"

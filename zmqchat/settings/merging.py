@@ -48,7 +48,7 @@ from zmqchat.store import settings, shop_settings
 from zmqchat.store.shop_settings import CardRow, StoredSettings
 from zmqchat.store.transactions import Transactions
 
-MAIL, AUTH = CardId("mail"), CardId("auth")
+MAIL, AUTH, ROUTING = CardId("mail"), CardId("auth"), CardId("routing")
 _WEEKDAYS = [f"hours.{day}" for day in ("mon", "tue", "wed", "thu", "fri")]
 
 
@@ -246,6 +246,9 @@ class MergedSettings:
         has_secret = any(card.secret for card in self._section("site"))
         if auth.mode == "accounts" and auth.identity == "required" and not has_secret:
             yield AUTH, problem(AUTH, "identity", "secret_required", "no site has a secret")
+        default_team = self.cards[ROUTING].part.default_team
+        if default_team is not None and CardId("team", default_team) not in self.cards:
+            yield ROUTING, problem(ROUTING, "default_team", "invalid", f"no team {default_team!r}")
 
     def _usable_mail(self, mail: Mail) -> Mail:
         is_complete = mail.sender and (mail.user is None or self.mail_password is not None)

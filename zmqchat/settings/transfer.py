@@ -29,6 +29,8 @@ def to_yaml(settings: MergedSettings) -> str:
         elif section == "webhook":
             if values and card.part.url:
                 document.setdefault("webhooks", []).append({"url": card.part.url} | values)
+        elif section == "team" and card.row.version:
+            document.setdefault("teams", []).append({"id": item} | values)
         elif values:
             document.setdefault(section, {}).update(values)
     return _HEADER + yaml.safe_dump(document, allow_unicode=True)
@@ -49,14 +51,11 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     """Return the unvalidated values of each card; raise `ConfigError` or `Refused`."""
     sections = _mapping("the file", document)
     hooks = _list("webhooks", sections.pop("webhooks", []))
+    teams = _list("teams", sections.pop("teams", []))
     sections["auth"] = _mapping("auth", sections.get("auth", {}))
     sites = _list("auth.sites", sections["auth"].pop("sites", []))
     cards = {check_id(name, SINGLE): _mapping(name, part) for name, part in sections.items()}
-    for site in sites:
-        if not isinstance(name := site.pop("name", None), str):
-            raise ConfigError("auth.sites: expected a name for each site")
-        if cards.setdefault(check_id("site", name), site) is not site:
-            raise ConfigError(f"auth.sites: duplicate name {name}")
+    cards |= _by_key("auth.sites", "site", "name", sites) | _by_key("teams", "team", "id", teams)
     items = {hook.url: item for item, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]
@@ -64,6 +63,16 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
         if cards.setdefault(card, hook) is not hook:
             raise ConfigError(f"webhooks[{index}]: duplicate url")
     return {card: dict(_flatten(card.section, part)) for card, part in cards.items()}
+
+
+def _by_key(path: str, section: str, key: str, parts: list[Values]) -> dict[CardId, Values]:
+    cards: dict[CardId, Values] = {}
+    for part in parts:
+        if not isinstance(item := part.pop(key, None), str):
+            raise ConfigError(f"{path}: each {section} must have the key {key}")
+        if cards.setdefault(check_id(section, item), part) is not part:
+            raise ConfigError(f"{path}: duplicate {key} {item}")
+    return cards
 
 
 def shortened_retention(cards: dict[CardId, Values], settings: MergedSettings) -> Retention:

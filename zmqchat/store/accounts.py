@@ -22,6 +22,7 @@ from zmqchat.store.models import UserTable, fetch_rows
 from zmqchat.store.paging import batched
 from zmqchat.store.passwords import check_password, hash_password
 from zmqchat.store.records import AccountRecord, AuditEntry
+from zmqchat.store.roles import enabled_columns, role_columns, role_name
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.transactions import OPERATOR, Transactions
 
@@ -39,19 +40,21 @@ def add_user(
     display_name: str | None = None,
     password: str | None,
     email: str = "",
+    auditor: bool = False,
     by: str | None = None,
 ) -> AccountRecord:
     """Create an account; raise `Refused` if it exists, or if the name was erased."""
     hashed = None if password is None else hash_password(check_password(password, name))
     display_name = read_name(display_name or name, "display name")
-    with audited(transactions, "user_added", name, f"role {role}", by=by, exclusive=True) as now_ms:
+    detail = f"role {role_name(role, auditor=auditor)}"
+    with audited(transactions, "user_added", name, detail, by=by, exclusive=True) as now_ms:
         database = transactions.database
         check_name_available(database, name)
-        get_or_create(transactions, now_ms, name, role, display_name)
+        account = get_or_create(transactions, now_ms, name, role, display_name)
         version = 0 if hashed is None else 1
-        UserTable.update(password_hash=hashed, password_version=version, email=email or None).where(
-            UserTable.name == name
-        ).execute(database)
+        values = role_columns(database, account, role, auditor=auditor)
+        values.update(password_hash=hashed, password_version=version, email=email or None)
+        UserTable.update(values).where(UserTable.name == name).execute(database)
         return get(database, name)
 
 
@@ -101,8 +104,9 @@ def disable_user(transactions: Transactions, name: str, *, by: str | None = None
 
 
 def enable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:
-    with audited(transactions, "user_enabled", name, by=by) as now_ms:
-        return change(transactions.database, now_ms, name, disabled_at=None)
+    with audited(transactions, "user_enabled", name, by=by, exclusive=True) as now_ms:
+        values = enabled_columns(auditor=get(transactions.database, name).auditor)
+        return change(transactions.database, now_ms, name, **values)
 
 
 def rename_user(
@@ -114,13 +118,20 @@ def rename_user(
 
 
 def set_role(
-    transactions: Transactions, name: str, role: Role, *, by: str | None = None
+    transactions: Transactions,
+    name: str,
+    role: Role,
+    *,
+    auditor: bool = False,
+    by: str | None = None,
 ) -> AccountRecord:
-    with audited(transactions, "role_set", name, f"role {role}", by=by, exclusive=True) as now_ms:
-        _get_person(transactions.database, name)
+    detail = f"role {role_name(role, auditor=auditor)}"
+    with audited(transactions, "role_set", name, detail, by=by, exclusive=True) as now_ms:
+        account = _get_person(transactions.database, name)
         if role is not Role.ADMIN:
             _check_no_lockout(transactions.database, name, by)
-        return change(transactions.database, now_ms, name, role=role)
+        values = role_columns(transactions.database, account, role, auditor=auditor)
+        return change(transactions.database, now_ms, name, **values)
 
 
 def make_link(transactions: Transactions, name: str) -> str:
@@ -184,7 +195,7 @@ def list_users(transactions: Transactions, *, customers: bool = False) -> list[A
 
 
 def agents(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
-    """List agents and admins, sorted by display name; ``disabled`` includes disabled accounts."""
+    """List agents and admins by display name; ``disabled`` adds disabled accounts and auditors."""
     staff = _is_staff()
     found = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
     return sorted(found, key=lambda user: user.display_name.casefold())
@@ -333,7 +344,8 @@ def make_desk(transactions: Transactions, name: str, display_name: str) -> Accou
         account = get_or_create(transactions, now_ms, name, Role.ADMIN, display_name)
         if account.role is Role.ADMIN:
             return account
-        return change(transactions.database, now_ms, name, role=Role.ADMIN)
+        values = role_columns(transactions.database, account, Role.ADMIN)
+        return change(transactions.database, now_ms, name, **values)
 
 
 def use_link(transactions: Transactions, link: str) -> AccountRecord | None:

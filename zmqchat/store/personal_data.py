@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 import msgspec
+from peewee import fn
 
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.customer_profile import Details
@@ -35,7 +36,9 @@ from zmqchat.store.models import (
     LoginTable,
     MessageTable,
     PictureTable,
+    ReadLogTable,
     ShopSettingTable,
+    TeamMemberTable,
     UserTable,
     WebhookDeliveryTable,
     fetch_rows,
@@ -95,6 +98,36 @@ def _settings(database: Database, name: str) -> Iterator[Record]:
 def _erase_settings(database: Database, person: Person) -> int:
     anonymized = ShopSettingTable.update(changed_by="")
     return int(anonymized.where(ShopSettingTable.changed_by == person.name).execute(database))
+
+
+def _memberships(database: Database, name: str) -> Iterator[Record]:
+    for row in TeamMemberTable.select().where(TeamMemberTable.agent == name).bind(database):
+        yield {"team": row.team, "lead": row.is_lead}
+
+
+def _reads(database: Database, name: str) -> Iterator[Record]:
+    """Yield the person's own reads, and reads of their conversation without the agent's name."""
+    named = (ReadLogTable.agent == name) | (ReadLogTable.conversation == name)
+    for row in ReadLogTable.select().where(named).order_by(ReadLogTable.id).bind(database):
+        record = {"type": row.kind, "at": iso_time(row.at), "conversation": row.conversation}
+        yield record | ({"agent": name, "detail": row.detail} if row.agent == name else {})
+
+
+def _erase_reads(database: Database, person: Person) -> int:
+    """Anonymize the person's entries, and clear searches for their name or e-mail address."""
+    table, rows = ReadLogTable, 0
+    for column in (table.agent, table.conversation):
+        anonymized = table.update({column: person.pseudonym, table.detail: None})
+        rows += anonymized.where(column == person.name).execute(database)
+    account = accounts.find(database, person.name)
+    details = customer_profile.find(database, person.name)
+    terms = [person.name, details.email, details.said.email, details.proven.email]
+    terms += [account.display_name, account.email] if account else []
+    for term in filter(None, terms):
+        # Not a substring match: a customer named "e" would clear most of the log.
+        matches = fn.LOWER(table.detail) == fn.LOWER(term)
+        rows += table.update(detail=None).where(matches).execute(database)
+    return rows
 
 
 def _erase_events(database: Database, person: Person) -> int:
@@ -304,6 +337,8 @@ PERSONAL_DATA = (
     PersonalData("file", _files, _erase_files),
     PersonalData("picture", _pictures, _erase_pictures),
     PersonalData("setting", _settings, _erase_settings),
+    PersonalData("team membership", _memberships, _delete_by(TeamMemberTable.agent)),
+    PersonalData("read log entry", _reads, _erase_reads),
     PersonalData("login", _login, _delete_by(LoginTable.user)),
     PersonalData("audit", _audit, _erase_audit),
 )

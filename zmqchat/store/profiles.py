@@ -73,7 +73,8 @@ def find_to_reset(database: Database, text: str) -> list[AccountRecord]:
     named = None if name_problem(text) else accounts.find_to_sign_in(database, text)
     return [
         account
-        for account in accounts.agents(database)
+        for account in accounts.agents(database, disabled=True)
+        if not account.disabled
         if account.email and account.password_hash is not None and account.role is not Role.BOT
         if account == named or account.email.casefold() == text.casefold()
     ]

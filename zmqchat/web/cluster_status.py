@@ -27,6 +27,7 @@ class ProblemKind(enum.StrEnum):
     """Problem kinds, most severe first."""
 
     DATABASE = "database"
+    VISIBILITY = "visibility"
     SILENT = "silent"
     REFUSED = "refused"
     FORWARDER = "forwarder"
@@ -46,6 +47,8 @@ class ProblemKind(enum.StrEnum):
 
 MESSAGES = {
     ProblemKind.DATABASE: "{subject} has a database problem: {detail}",
+    ProblemKind.VISIBILITY: "{subject} is on an older release and shows every conversation to all"
+    " agents, although visibility is restricted to teams",
     ProblemKind.SILENT: "{subject} is not responding: {detail}",
     ProblemKind.REFUSED: "{subject} did not report its status: {detail}",
     ProblemKind.FORWARDER: "forwarder {subject} is not connected to {detail}",
@@ -199,8 +202,11 @@ def _mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     if not nodes:
         return
     level = max(status.feature_level for status in nodes.values())
+    is_restricted = any(status.restricted for status in nodes.values())
     for name, status in nodes.items():
-        if status.feature_level < level:
+        if is_restricted and status.restricted is None:
+            yield ClusterProblem.create(ProblemKind.VISIBILITY, name, "")
+        elif status.feature_level < level:
             yield ClusterProblem.create(ProblemKind.OUTDATED, name, "")
     nodes = {name: status for name, status in nodes.items() if status.feature_level == level}
     version = _most_common(status.version for status in nodes.values())

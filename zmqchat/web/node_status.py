@@ -21,6 +21,7 @@ from zmqchat.mesh.bus import Bus
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.process import file_limit, open_files
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import nodes, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
@@ -65,6 +66,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     certificate: str = ""  # a warning if it has expired, or will soon
     restore_hold: bool = False  # a restore is waiting for confirmation
     feature_level: int = 0  # the `FEATURE_LEVEL` of the node's release
+    restricted: bool | None = None  # whether teams limit visibility; None if unsupported
 
 
 class _Sample(NamedTuple):
@@ -89,12 +91,14 @@ class NodeMonitor:
         bus: Bus,
         outbound: Outbound | None = None,
         certificate: Certificate | None = None,
+        teams: TeamDirectory | None = None,
     ) -> None:
         self.last_checks: dict[str, str | None] = {}  # the last result of `checks`
         self._outbound = outbound
         self._lost_forwarders = LostForwarders()
         self._clock_jumps = ClockJumps()
         self._certificate = certificate
+        self._teams = teams
         self._store = store
         self._clock = clock
         self._chat = chat
@@ -186,6 +190,7 @@ class NodeMonitor:
             certificate="" if self._certificate is None else self._certificate.problem(),
             restore_hold=is_held,
             feature_level=nodes.FEATURE_LEVEL,
+            restricted=self._teams is not None and self._teams.restricted,
         )
 
     async def _is_held(self) -> bool:

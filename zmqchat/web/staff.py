@@ -1,4 +1,4 @@
-"""REST API for the accounts of agents and admins. For admins only.
+"""REST API for the accounts of agents and admins. Only admins can change them.
 
 Customer accounts cannot be managed here, since customers or their sites choose their names.
 """
@@ -27,6 +27,7 @@ class Invitation(msgspec.Struct, rename="camel"):
     display_name: str
     role: Role = Role.AGENT
     email: str = ""  # for password resets
+    auditor: bool = False  # requires the agent role
 
 
 class AccountChange(msgspec.Struct, rename="camel"):
@@ -36,6 +37,7 @@ class AccountChange(msgspec.Struct, rename="camel"):
     role: Role | None = None
     disabled: bool | None = None
     email: str | None = None  # "" removes it
+    auditor: bool | None = None  # requires the agent role
 
 
 class SignInLink(msgspec.Struct, rename="camel"):
@@ -57,6 +59,7 @@ class StaffAccount(msgspec.Struct, rename="camel"):
     presence: str  # here, away or gone
     email: str  # "" if there is none
     picture: str | None
+    auditor: bool
 
 
 class StaffHandler(ApiHandler):
@@ -73,9 +76,11 @@ class StaffHandler(ApiHandler):
         expires_at = await store.time_ms() + accounts.INVITATION_MINUTES * MINUTE_MS
         link = await store.write(accounts.invite, user, by=self.caller.user)
         self.services.chat.account_changed()
+        await self.services.settings.changed()
         self.respond(SignInLink(user, link, expires_at))
 
     def as_row(self, account: AccountRecord) -> StaffAccount:
+        sees_email = self.caller.role is Role.ADMIN or self.caller.auditor
         return StaffAccount(
             account.name,
             account.display_name,
@@ -83,8 +88,9 @@ class StaffHandler(ApiHandler):
             account.password_hash is not None,
             account.disabled,
             self.services.chat.availability.presence_of(account.name),
-            account.email,
+            account.email if sees_email else "",
             account.picture_url,
+            account.auditor,
         )
 
 
@@ -92,10 +98,10 @@ class AccountsHandler(StaffHandler):
     """Team accounts."""
 
     @operation(
-        "/api/team/accounts", Right.ADMIN, "List all team accounts", response=list[StaffAccount]
+        "/api/team/accounts", Right.LEAD, "List all team accounts", response=list[StaffAccount]
     )
     async def get(self) -> None:
-        """`presence` is `here`, `away` or `gone`."""
+        """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
         team = await self.services.store.read(accounts.agents, disabled=True)
         await self.respond_large([self.as_row(account) for account in team])
 
@@ -118,6 +124,7 @@ class AccountsHandler(StaffHandler):
             display_name=display_name,
             password=None,
             email=check_email(body.email),
+            auditor=body.auditor,
             by=self.caller.user,
         )
         await self.respond_with_link(name)
@@ -139,12 +146,13 @@ class AccountChangesHandler(StaffHandler):
         account = await self.colleague(user)
         name = account.name
         email = None if body.email is None else check_email(body.email)
-        if body.role is not None:
+        if body.role is not None or body.auditor not in (None, account.auditor):
             if name == self.services.config.support.account:
                 raise Refused(ErrorCode.FORBIDDEN, "the desk's own account must remain an admin")
-            account = await store.write(
-                accounts.set_role, name, _check_staff_role(body.role), by=by
-            )
+            role = _check_staff_role(body.role or Role.AGENT)
+            stays_auditor = account.auditor and role is Role.AGENT
+            auditor = stays_auditor if body.auditor is None else body.auditor
+            account = await store.write(accounts.set_role, name, role, auditor=auditor, by=by)
         if body.display_name is not None:
             display_name = read_name(body.display_name, "displayName")
             account = await store.write(accounts.rename_user, name, display_name, by=by)
@@ -154,6 +162,7 @@ class AccountChangesHandler(StaffHandler):
             change = accounts.disable_user if body.disabled else accounts.enable_user
             account = await store.write(change, name, by=by)
             self.services.chat.account_changed()
+        await self.services.settings.changed()
         self.respond(self.as_row(account))
 
 

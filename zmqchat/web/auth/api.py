@@ -56,6 +56,9 @@ class SignedIn(msgspec.Struct, rename="camel"):
     has_password: bool
     xsrf: str | None  # must accompany the cookie; None if no cookie is used
     picture: str | None
+    auditor: bool
+    teams: list[str]  # team ids
+    leads: list[str]  # the teams that this account leads
 
 
 class NewIdentity(msgspec.Struct, rename="camel"):
@@ -98,7 +101,9 @@ class AuthHandler(ApiHandler):
 
     def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
         fields = (identity.user, identity.role, identity.display_name, identity.has_password)
-        self.respond(SignedIn(*fields, xsrf, identity.picture))
+        viewer = self.services.teams.viewer(identity)
+        teams, leads = sorted(viewer.teams), sorted(viewer.leads)
+        self.respond(SignedIn(*fields, xsrf, identity.picture, identity.auditor, teams, leads))
 
 
 class SignInHandler(AuthHandler):

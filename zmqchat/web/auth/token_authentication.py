@@ -202,7 +202,7 @@ class TokenAuthenticator:
             account.password_version,
             has_password=account.password_hash is not None,
             picture=account.picture_url,
-            auditor=viewer.auditor,
+            auditor=account.auditor,
             lead=bool(viewer.leads),
         )
 

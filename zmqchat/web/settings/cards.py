@@ -7,7 +7,6 @@ from typing import Annotated, Any
 
 import msgspec
 
-from zmqchat.config.cards import LIST_SECTIONS
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings import editing
 from zmqchat.settings.merging import MAIL, Card, SecretState
@@ -114,7 +113,7 @@ class SettingsCardHandler(CardsHandler):
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Creates the site or webhook if necessary. `null` resets a value.
+        """Creates the site, webhook or team if necessary. `null` resets a value.
 
         The error `invalid_setting` lists `problems` in `data`. If a value to change differs from
         the one in `expected`, the error is `setting_conflict`, with the current `card` in `data`.
@@ -139,12 +138,12 @@ class SettingsDeleteHandler(CardsHandler):
     @operation(
         "/api/settings/{section}/{item}/delete",
         Right.ADMIN,
-        "Delete a site or webhook, or reset a section",
+        "Delete a site, webhook or team, or reset a section",
         response=None,
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Sites and webhooks in nodes.yaml, and sites with customers, cannot be deleted."""
+        """Items defined in nodes.yaml, and sites with customers, cannot be deleted."""
         await self.services.store.write(editing.delete, self.editor, check_id(section, item))
         await self.services.settings.changed()
         self.respond(None)
@@ -168,7 +167,7 @@ class SettingsSecretHandler(CardsHandler):
         """
         card_id, secret = check_id(section, item), self.body(SecretChange).value
         generated = None
-        if section in LIST_SECTIONS and secret is None:
+        if section in ("site", "webhook") and secret is None:
             secret = generated = secrets.token_hex(32)
         elif card_id != MAIL or secret is None:
             raise Refused(

@@ -1,0 +1,132 @@
+"""Managing teams, leads and auditors over REST."""
+
+import contextlib
+
+import pytest
+
+from tests.settings.admin import admin_node
+from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, visitor
+from tests.support.client import DESK
+from zmqchat.config.cards import CardId
+from zmqchat.settings.parsing import parse_changes
+from zmqchat.store import audit_log, teams
+from zmqchat.store.visibility import may_see
+
+FORBIDDEN, NOT_FOUND = (403, "forbidden"), (404, "not_found")
+
+
+async def invite(admin, name, **fields):
+    body = {"user": name, "displayName": name, "email": f"{name}@shop.example", **fields}
+    link = data_of(await ask(f"{admin.url}/api/team/accounts", admin.person, body))["link"]
+    response = await ask(f"{admin.url}/api/sign-in", body={"link": link})
+    return Person(name, {"Cookie": cookie_of(response), "X-XSRF-Token": data_of(response)["xsrf"]})
+
+
+async def set_member(admin, team, user, by=None, **fields):
+    body = {"user": user, "member": True, **fields}
+    return await ask(f"{admin.url}/api/teams/{team}/members", by or admin.person, body)
+
+
+async def change_account(admin, name, **fields):
+    return await ask(f"{admin.url}/api/team/accounts/{name}", admin.person, fields)
+
+
+@contextlib.asynccontextmanager
+async def shop(folder):
+    """Lea leads sales, and Ben is in support."""
+    async with admin_node(folder) as admin:
+        lea, ben = await invite(admin, "lea"), await invite(admin, "ben")
+        for team, user in (("sales", "lea"), ("support", "ben")):
+            await admin.change(f"team/{team}", {"name": team.title()})
+            data_of(await set_member(admin, team, user, lead=user == "lea"))
+        await admin.change("routing/-", {"visibility": "teams", "default_team": "sales"})
+        yield admin, lea, ben
+
+
+async def test_leads_manage_only_the_members_of_their_teams(tmp_path):
+    async with shop(tmp_path) as (admin, lea, ben):
+        data_of(await set_member(admin, "sales", "ben", lea))
+        me = data_of(await ask(f"{admin.url}/api/me", ben))
+        assert (me["teams"], me["leads"], me["auditor"]) == (["sales", "support"], [], False)
+        for response in (
+            await set_member(admin, "support", "lea", lea),
+            await set_member(admin, "support", "lea", ben),
+            await set_member(admin, "sales", "ben", lea, lead=True),
+            await set_member(admin, "sales", "lea", lea, member=False),
+            await ask(f"{admin.url}/api/team/accounts/ben/link", lea, {}),
+        ):
+            assert error_of(response) == FORBIDDEN
+        for name in ((await visitor(admin.url)).user, "missing"):
+            assert error_of(await set_member(admin, "sales", name, lea)) == NOT_FOUND
+        assert error_of(await set_member(admin, "missing", "ben")) == NOT_FOUND
+        people = data_of(await ask(f"{admin.url}/api/team/accounts", lea))
+        assert {person["email"] for person in people} == {""}
+
+        data_of(await set_member(admin, "sales", "ben", lea, member=False))
+        data_of(await set_member(admin, "sales", "lea"))
+        assert data_of(await ask(f"{admin.url}/api/teams", ben)) == {
+            "teams": [
+                {"id": "sales", "name": "Sales", "members": [{"user": "lea", "lead": True}]},
+                {"id": "support", "name": "Support", "members": [{"user": "ben", "lead": False}]},
+            ],
+            "restricted": True,
+        }
+        entries = await admin.store.read(lambda db: list(audit_log.read(db, user="ben")))
+        assert ("team_member_removed", "lea") in {(entry.action, entry.actor) for entry in entries}
+
+
+async def test_removal_applies_to_the_next_request_without_a_mesh_frame(tmp_path):
+    async with shop(tmp_path) as (admin, lea, _):
+        await admin.store.write(teams.set_member, "sales", "lea", member=False)
+        assert error_of(await ask(f"{admin.url}/api/team/accounts", lea)) == FORBIDDEN
+
+
+async def test_team_without_active_members_is_visible_to_all(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        for field in ("disabled", "auditor"):
+            for value in (True, False):
+                data_of(await change_account(admin, "lea", **{field: value}))
+                assert may_see(admin.settings.teams.viewer_for("ben"), "sales", "lea") is value
+
+
+async def test_deleting_a_team_removes_its_members_and_the_default(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        data_of(await admin.post("team/sales/delete"))
+        assert admin.settings.config.routing.default_team is None
+        problems = await admin.problems("routing/-", changes={"default_team": "sales"})
+        assert problems == {"default_team": "invalid"}
+        assert await admin.problems("team/sales", changes={"offered": False}) == {
+            "name": "required"
+        }
+        await admin.change("team/sales", {"name": "Sales"})
+        assert not admin.settings.teams.members("sales")
+        assert error_of(await admin.post("team/sales/secret")) == (400, "bad_argument")
+
+
+async def test_auditor_role_survives_other_account_changes(tmp_path):
+    async with shop(tmp_path) as (admin, _, _):
+        ida = await invite(admin, "ida", auditor=True)
+        assert error_of(await set_member(admin, "sales", "ben", ida)) == FORBIDDEN
+        data_of(await change_account(admin, "ida", disabled=True))
+        data_of(await change_account(admin, "ida", role="agent"))
+        assert error_of(await ask(f"{admin.url}/api/me", ida)) == (403, "disabled")
+        data_of(await change_account(admin, "ida", disabled=False))
+        assert data_of(await ask(f"{admin.url}/api/me", ida))["auditor"]
+
+        assert error_of(await change_account(admin, DESK, auditor=True)) == FORBIDDEN
+        both = await change_account(admin, "ida", role="admin", auditor=True)
+        assert error_of(both) == (400, "bad_argument")
+        assert not data_of(await change_account(admin, "ida", role="admin"))["auditor"]
+
+
+@pytest.mark.parametrize(
+    ("typed", "stored"),
+    [
+        ("pricing", "/pricing"),
+        (" /help/* ", "/help/"),
+        ("/café#menu", "/caf%C3%A9"),
+        ("Shop.example/Sale", "https://shop.example/Sale"),
+    ],
+)
+def test_page_rules_are_normalized(typed, stored):
+    assert parse_changes(CardId("team", "sales"), {"pages": [typed]}) == {"pages": [stored]}
