@@ -36,6 +36,7 @@ from zmqchat.store.logins import assign_epochs, newest_logins
 from zmqchat.store.queue import Append, Job, LogIn, Mark
 from zmqchat.store.read_marks import advance_marks
 from zmqchat.store.records import Draft, Login, Outcome, Stored
+from zmqchat.store.routing import Router
 from zmqchat.store.rows import FileRow
 
 JobResult = Outcome | Login | int | None
@@ -46,6 +47,7 @@ class Batch:
 
     ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
+    ``router``, if set, selects the teams of new conversations.
     """
 
     def __init__(
@@ -54,6 +56,7 @@ class Batch:
         name_hash: Callable[[str], str],
         events: Events | None = None,
         renumber: Callable[[Sequence[Append]], None] = lambda _: None,
+        router: Router | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -62,6 +65,7 @@ class Batch:
         self._name_hash = name_hash
         self._events = events
         self._renumber = renumber
+        self._router = router
         # Each job is stored with its index.
         self._pending: list[tuple[int, Append]] = []
         self._repeats: list[tuple[int, Append, MessageKey]] = []  # duplicates of an earlier draft
@@ -99,11 +103,13 @@ class Batch:
             statements.lock_conversations(cursor, customers)
         before: dict[str, HeadRow] = {}
         if updates:
-            if self._events is not None:
-                before = self._events.before(cursor, customers)
+            before = {} if self._events is None else self._events.before(cursor, customers)
+            if self._router is not None:
+                self._router.requeue_reopened(cursor, statements, updates)
             statements.advance_heads(cursor, updates)
         heads = {head.customer: head for head in statements.heads(cursor, customers)}
         self._refuse_erased(cursor, statements, heads)
+        self._route(cursor, statements, heads)
         self._insert(cursor, statements, heads, now_ms)
         self._end_waits(cursor, statements, heads, now_ms)
         if self._events is not None:
@@ -168,15 +174,20 @@ class Batch:
                 self.results[index] = Refused(code, repr(login.user))
         self._drop_resolved()
 
+    def _created(self, heads: dict[str, HeadRow]) -> set[str]:
+        """Return the conversations that this batch creates."""
+        return {name for name, (count, _) in self._added.items() if heads[name].last_seq == count}
+
+    def _route(self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]) -> None:
+        if self._router is not None and (created := self._created(heads)):
+            drafts = [job.draft for _, job in self._pending if job.draft.conversation in created]
+            self._router.set_teams(cursor, statements, drafts, heads)
+
     def _refuse_erased(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow]
     ) -> None:
         """Delete new conversations whose customer was erased, and refuse their messages."""
-        created = [
-            customer
-            for customer, (messages, _) in self._added.items()
-            if heads[customer].last_seq == messages
-        ]
+        created = self._created(heads)
         if not created:
             return
         hashes = {self._name_hash(customer): customer for customer in created}

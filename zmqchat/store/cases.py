@@ -25,7 +25,7 @@ from zmqchat.store.paging import batched
 from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 
-_ASSIGNING = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
+ASSIGNING = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
 _WAITING = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
 _UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
@@ -88,20 +88,20 @@ def act(
                 waiting = fn.COALESCE(ConversationTable.waiting_since, since, now_ms)
                 values[ConversationTable.waiting_since] = waiting
                 resumed = None if last is None or last.has_asked_again else last.id
-        if act in _ASSIGNING:
+        if act in ASSIGNING:
             values |= _handover(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
             where &= _assigned_to(seen) | _assigned_to(assignee)  # already set if this is a retry
             values[ConversationTable.assignee] = assignee
         if act is Act.DONE and seq is not None:
             where &= (ConversationTable.last_seq <= seq) | ConversationTable.waiting_since.is_null()
-        if not _update(database, now_ms, where, values):
+        if not update_case(database, now_ms, where, values):
             raise _refusal(database, conversation, act)
         if resumed is not None:  # the wait continues, and must not count twice
             EndedWaitTable.delete().where(EndedWaitTable.id == resumed).execute(database)
         if ends:
             _end_wait(database, now_ms, conversation)
-        case, entry = _add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
+        case, entry = add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
 
@@ -199,9 +199,9 @@ def note(
             sent = (CaseEntryTable.author == agent[0]) & (CaseEntryTable.client_id == client_id)
             if found := _entries(database, conversation, sent):
                 return _case(database, conversation), found[0]
-        if not _update(database, now_ms, ConversationTable.customer == conversation, {}):
+        if not update_case(database, now_ms, ConversationTable.customer == conversation, {}):
             raise _refusal(database, conversation)
-        return _add_entry(database, now_ms, conversation, NOTE, agent, msg=msg, client_id=client_id)
+        return add_entry(database, now_ms, conversation, NOTE, agent, msg=msg, client_id=client_id)
 
 
 def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) -> tuple[Case, Entry]:
@@ -212,7 +212,7 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
     with transactions.write() as now_ms:
         database = transactions.database
         own = ConversationTable.customer == customer
-        if not _update(database, now_ms, own & ConversationTable.is_done, {}):
+        if not update_case(database, now_ms, own & ConversationTable.is_done, {}):
             raise Refused(ErrorCode.FORBIDDEN, "the conversation is not done")
         before = rating_of(database, customer)
         if before is not None:
@@ -229,7 +229,7 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
             )
             account = accounts.find(database, customer)
             author = (customer, customer if account is None else account.display_name)
-            case, entry = _add_entry(
+            case, entry = add_entry(
                 database, now_ms, customer, rating, author, to=assignee, msg=msg
             )
         transactions.events.add_rating(database.cursor(), customer, entry.id, now_ms)
@@ -283,7 +283,7 @@ def addressed_to(
     return sorted(found, key=lambda pair: pair[1].id)
 
 
-def _update(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
+def update_case(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
     """Update a case, incrementing its entry count and version."""
     version = ConversationTable.case_version
     newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
@@ -296,7 +296,7 @@ def _update(database: Database, now_ms: int, where: Any, values: dict[Any, Any])
     return int(ConversationTable.update(values).where(where).execute(database))
 
 
-def _add_entry(
+def add_entry(
     database: Database,
     now_ms: int,
     conversation: str,

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from zmqchat.config import Routing, Team
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.store import files, migrate, nodes, scheduled
 from zmqchat.store.dialects import dialect_of
@@ -21,6 +22,7 @@ from zmqchat.store.ids import MessageIds
 from zmqchat.store.migrate import SchemaState
 from zmqchat.store.queue import Append, LogIn, Mark
 from zmqchat.store.records import Draft, Login, NodeRecord, Outcome, SearchPage, Side, Upload
+from zmqchat.store.routing import Router
 from zmqchat.store.search import MessageSearch
 from zmqchat.store.search_index import Indexer
 from zmqchat.store.threads import Threads
@@ -144,6 +146,10 @@ class Store:
         events = Events(self._statements, receivers)
         self._transactions.events = events
         self._writer.events = events if receivers else None
+
+    def set_routing(self, teams: Sequence[Team], routing: Routing) -> None:
+        """Route new conversations by these settings, starting with the next batch."""
+        self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
 
     async def problems(self) -> dict[str, str | None]:
         """Check the database; return the problem of each check, None if it passed."""

@@ -28,6 +28,7 @@ from zmqchat.store.dialects.base import MAX_WAIT_S, Clock, Dialect, ErrorKind, r
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
 from zmqchat.store.queue import Append, Job, JobQueue
+from zmqchat.store.routing import Router
 
 log = logging.getLogger(__name__)
 
@@ -87,6 +88,7 @@ class Writer:
         self._clock = clock
         self._name_hash = name_hash
         self.events = events
+        self.router: Router | None = None
         self._now_ms = 0
         self._queue = JobQueue(max_jobs, max_bytes)
         self._waking = False  # a wake is scheduled
@@ -199,7 +201,7 @@ class Writer:
         return _refusals(jobs, ErrorCode.BUSY, "the node is shutting down")
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
-        batch = Batch(jobs, self._name_hash, self.events, self._assign_ids)
+        batch = Batch(jobs, self._name_hash, self.events, self._assign_ids, self.router)
         database, has_begun = self.database, False
         try:
             database.connect(reuse_if_open=True)

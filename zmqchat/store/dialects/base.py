@@ -214,6 +214,12 @@ class Statements(Protocol):
     def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         """Return the existing conversations of these customers."""
 
+    def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
+        """Set the teams of new conversations, given as (team, conversation id) pairs."""
+
+    def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
+        """Clear the assignee of these customers' closed cases; their rows are already locked."""
+
     def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         """Delete new conversations without messages, by id."""
 

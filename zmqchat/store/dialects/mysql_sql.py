@@ -60,8 +60,7 @@ class MysqlStatements:
         self, cursor: Cursor, names: Sequence[str], hashes: Sequence[str]
     ) -> set[str]:
         disabled = (
-            "SELECT name FROM user FORCE INDEX (user_name)"
-            " WHERE name IN ([%s]) AND disabled_at > 0"
+            "SELECT name FROM user FORCE INDEX (user_name) WHERE name IN ([%s]) AND disabled_at > 0"
         )
         # The second condition keeps the server from scanning a covering index.
         erased = (
@@ -131,6 +130,18 @@ class MysqlStatements:
 
     def heads(self, cursor: Cursor, customers: Sequence[str]) -> list[HeadRow]:
         return [HeadRow._make(row) for row in _execute(cursor, _HEADS, one_column(customers))]
+
+    def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
+        sql = (
+            "UPDATE ([SELECT %s AS team, %s AS id]) teams"
+            " STRAIGHT_JOIN conversation c FORCE INDEX (PRIMARY) ON c.id = teams.id"
+            " SET c.team = teams.team"
+        )
+        _execute(cursor, sql, teams, " UNION ALL ")
+
+    def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
+        sql = "UPDATE conversation SET assignee = NULL WHERE is_done AND customer IN ([%s])"
+        _execute(cursor, sql, one_column(customers))
 
     def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([%s])", one_column(conversations))

@@ -145,6 +145,17 @@ class SqliteStatements:
         found = _execute(cursor, sql, one_column(customers))
         return [HeadRow._make(row) for (text,) in found for row in _decode_heads(text)]
 
+    def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
+        sql = (
+            "WITH teams(team, id) AS (VALUES [(?,?)])"
+            " UPDATE conversation SET team = teams.team FROM teams WHERE conversation.id = teams.id"
+        )
+        _execute(cursor, sql, teams)
+
+    def unassign_closed(self, cursor: Cursor, customers: Sequence[str]) -> None:
+        sql = "UPDATE conversation SET assignee = NULL WHERE is_done AND customer IN ([?])"
+        _execute(cursor, sql, one_column(customers))
+
     def drop(self, cursor: Cursor, conversations: Sequence[int]) -> None:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([?])", one_column(conversations))
 

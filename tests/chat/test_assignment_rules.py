@@ -1,0 +1,65 @@
+"""The decisions of automatic assignment."""
+
+from __future__ import annotations
+
+from zmqchat.chat.assignment_rules import Staffing, decide
+from zmqchat.config import Routing
+from zmqchat.store.assignment import WaitingCase
+
+MEMBERS = {"sales": {"anna"}}
+
+
+def case(team=None, assignee=None, **history):
+    return WaitingCase("u", team, assignee, 0, **history)
+
+
+def decided(queue, counts, at_s=0, *, away=(), gone=(), **settings):
+    staffing = Staffing(counts, lambda team: MEMBERS.get(team, set()), away, dict.fromkeys(gone, 0))
+    routing = Routing(max_open=3, reaction_s=60, **settings)
+    return [f"{to} {reason}" for _, to, reason in decide(queue, staffing, routing, at_s * 1000)]
+
+
+def test_fewest_open_cases_up_to_the_limit():
+    expected = [f"{agent} available" for agent in ("ben", "ben", "anna", "ben")]
+    assert decided([case()] * 9, {"anna": 2, "ben": 0, "cleo": 4}) == expected
+
+
+def test_only_members_unless_the_team_has_none():
+    queue = [case("sales"), case("sales"), case("deleted")]
+    assert decided(queue, {"anna": 2, "ben": 0}) == ["anna available", "ben available"]
+
+
+def test_known_agent():
+    queue, counts = [case(known_agent="ben")], {"anna": 0, "ben": 2}
+    assert decided(queue * 2, counts) == ["ben known_agent", "anna available"]
+    assert decided(queue, counts, prefer_known_agent=False) == ["anna available"]
+    assert decided([case("sales", known_agent="ben")], counts) == ["anna available"]
+
+
+def test_no_response():
+    queue = [case(assignee="anna", tried=["ben", "anna"])]
+    counts = {"anna": 1, "ben": 0, "cleo": 2}
+    assert decided(queue, counts, 59) == []
+    assert decided(queue, counts, 60) == ["cleo no_response"]
+    assert decided(queue, {"anna": 1}, 9999) == []
+
+
+def test_each_round_takes_twice_as_long():
+    for rounds, due_s in [(1, 120), (2, 240), (3, 480)]:
+        queue = [case(assignee="anna", tried=["ben", "anna"] * rounds)]
+        assert decided(queue, {"anna": 1, "ben": 0}, due_s - 1) == []
+        assert decided(queue, {"anna": 1, "ben": 0}, due_s) == ["ben no_response"]
+
+
+def test_agent_left():
+    queue = [case(assignee="anna")] * 2
+    for absence, due_s in [({"gone": {"anna"}}, 15), ({"away": {"anna"}}, 60)]:
+        assert decided(queue, {"ben": 2}, due_s - 1, **absence) == []
+        assert decided(queue, {"ben": 2}, due_s, **absence) == ["ben agent_left", "None agent_left"]
+
+
+def test_a_returned_case_does_not_bounce_back_immediately():
+    queue = [case(tried=["anna"], known_agent="anna")]
+    assert decided(queue, {"anna": 0, "ben": 2}) == ["ben available"]
+    assert decided(queue, {"anna": 0}, 59) == []
+    assert decided(queue, {"anna": 0}, 60) == ["anna available"]

@@ -1,0 +1,117 @@
+"""Team selection, and the queries behind automatic assignment."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+from msgspec.structs import replace
+
+from tests.store.stores import draft, opened, send, store_draft
+from zmqchat.config import Routing, Team
+from zmqchat.protocol.cases import Act, AssignmentReason, Route
+from zmqchat.protocol.client_events import Role
+from zmqchat.store import accounts, assignment, bots, cases
+from zmqchat.store.assignment import Assignment
+from zmqchat.store.routing import Router
+
+ANNA = ("anna", "Anna")
+TEAMS = [
+    Team("support", "Support"),
+    Team("internal", "Internal", offered=False),
+    Team("outlet", "Outlet", sites=["outlet"]),
+    Team("french", "Français", languages=["fr"]),
+    Team("quebec", "Québec", languages=["fr-CA"]),
+    Team("sales", "Sales", pages=["https://shop.example/pricing", "/café", "https://b2b.example"]),
+    Team("volume", "Volume", pages=["/pricing/volume"]),
+    Team("ventes", "Ventes", pages=["/pricing"], languages=["fr"]),
+]
+
+
+@pytest.mark.parametrize(
+    ("customer", "route", "team"),
+    [
+        ("u", Route(), "support"),
+        ("u", Route(site="outlet"), "outlet"),
+        ("outlet:7", Route(site="shop"), "outlet"),
+        ("u", Route(language="FR-ch"), "french"),
+        ("u", Route(language="fr-CA"), "quebec"),
+        ("u", Route(language="frr"), "support"),
+        ("u", Route(page="https://shop.example/pricing/a"), "sales"),
+        ("u", Route(page="https://shop.example/caf%C3%A9", language="fr"), "sales"),
+        ("u", Route(page="https://shop.example/pricing/volume"), "volume"),
+        ("u", Route(page="https://shop.example/pricing/volume", language="fr"), "ventes"),
+        ("u", Route(page="https://b2b.example/a"), "sales"),
+        ("u", Route(page="https://b2b.example.org/pricing"), "support"),
+        ("u", Route(page="http://["), "support"),
+        ("u", Route(language="fr", team="sales"), "sales"),
+        ("u", Route(language="fr", team="internal"), "french"),
+        ("u", Route(team="deleted"), "support"),
+    ],
+)
+def test_team_selection(customer, route, team):
+    router = Router(TEAMS, Routing(default_team="support", ask_customer=True))
+    assert router.select_team(customer, route) == team
+
+
+def test_unrequested_choice_and_deleted_default_are_ignored():
+    router = Router(TEAMS, Routing(default_team="deleted"))
+    assert router.select_team("u", Route(team="sales")) is None
+
+
+async def test_only_the_first_message_selects_the_team(db):
+    def ask(customer, language):
+        return send(store, replace(draft(customer, "help"), route=Route(language=language)))
+
+    async with opened(db) as store:
+        store.set_routing(TEAMS, Routing())
+        assert (await ask("a", "fr")).case.team == "french"
+        await asyncio.gather(ask("a", "fr-CA"), ask("b", "fr-CA"), ask("b", "fr"), ask("c", "en"))
+        queue = await store.read(assignment.unassigned)
+        assert queue == [("a", "french"), ("b", "quebec"), ("c", None)]
+
+
+async def test_giving_a_case_to_a_team(db):
+    async with opened(db) as store:
+        await store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
+        await store_draft(store, draft("u", "help"))
+        for change, expected in [
+            ({"team": "sales", "to": "anna"}, ("sales", "anna")),
+            ({"team": "french", "seen": "anna"}, ("french", None)),
+            ({"to": "anna"}, ("french", "anna")),
+            ({"team": "", "seen": "anna"}, (None, None)),
+        ]:
+            case, entry = await store.write(cases.act, "u", Act.GIVE, ANNA, **change)
+            assert (case.team, case.assignee) == expected
+            assert entry.team == change.get("team")
+            assert (await store.read(cases.entries, "u"))[-1] == entry
+
+
+async def test_a_returning_customer_is_queued_again(db):
+    async with opened(db) as store:
+        store.set_routing([], Routing(auto_assign=True))
+        await store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
+        await store.write(bots.renew, "faq")
+        for name in ("anna", "faq"):
+            await store_draft(store, draft("u", "help"))
+            answer = await store_draft(store, draft("u", "yes", agent=name))
+            assert answer.case.assignee == "anna"
+        await store.write(cases.act, "u", Act.DONE, ANNA)
+        assert (await store_draft(store, draft("u", "again"))).case.assignee is None
+        (case,) = await store.read(assignment.waiting_cases)
+        assert case.known_agent == "anna"
+
+
+async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
+    async with opened(db) as first, opened(db, "n2") as second:
+        await asyncio.gather(*(send(first, draft(f"u{n}", "help")) for n in range(8)))
+        attempts = [
+            store.write(assignment.assign, Assignment(case, agent, AssignmentReason.AVAILABLE), 2)
+            for case in await first.read(assignment.waiting_cases)
+            for store in (first, second)
+            for agent in ("anna", "ben")
+        ]
+        assert sum(map(bool, await asyncio.gather(*attempts))) == 4
+        assert await first.read(assignment.open_counts, ["anna", "ben"]) == {"anna": 2, "ben": 2}
+        for case in await first.read(assignment.waiting_cases):
+            assert list(case.tried) == ([case.assignee] if case.assignee else [])

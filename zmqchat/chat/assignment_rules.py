@@ -1,0 +1,84 @@
+"""Decides which agent gets each waiting case; no I/O, and the time is an argument.
+
+- An unassigned case goes to the available team member with the fewest open cases, or to the
+  customer's previous agent.
+- A case moves on if its assignee has left or has not responded in time. If no other agent has
+  capacity, it stays with an assignee who is available, and otherwise returns to the queue.
+- Agents who already had the case during this wait come last. They get it again with exponential
+  backoff, so that an unattended desk does not flood the timeline.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Set
+from typing import NamedTuple
+
+from zmqchat.config import Routing
+from zmqchat.protocol.cases import AssignmentReason
+from zmqchat.store.assignment import Assignment, WaitingCase
+
+RECONNECT_GRACE_MS = 15_000  # disconnected agents keep their waiting cases for this long
+
+
+class Staffing(NamedTuple):
+    """A snapshot of the agents."""
+
+    # Open cases per available agent. Of two agents with the same count, the first is preferred.
+    open_counts: Mapping[str, int]
+    members: Callable[[str | None], Set[str]]  # empty if any agent may get the team's cases
+    away: Set[str]
+    disconnected_at_ms: Mapping[str, int]
+
+
+def decide(
+    queue: Iterable[WaitingCase], staffing: Staffing, routing: Routing, now_ms: int
+) -> Iterator[Assignment]:
+    """Yield the assignments that are due; each one assumes that the previous ones are applied."""
+    counts, reaction_ms = dict(staffing.open_counts), routing.reaction_s * 1000
+    with_capacity = [agent for agent in counts if counts[agent] < routing.max_open]
+    for case in queue:
+        reason = _reason_to_assign(case, staffing, reaction_ms, now_ms)
+        if reason is None:
+            continue
+        members = staffing.members(case.team)
+        eligible = [
+            agent
+            for agent in with_capacity
+            if agent != case.assignee and (not members or agent in members)
+        ]
+        candidates = [agent for agent in eligible if agent not in case.tried]
+        if not candidates and now_ms - case.version >= _retry_after_ms(case, reason, reaction_ms):
+            candidates = eligible
+        chosen = min(sorted(candidates, key=counts.__getitem__), key=case.tried.count, default=None)
+        if routing.prefer_known_agent and not case.tried and case.known_agent in candidates:
+            chosen = case.known_agent
+            reason = AssignmentReason.KNOWN_AGENT if case.assignee is None else reason
+        if chosen is None and reason is not AssignmentReason.AGENT_LEFT:
+            continue
+        yield Assignment(case, chosen, reason)
+        if chosen is not None:
+            counts[chosen] = counts.pop(chosen) + 1  # also moves the agent to the end
+        if case.assignee in counts:
+            counts[case.assignee] -= 1
+        with_capacity = [agent for agent in counts if counts[agent] < routing.max_open]
+
+
+def _reason_to_assign(
+    case: WaitingCase, staffing: Staffing, reaction_ms: int, now_ms: int
+) -> AssignmentReason | None:
+    if case.assignee is None:
+        return AssignmentReason.AVAILABLE
+    if (disconnected_at := staffing.disconnected_at_ms.get(case.assignee)) is not None:
+        deadline = min(disconnected_at + RECONNECT_GRACE_MS, case.version + reaction_ms)
+        return AssignmentReason.AGENT_LEFT if now_ms >= deadline else None
+    if now_ms < case.version + reaction_ms:
+        return None
+    is_away = case.assignee in staffing.away
+    return AssignmentReason.AGENT_LEFT if is_away else AssignmentReason.NO_RESPONSE
+
+
+def _retry_after_ms(case: WaitingCase, reason: AssignmentReason, reaction_ms: int) -> int:
+    """Return how long a case must be unchanged before an agent gets it a second time."""
+    if reason is AssignmentReason.NO_RESPONSE:
+        return reaction_ms << max(map(case.tried.count, case.tried), default=0)
+    return reaction_ms if case.assignee is None else 0

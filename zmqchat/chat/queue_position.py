@@ -1,0 +1,51 @@
+"""Sends waiting customers their position in the queue.
+
+Each team has its own queue of waiting customers without an assignee. Every node reads the queues
+from the database, so lost frames do not affect them.
+"""
+
+from __future__ import annotations
+
+import collections
+
+from zmqchat.chat.hub import Hub, Session
+from zmqchat.protocol.client_frames import queue_frame
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import assignment
+from zmqchat.store.database import Store
+from zmqchat.tasks import Repeating, in_batches
+
+POLL_INTERVAL_S = 1.5
+
+
+class QueuePositions:
+    """Pushes a QUEUE event to each local session whose position has changed."""
+
+    def __init__(self, settings: LiveSettings, store: Store, hub: Hub) -> None:
+        self.recheck = Repeating("read the queue", self.refresh, lambda: POLL_INTERVAL_S)
+        self._settings = settings
+        self._store = store
+        self._hub = hub
+        self._sent: dict[Session, int] = {}
+
+    async def refresh(self) -> None:
+        is_needed = self._settings.config.routing.show_queue_position and len(self._hub) > 0
+        positions = await self._read_positions() if is_needed else {}
+        previous, self._sent = self._sent, positions
+        changed = {session for session, _ in previous.items() ^ positions.items()}
+        await in_batches(changed, self._push)
+
+    async def _read_positions(self) -> dict[Session, int]:
+        lengths: collections.Counter[str | None] = collections.Counter()
+        positions = {}
+        for customer, team in await self._store.read(assignment.unassigned):
+            queue = team if self._settings.teams.members(team) else None
+            for session in self._hub.sessions_by_user(customer):
+                if session.v1 and not session.agent:
+                    positions[session] = lengths[queue]
+            lengths[queue] += 1
+        return positions
+
+    def _push(self, session: Session) -> None:
+        if session in self._hub.sessions_by_user(session.user):  # it may have closed
+            session.push(queue_frame(self._sent.get(session)))

@@ -1,0 +1,124 @@
+"""Reads the queue of waiting customers, and stores automatic assignments."""
+
+from __future__ import annotations
+
+import collections
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from peewee import fn
+
+from zmqchat.protocol.cases import Act, AssignmentReason, Case, Entry
+from zmqchat.store import cases, settings
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import (
+    CaseEntryTable,
+    ConversationTable,
+    EndedWaitTable,
+    UserTable,
+    fetch_rows,
+)
+from zmqchat.store.transactions import Transactions
+
+SYSTEM_AUTHOR = ("", "zmqchat")  # account and display name in automatic entries
+_LOCK_KEY = "assignment_lock"
+
+# Unlike IS NOT NULL, a range always uses the index.
+_IS_WAITING = ConversationTable.waiting_since >= 0
+_QUEUE_ORDER = (
+    ConversationTable.is_urgent.desc(),
+    ConversationTable.waiting_since,
+    ConversationTable.id,
+)
+
+
+class WaitingCase(NamedTuple):
+    """A case whose customer is waiting for a reply."""
+
+    conversation: str
+    team: str | None
+    assignee: str | None
+    version: int  # also the time of the last change to the case, in milliseconds
+    known_agent: str | None = None  # the last person who answered this customer
+    tried: Sequence[str] = ()  # agents who received or gave up the case during this wait
+
+
+class Assignment(NamedTuple):
+    """A decision to change the assignee of a case."""
+
+    case: WaitingCase
+    agent: str | None  # None returns the case to the queue
+    reason: AssignmentReason
+
+
+def unassigned(database: Database) -> list[tuple[str, str | None]]:
+    """List waiting customers without an assignee, and their teams, in queue order."""
+    table = ConversationTable
+    query = table.select(table.customer, table.team, table.assignee).where(_IS_WAITING)
+    rows = fetch_rows(database, query.order_by(*_QUEUE_ORDER))
+    # Filtering in SQL would select the assignee index, which also contains closed cases.
+    return [(customer, team) for customer, team, assignee in rows if assignee is None]
+
+
+def waiting_cases(database: Database) -> list[WaitingCase]:
+    """List all waiting cases in queue order."""
+    table = ConversationTable
+    known_agent = (
+        EndedWaitTable.select(EndedWaitTable.agent)
+        .join(UserTable, on=UserTable.name == EndedWaitTable.agent)
+        .where((EndedWaitTable.conversation == table.id) & ~UserTable.is_bot)
+        .order_by(EndedWaitTable.id.desc())
+        .limit(1)
+    )
+    columns = (table.customer, table.team, table.assignee, table.case_version, known_agent)
+    rows = fetch_rows(database, table.select(*columns).where(_IS_WAITING).order_by(*_QUEUE_ORDER))
+    tried = _tried_agents(database) if rows else {}
+    return [WaitingCase._make((*row, tried.get(row[0], ()))) for row in rows]
+
+
+def _tried_agents(database: Database) -> dict[str, list[str]]:
+    entry, table = CaseEntryTable, ConversationTable
+    waiting = table.select(table.id).where(_IS_WAITING)
+    query = (
+        entry.select(table.customer, entry.kind, entry.given_to, entry.author)
+        .join(table)
+        .where(entry.conversation.in_(waiting) & (entry.create_time >= table.waiting_since))
+    )
+    tried = collections.defaultdict(list)
+    for customer, kind, given_to, author in fetch_rows(database, query):
+        if kind in cases.ASSIGNING:
+            tried[customer] += filter(None, (given_to, author))
+    return tried
+
+
+def open_counts(database: Database, agents: Collection[str]) -> dict[str, int]:
+    """Count each agent's open cases."""
+    table = ConversationTable
+    query = (
+        table.select(table.assignee, fn.COUNT(table.id))
+        .where(table.assignee.in_(list(agents)) & (table.is_done == 0))
+        .group_by(table.assignee)
+    )
+    return dict.fromkeys(agents, 0) | dict(fetch_rows(database, query))
+
+
+def assign(
+    transactions: Transactions, assignment: Assignment, max_open: int
+) -> tuple[Case, Entry] | None:
+    """Apply a decision; return None if the case has changed or the agent has reached the limit."""
+    case, agent, reason = assignment
+    database, table = transactions.database, ConversationTable
+    if settings.get(transactions.reading, _LOCK_KEY) is None:
+        settings.set_default(database, _LOCK_KEY, "")
+    with transactions.write() as now_ms:
+        # This row lock keeps the count valid, even if a node continues after losing its lease.
+        settings.swap(database, _LOCK_KEY, "", "")
+        if agent is not None and open_counts(database, [agent])[agent] >= max_open:
+            return None
+        unchanged = (table.customer == case.conversation) & (table.case_version == case.version)
+        if not cases.update_case(database, now_ms, unchanged, {table.assignee: agent}):
+            return None
+        kind = Act.GIVE_BACK if agent is None else Act.GIVE
+        return cases.add_entry(
+            database, now_ms, case.conversation, kind, SYSTEM_AUTHOR, to=agent, reason=str(reason)
+        )

@@ -1,0 +1,99 @@
+"""Routing: selects the team in the transaction that creates a conversation; see docs/teams.md."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from urllib.parse import unquote
+
+from zmqchat.config import Routing, Team
+from zmqchat.protocol.cases import Route
+from zmqchat.protocol.names import site_of
+from zmqchat.store.dialects.base import Cursor, HeadRow, HeadUpdate, Statements
+from zmqchat.store.records import Draft
+
+
+class Router:
+    """Applies a snapshot of the routing settings to batches of messages."""
+
+    def __init__(self, teams: Sequence[Team], routing: Routing) -> None:
+        self._teams = {team.id: team for team in sorted(teams, key=lambda team: team.id)}
+        self._routing = routing
+
+    def select_team(self, customer: str, route: Route) -> str | None:
+        """Return the customer's choice, else the most specific match, else the default team."""
+        chosen = self._teams.get(route.team)
+        if chosen is not None and chosen.offered and self._routing.ask_customer:
+            return chosen.id
+        site = site_of(customer) or route.site
+        matches = {
+            team.id: specificity
+            for team in self._teams.values()
+            if (specificity := _specificity(team, site, route)) is not None
+        }
+        best = max(matches, key=lambda team: matches[team], default=self._routing.default_team)
+        return best if best in self._teams else None
+
+    def set_teams(
+        self,
+        cursor: Cursor,
+        statements: Statements,
+        drafts: Iterable[Draft],
+        heads: dict[str, HeadRow],
+    ) -> None:
+        """Route new conversations by their first draft, and update ``heads`` accordingly."""
+        routes: dict[str, Route] = {}
+        for draft in drafts:
+            routes.setdefault(draft.conversation, draft.route or Route())
+        rows = []
+        for customer, route in routes.items():
+            if (team := self.select_team(customer, route)) is not None:
+                heads[customer] = heads[customer]._replace(team=team)
+                rows.append((team, heads[customer].id))
+        statements.set_teams(cursor, rows)
+
+    def requeue_reopened(
+        self, cursor: Cursor, statements: Statements, updates: Sequence[HeadUpdate]
+    ) -> None:
+        """Unassign the closed cases that these updates will reopen, if assignment is automatic.
+
+        Otherwise, a returning customer could push their previous agent over the limit.
+        """
+        if not self._routing.auto_assign:
+            return
+        if asking := [update.customer for update in updates if update.waiting_since is not None]:
+            # Lock all of the batch's rows first, to preserve the lock order.
+            statements.lock_conversations(cursor, [update.customer for update in updates])
+            statements.unassign_closed(cursor, asking)
+
+
+def _specificity(team: Team, site: str, route: Route) -> tuple[int, int, int] | None:
+    """Rank a match by its number of rules, then page prefix length, then language tag length.
+
+    Return None if the team has no rules, or if any of them does not match.
+    """
+    language = f"{route.language.lower()}-"
+    languages = [len(tag) for tag in team.languages if language.startswith(f"{tag.lower()}-")]
+    origin, path = _split_page(route.page)
+    pages = [
+        len(prefix)
+        for required_origin, prefix in map(_split_page, team.pages)
+        if route.page and required_origin in ("", origin) and path.startswith(prefix)
+    ]
+    rules = sum(map(bool, (team.sites, team.pages, team.languages)))
+    matched = sum(map(bool, (site in team.sites, pages, languages)))
+    if not rules or matched < rules:
+        return None
+    return rules, max(pages, default=0), max(languages, default=0)
+
+
+def _split_page(page: str) -> tuple[str, str]:
+    """Split a URL or path into its origin and decoded path; never raises, unlike `urlsplit`.
+
+    >>> _split_page("https://Shop.example"), _split_page("/caf%C3%A9")
+    (('https://shop.example', '/'), ('', '/café'))
+    """
+    if page.startswith("/"):
+        return "", unquote(page)
+    scheme, _, rest = page.partition("://")
+    host, _, path = rest.partition("/")
+    return f"{scheme}://{host}".lower(), unquote(f"/{path}")
