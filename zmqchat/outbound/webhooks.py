@@ -37,7 +37,8 @@ REQUEST_TIMEOUT_S = 10.0  # includes the time to connect
 def receiver_of(item: str, webhook: Webhook) -> Receiver:
     in_file = bool(webhook.secret_file)
     name = deliveries.file_receiver(webhook.url) if in_file else deliveries.stored_receiver(item)
-    return Receiver(name, frozenset(map(EventKind, webhook.events)))
+    kinds = frozenset(map(EventKind, webhook.events))
+    return Receiver(name, kinds, teams=frozenset(webhook.teams))
 
 
 class WebhookClient:

@@ -14,7 +14,7 @@ from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.dialects.base import Cursor, HeadRow, NewEvent, Statements
 from zmqchat.store.queue import Append
 
-_CHANGES = (EventKind.OPENED, EventKind.WAITING, EventKind.DONE)
+_CHANGES = {EventKind.OPENED, EventKind.WAITING, EventKind.DONE}
 
 
 class Receiver(NamedTuple):
@@ -23,6 +23,15 @@ class Receiver(NamedTuple):
     name: str  # at most 32 characters, the same on all nodes
     kinds: frozenset[EventKind]
     delay_ms: int = 0
+    teams: frozenset[str] = frozenset()  # if empty, it receives events for all conversations
+
+    def covers(self, team: str | None) -> bool:
+        return not self.teams or team in self.teams
+
+    def event(
+        self, kind: EventKind, conversation: int, now_ms: int, about: int | None = None
+    ) -> NewEvent:
+        return NewEvent(self.name, conversation, kind, about, now_ms, now_ms + self.delay_ms)
 
 
 class Events:
@@ -34,14 +43,14 @@ class Events:
             kind: [receiver for receiver in receivers if kind in receiver.kinds]
             for kind in EventKind
         }
-        self._changes_wanted = any(self._receivers[kind] for kind in _CHANGES)
+        self._change_receivers = [receiver for receiver in receivers if receiver.kinds & _CHANGES]
 
     def before(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their heads.
 
         Returns nothing if no receiver wants changes.
         """
-        if not self._changes_wanted:
+        if not self._change_receivers:
             return {}
         self._statements.lock_conversations(cursor, customers)
         return {head.customer: head for head in self._statements.heads(cursor, customers)}
@@ -63,9 +72,9 @@ class Events:
                 seen.add(customer)
                 old_case = before[customer].to_case() if customer in before else None
                 rows += self._changed(head.id, old_case, head.to_case(), now_ms)
-            rows += self._rows(EventKind.MESSAGE, head.id, now_ms, job.id)
+            rows += self._rows(EventKind.MESSAGE, head, now_ms, job.id)
             if job.draft.by_desk:
-                rows += self._rows(EventKind.ANSWER, head.id, now_ms, job.id)
+                rows += self._rows(EventKind.ANSWER, head, now_ms, job.id)
         self._statements.add_events(cursor, rows)
 
     def add_change(
@@ -81,21 +90,27 @@ class Events:
         """Queue a rating event; ``entry`` is the id of the rating's case entry."""
         if self._receivers[EventKind.RATED]:
             (head,) = self._statements.heads(cursor, [customer])
-            rows = self._rows(EventKind.RATED, head.id, now_ms, entry)
+            rows = self._rows(EventKind.RATED, head, now_ms, entry)
             self._statements.add_events(cursor, list(rows))
 
     def _changed(
         self, conversation: int, before: Case | None, after: Case, now_ms: int
     ) -> Iterator[NewEvent]:
-        for kind in changes(before, after):
-            yield from self._rows(kind, conversation, now_ms)
+        for receiver in self._change_receivers:
+            if not receiver.covers(after.team):
+                continue
+            # A conversation that was transferred from another team is new to this receiver.
+            is_known = before is not None and receiver.covers(before.team)
+            for kind in changes(before if is_known else None, after):
+                if kind in receiver.kinds:
+                    yield receiver.event(kind, conversation, now_ms)
 
     def _rows(
-        self, kind: EventKind, conversation: int, now_ms: int, about: int | None = None
+        self, kind: EventKind, head: HeadRow, now_ms: int, about: int | None
     ) -> Iterator[NewEvent]:
         for receiver in self._receivers[kind]:
-            due_at = now_ms + receiver.delay_ms
-            yield NewEvent(receiver.name, conversation, kind, about, now_ms, due_at)
+            if receiver.covers(head.team):
+                yield receiver.event(kind, head.id, now_ms, about)
 
 
 def changes(before: Case | None, after: Case) -> Iterator[EventKind]:
