@@ -52,6 +52,8 @@ CALLERS = {
     Right.OPTIONAL_AUTH: "anyone",
     Right.SIGNED_IN: "signed-in users",
     Right.AGENT: "agents",
+    Right.LEAD: "leads, auditors, admins",
+    Right.AUDITOR: "auditors, admins",
     Right.ADMIN: "admins",
     Right.OPERATOR: "operators, admins, `zmqchat` commands",
     Right.COMMAND: "admins, `zmqchat` commands",

@@ -17,6 +17,7 @@ from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import ConversationHead, ConversationState, Page
 from zmqchat.store.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
@@ -135,13 +136,20 @@ def states(database: Database, conversations: Collection[str]) -> list[Conversat
     return found
 
 
-def customers(database: Database, limit: int = 1000) -> list[str]:
+def is_visible(database: Database, conversation: str, viewer: Viewer) -> bool:
+    """Whether a conversation exists and the viewer may see it."""
+    query = ConversationTable.select().where(ConversationTable.customer == conversation)
+    return bool(query.where(visible(viewer)).bind(database).exists())
+
+
+def customers(database: Database, limit: int = 1000, viewer: Viewer = UNRESTRICTED) -> list[str]:
     """List customers who have written, most recent first; a ``limit`` of 0 returns all."""
     wrote = MessageTable.select(MessageTable.id).where(
         MessageTable.conversation == ConversationTable.id,
         MessageTable.author == ConversationTable.customer,
     )
-    query = ConversationTable.select(ConversationTable.customer).where(fn.EXISTS(wrote))
+    query = ConversationTable.select(ConversationTable.customer)
+    query = query.where(visible(viewer), fn.EXISTS(wrote))
     if limit and isinstance(database, peewee.MySQLDatabase):
         # A server may prefer sorting all rows to reading the newest ones from the index.
         by_change = peewee.SQL("FORCE INDEX (conversation_updated_at)")
@@ -151,14 +159,19 @@ def customers(database: Database, limit: int = 1000) -> list[str]:
 
 
 def heads(
-    database: Database, *, before: str | None, limit: int, assignee: str | None = None
+    database: Database,
+    *,
+    before: str | None,
+    limit: int,
+    assignee: str | None = None,
+    viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
     """List conversations, most recent first; ``before`` is the cursor of a row.
 
     ``assignee`` restricts the list to that agent's open conversations.
     """
     changed = ConversationTable.updated_at
-    query = _heads().order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
+    query = _heads(viewer).order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
@@ -170,22 +183,25 @@ def heads(
     return _read_heads(database, query, changed)
 
 
-def waiting(database: Database, *, before: str | None, limit: int) -> list[ConversationHead]:
+def waiting(
+    database: Database, *, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
+) -> list[ConversationHead]:
     """List conversations whose customers are waiting for a reply, longest wait first."""
     since = ConversationTable.waiting_since
-    query = _heads().where(since.is_null(False)).order_by(since, ConversationTable.id).limit(limit)
+    query = _heads(viewer).where(since.is_null(False))
+    query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _parse_cursor(before)
         query = query.where(since >= from_ms, (since > from_ms) | (ConversationTable.id > row_id))
     return _read_heads(database, query, since)
 
 
-def _heads() -> Any:
+def _heads(viewer: Viewer) -> Any:
     newest = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
     )
     query = ConversationTable.select(ConversationTable.id, *_STATE, *MESSAGE_ROW)
-    return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest)
+    return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest).where(visible(viewer))
 
 
 def _read_heads(database: Database, query: Any, ordered_by: Any) -> list[ConversationHead]:

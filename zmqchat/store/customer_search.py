@@ -33,6 +33,7 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.records import LOOK_BACK_MS, FoundCustomer
 from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 MAX_WORD_CHARS = 64  # longer words are truncated
 MAX_WORDS = 100  # maximum indexed words per customer
@@ -66,18 +67,18 @@ def _word_starts(part: str) -> Iterator[int]:
         inside = code_of(char) != ""
 
 
-def find(database: Database, q: str) -> list[FoundCustomer]:
+def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[FoundCustomer]:
     """Find matching customers who have a conversation, most recently updated first."""
     wanted = sorted(set(map(_trimmed, fold(q).split())) - {""}, key=len, reverse=True)
     if not wanted or (len(wanted[0]) < 2 and wanted[0].isascii()):
         return []  # would match nearly every customer
-    names = {name for (name,) in _by_account_name(database, q.strip())}
+    names = {name for (name,) in _by_account_name(database, q.strip(), viewer)}
     for source in SOURCES:
-        names.update(source.customers(database, wanted))
+        names.update(source.customers(database, wanted, viewer))
     query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.told)
     own = CustomerDetailsTable.customer == ConversationTable.customer
     query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=own)
-    query = query.where(ConversationTable.customer.in_(sorted(names)))
+    query = query.where(ConversationTable.customer.in_(sorted(names)), visible(viewer))
     rows = fetch_rows(
         database, query.order_by(ConversationTable.updated_at.desc()).limit(MAX_RESULTS)
     )
@@ -89,10 +90,10 @@ def _trimmed(part: str) -> str:
     return part.strip("".join(char for char in part if not code_of(char)))[:MAX_WORD_CHARS]
 
 
-def _by_account_name(database: Database, q: str) -> list[tuple[str]]:
+def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[str]]:
     """Find customers by a prefix of their account name, case-sensitive."""
     name = ConversationTable.customer
-    query = ConversationTable.select(name).where(name >= q, name < q + _MAX_CHAR)
+    query = ConversationTable.select(name).where(name >= q, name < q + _MAX_CHAR, visible(viewer))
     return fetch_rows(database, query.order_by(name).limit(MAX_CANDIDATES))
 
 
@@ -116,7 +117,7 @@ class Source(NamedTuple):
     word: type[Table]
     since: str  # key of the setting that records indexing progress
 
-    def customers(self, database: Database, wanted: list[str]) -> list[str]:
+    def customers(self, database: Database, wanted: list[str], viewer: Viewer) -> list[str]:
         """Find customers by prefixes of words, all of which must match."""
         first, *others = wanted  # start with the longest word, which is the most selective
         word: Any = self.word
@@ -133,6 +134,10 @@ class Source(NamedTuple):
             same = (other.owner == model.id) & _has_prefix(other, prefix)
             # Use COUNT: MySQL would turn EXISTS into a join and sort all matches on either side.
             query = query.where(other.select(fn.COUNT(other.id)).where(same) > 0)
+        if viewer.restricted:  # hidden customers must not count towards the limit
+            own = (ConversationTable.customer == self.customer) & visible(viewer)
+            count: Any = ConversationTable.select(fn.COUNT(ConversationTable.id)).where(own)
+            query = query.where(count > 0)
         return [name for (name,) in fetch_rows(database, query.limit(MAX_CANDIDATES))]
 
 

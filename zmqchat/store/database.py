@@ -27,6 +27,7 @@ from zmqchat.store.search import MessageSearch
 from zmqchat.store.search_index import Indexer
 from zmqchat.store.threads import Threads
 from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.writer import Writer
 
 MAX_QUEUED_JOBS = 20_000
@@ -229,10 +230,13 @@ class Store:
 
     # Operations that need more than a transaction.
 
-    async def search(self, q: str, before: str | None, limit: int) -> SearchPage:
+    async def search(
+        self, q: str, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
+    ) -> SearchPage:
+        search = self._search.for_viewer(viewer)
         async with self._searching:
             try:
-                return await self._threads.run(lambda: self._search.page(q, before, limit))
+                return await self._threads.run(lambda: search.page(q, before, limit))
             except QueryTimeout:
                 raise Refused(ErrorCode.TOO_COMMON) from None
 

@@ -11,17 +11,20 @@ import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+import peewee
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.bigrams import SearchQuery
 from zmqchat.store.conversations import message_rows
 from zmqchat.store.dialects.base import Database, SearchStatements
 from zmqchat.store.ids import id_text
-from zmqchat.store.models import MessageTable, fetch_rows
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow
 from zmqchat.store.search_index import indexed_since, limit_spans, recently_changed, within
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 MAX_UNINDEXED = 5000  # maximum unindexed messages to scan
 MAX_CONVERSATIONS = 2000  # maximum conversations to check for unindexed messages
@@ -44,9 +47,16 @@ class _Tail(NamedTuple):
 class MessageSearch:
     """Searches the messages in a database. All methods are blocking."""
 
-    def __init__(self, database: Database, statements: SearchStatements) -> None:
+    def __init__(
+        self, database: Database, statements: SearchStatements, viewer: Viewer = UNRESTRICTED
+    ) -> None:
         self._database = database
         self._statements = statements
+        self._viewer = viewer
+
+    def for_viewer(self, viewer: Viewer) -> MessageSearch:
+        """Return a search that covers only the conversations that this viewer may see."""
+        return MessageSearch(self._database, self._statements, viewer)
 
     def page(self, q: str, before: str | None, limit: int) -> SearchPage:
         """Find the newest messages before a cursor that contain all words of ``q``.
@@ -122,12 +132,29 @@ class MessageSearch:
                 yield from self._rows(matching)
 
     def _candidates(self, terms: SearchQuery, below: int) -> list[int]:
-        sql, values = self._statements.candidates(terms, below, BATCH_CANDIDATES)
-        return [found for (found,) in self._database.execute_sql(sql, values).fetchall()]
+        condition, condition_values = self._candidate_filter()
+        sql, values = self._statements.candidates(terms, below, BATCH_CANDIDATES, condition)
+        cursor = self._database.execute_sql(sql, (*condition_values, *values))
+        return [found for (found,) in cursor.fetchall()]
+
+    def _candidate_filter(self) -> tuple[str, list[Any]]:
+        """Return the SQL condition that excludes hidden messages, and its values.
+
+        If they were filtered afterwards, an empty page with a cursor would reveal hidden matches.
+        """
+        if not self._viewer.restricted:
+            return "1 = 1", []
+        is_candidate = MessageTable.id == peewee.SQL(self._statements.id_column)
+        # Use COUNT: MySQL would turn EXISTS into a join, and might not start with the index.
+        query = MessageTable.select(peewee.fn.COUNT(MessageTable.id)).join(ConversationTable)
+        sql, values = query.where(is_candidate, visible(self._viewer)).bind(self._database).sql()
+        return f"({sql}) > 0", values
 
     def _tail(self, terms: SearchQuery, below: int) -> _Tail:
         database = self._database
-        changed = recently_changed(database, indexed_since(database), MAX_CONVERSATIONS)
+        changed = recently_changed(
+            database, indexed_since(database), MAX_CONVERSATIONS, self._viewer
+        )
         unindexed = [span for span in changed if span.messages]
         spans = limit_spans(MAX_UNINDEXED, unindexed, newest=True)
         complete = spans == unindexed and len(changed) < MAX_CONVERSATIONS
@@ -137,7 +164,8 @@ class MessageSearch:
         return _Tail(self._scan(terms, ids), complete)
 
     def _rows(self, ids: list[int]) -> list[MessageRow]:
-        return message_rows(self._database, MessageTable.id.in_(ids), MessageTable.id.desc())
+        where = MessageTable.id.in_(ids) & visible(self._viewer)
+        return message_rows(self._database, where, MessageTable.id.desc())
 
 
 class _ScanProgress:

@@ -38,6 +38,7 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 log = logging.getLogger(__name__)
 
@@ -91,10 +92,13 @@ def newest_change(database: Database) -> int:
     return query.limit(1).bind(database).scalar() or 0
 
 
-def recently_changed(database: Database, since_ms: int, limit: int) -> list[Span]:
+def recently_changed(
+    database: Database, since_ms: int, limit: int, viewer: Viewer = UNRESTRICTED
+) -> list[Span]:
     """List the conversations that changed since a time, newest first, indexed or not."""
     changed = ConversationTable.updated_at
-    return _spans(database, changed >= since_ms - LOOK_BACK_MS, changed.desc(), limit)
+    where = (changed >= since_ms - LOOK_BACK_MS) & visible(viewer)
+    return _spans(database, where, changed.desc(), limit)
 
 
 def unindexed_since(database: Database, since_ms: int, limit: int) -> list[Span]:

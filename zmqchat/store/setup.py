@@ -10,6 +10,7 @@ from zmqchat.store import accounts, nodes, restore_hold, settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ConversationTable, SiteSightingTable
 from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 _FINISHED = "first_start_finished"
 
@@ -32,11 +33,11 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
     steps: SetupSteps
 
 
-def read(database: Database, config: Config) -> SetupStatus:
+def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> SetupStatus:
     hours = [config.support.hours, *(site.hours for site in config.auth.sites)]
     people = [account for account in accounts.agents(database) if account.role is not Role.BOT]
     steps = SetupSteps(
-        tried_chat=ConversationTable.select().bind(database).exists(),
+        tried_chat=ConversationTable.select().where(visible(viewer)).bind(database).exists(),
         pasted_code=SiteSightingTable.select().bind(database).exists(),
         set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,

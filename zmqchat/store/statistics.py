@@ -10,7 +10,7 @@ import bisect
 import datetime
 import itertools
 import zoneinfo
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
@@ -82,20 +82,29 @@ class _Rated(NamedTuple):
     day: int  # the beginning of the day
 
 
-def read(database: Database, days: Days, now_ms: int) -> Numbers:
-    """Compute the statistics of these days, and of the customers who are currently waiting."""
+def read(
+    database: Database, days: Days, now_ms: int, teams: Collection[str] | None = None
+) -> Numbers:
+    """Compute the statistics of these days, and of the customers who are currently waiting.
+
+    With ``teams``, count only the conversations that currently belong to one of them.
+    """
     waits = ConversationTable.select(
         fn.COUNT(ConversationTable.id), fn.MIN(ConversationTable.waiting_since)
     )
+    if teams is not None:
+        waits = waits.where(ConversationTable.team.in_(sorted(teams)))
     ((waiting, since),) = _rows(
         database, waits.where(ConversationTable.waiting_since.is_null(False))
     )
     in_range = EndedWaitTable.ended_at.between(days.boundaries[0], days.boundaries[-1] - 1)
+    if teams is not None:
+        in_range &= EndedWaitTable.conversation.in_(_conversations_in(teams))
     answered = in_range & EndedWaitTable.agent.is_null(False)
     unanswered = (
         EndedWaitTable.select().where(in_range & EndedWaitTable.agent.is_null()).bind(database)
     )
-    ratings = _ratings(database, days)
+    ratings = _ratings(database, days, teams)
 
     def by(key: Any, key_of: Callable[[_Rated], Any]) -> dict[Any, Figures]:
         return _figures(database, answered, key, [(key_of(item), item.is_good) for item in ratings])
@@ -118,6 +127,11 @@ def read(database: Database, days: Days, now_ms: int) -> Numbers:
         ],
         display_names=accounts.display_names(database, [name for name in agents if name]),
     )
+
+
+def _conversations_in(teams: Collection[str]) -> Any:
+    query = ConversationTable.select(ConversationTable.id)
+    return query.where(ConversationTable.team.in_(sorted(teams)))
 
 
 def _figures(
@@ -167,7 +181,7 @@ def _day_of(database: Database, column: Any, days: Days) -> Any:
     return peewee.Case(None, changes, day_start(start)) if changes else day_start(start)
 
 
-def _ratings(database: Database, days: Days) -> list[_Rated]:
+def _ratings(database: Database, days: Days, teams: Collection[str] | None) -> list[_Rated]:
     """Read all ratings: there is at most one each time that a case is closed."""
     columns = (
         CaseEntryTable.kind,
@@ -177,6 +191,8 @@ def _ratings(database: Database, days: Days) -> list[_Rated]:
     )
     in_range = CaseEntryTable.create_time.between(days.boundaries[0], days.boundaries[-1] - 1)
     query = CaseEntryTable.select(*columns).where(CaseEntryTable.kind.in_(list(Rating)) & in_range)
+    if teams is not None:
+        query = query.where(CaseEntryTable.conversation.in_(_conversations_in(teams)))
     return [
         _Rated(kind == Rating.GOOD, agent, site_of(customer), days.start_of(at))
         for kind, agent, customer, at in _rows(database, query)

@@ -7,15 +7,15 @@ from typing import Literal
 
 import msgspec
 
-from zmqchat.chat.permissions import check_may_read
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store import accounts, conversations, customer_search
 from zmqchat.store.paging import first_page
+from zmqchat.store.read_log import ReadKind
 from zmqchat.store.records import ConversationHead, FoundCustomer, Hit
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import DisplayNames, Only, operation, up_to
 
 LIST_DEFAULT, LIST_MAX = 200, 1000
@@ -83,11 +83,17 @@ class ConversationsHandler(ApiHandler):
         version = self.services.cluster.online.version
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         if list_name == "waiting":
-            found = await store.read(conversations.waiting, before=before, limit=limit + 1)
+            found = await store.read(
+                conversations.waiting, before=before, limit=limit + 1, viewer=self.viewer
+            )
         elif list_name in ("all", "mine"):
             assignee = self.caller.user if list_name == "mine" else None
             found = await store.read(
-                conversations.heads, before=before, limit=limit + 1, assignee=assignee
+                conversations.heads,
+                before=before,
+                limit=limit + 1,
+                assignee=assignee,
+                viewer=self.viewer,
             )
         else:
             excerpt = list_name[:MAX_NAME_CHARS]
@@ -121,8 +127,7 @@ class WatermarksHandler(ApiHandler):
         response=ReadMarks,
     )
     async def get(self, user: str) -> None:
-        conversation = checked_user(user)
-        check_may_read(conversation, self.caller)
+        conversation = await self.checked_conversation(user)
         states = await self.services.store.read(conversations.states, [conversation])
         self.respond(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
 
@@ -161,9 +166,10 @@ class SearchHandler(ApiHandler):
         before = self.get_query_argument("before", None) or None
         # Tornado removes control characters, which the search treats as spaces.
         q = self.get_query_argument("q", "")
-        found = await self.services.store.search(q, before, limit)
+        found = await self.services.store.search(q, before, limit, self.viewer)
+        await self.log_read(ReadKind.SEARCHED, detail=q)
         store = self.services.store
-        customers = [] if before else await store.read(customer_search.find, q)
+        customers = [] if before else await store.read(customer_search.find, q, self.viewer)
         names = {hit.conversation for hit in found.hits} | {customer.user for customer in customers}
         display_names = await store.read(accounts.display_names, names)
         await self.respond_large(

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.chat.permissions import check_is_agent, check_may_read
+from zmqchat.chat.permissions import check_is_agent
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import (
     Details,
@@ -17,8 +17,9 @@ from zmqchat.protocol.customer_profile import (
     check_visit,
 )
 from zmqchat.store import accounts, customer_profile
+from zmqchat.store.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import Only, operation
 
 
@@ -57,9 +58,10 @@ class CustomerHandler(ApiHandler):
     async def get(self, user: str) -> None:
         """Unknown details are omitted."""
         check_is_agent(self.caller)
-        name, store = checked_user(user), self.services.store
+        name, store = await self.checked_conversation(user), self.services.store
         account = await store.read(accounts.find, name)
         fields = msgspec.structs.asdict(await store.read(customer_profile.find, name))
+        await self.log_read(ReadKind.OPENED, name)
         self.respond(ProfileResponse(blocked=account is not None and account.disabled, **fields))
 
     @operation(
@@ -81,8 +83,7 @@ class CustomerHandler(ApiHandler):
         Only invalid values are dropped. `ignored` lists the reason for each, such as `"fields:
         Plan: expected at most 200 characters, got '201'"`.
         """
-        name = checked_user(user)
-        check_may_read(name, self.caller)
+        name = await self.checked_conversation(user)
         changes, ignored = self._validate(name, self.body(ProfileUpdate))
         services = self.services
         services.limiter.requests.check_renewal(name)

@@ -12,8 +12,10 @@ from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.names import check_name, is_blank, read_name
 from zmqchat.store import accounts, cases, conversations, replies
+from zmqchat.store.read_log import ReadKind
+from zmqchat.store.visibility import visible
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
 
 MAX_LANGUAGES = 30  # maximum translations per saved reply
@@ -77,9 +79,10 @@ class CaseActsHandler(ApiHandler):
         the request fails with `taken`. For `done`, `seq` is the newest message that the caller has
         seen; if a newer message is awaiting a reply, the request fails with `unread`.
         """
+        conversation = await self.checked_conversation(user)
         body = self.body(CaseAct)
         changed = await self.services.chat.cases.act(
-            self.caller, checked_user(user), body.act, body.to, body.seen, body.seq
+            self.caller, conversation, body.act, body.to, body.seen, body.seq
         )
         if body.act is Act.BLOCK:
             self.services.chat.revocation.recheck.soon()  # other nodes see it within seconds
@@ -99,9 +102,10 @@ class CaseEntriesHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         after = self.number("after", 0, MAX_NUMBER) or 0
-        conversation, store = checked_user(user), self.services.store
+        conversation, store = await self.checked_conversation(user), self.services.store
         states = await store.read(conversations.states, [conversation])
         rows = await store.read(cases.entries, conversation, after)
+        await self.log_read(ReadKind.OPENED, conversation)
         await self.respond_large(rows, case=states[0].case if states else None)
 
     @operation(
@@ -112,6 +116,7 @@ class CaseEntriesHandler(ApiHandler):
         response=CaseResult,
     )
     async def post(self, user: str) -> None:
+        conversation = await self.checked_conversation(user)
         note = self.body(Note)
         if is_blank(note.msg):
             raise Refused(ErrorCode.EMPTY_MESSAGE)
@@ -119,7 +124,7 @@ class CaseEntriesHandler(ApiHandler):
         if note.client_id is not None:
             check_name(note.client_id, "clientId")
         changed = await self.services.chat.cases.note(
-            self.caller, checked_user(user), note.msg, note.client_id
+            self.caller, conversation, note.msg, note.client_id
         )
         self.respond(CaseResult(*changed))
 
@@ -147,7 +152,9 @@ class MentionsHandler(ApiHandler):
         """
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
-        rows = await store.read(cases.addressed_to, self.caller.user, since_ms)
+        rows = await store.read(
+            cases.addressed_to, self.caller.user, since_ms, visible(self.viewer)
+        )
         await self.respond_large([Mention(*row) for row in rows])
 
 

@@ -14,11 +14,11 @@ from tornado.http1connection import HTTP1Connection
 from tornado.iostream import StreamClosedError
 from tornado.web import stream_request_body
 
-from zmqchat.chat.permissions import check_may_read
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import FILE_TYPES, safe_file_name
 from zmqchat.store import files
+from zmqchat.store.read_log import ReadKind
 from zmqchat.store.records import Upload
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
@@ -56,8 +56,7 @@ class FileUploadHandler(ApiHandler):
         await super().prepare()
         if self.request.method != "POST":
             return
-        conversation = checked_user(self.path_args[0])
-        check_may_read(conversation, self.caller)
+        conversation = await self.checked_conversation(self.path_args[0])
         if (length := content_length(self.request.headers)) > max_bytes:
             raise too_large(length, max_bytes)
         self._uploader = self._uploader_name(conversation)
@@ -147,6 +146,10 @@ class FileUploadHandler(ApiHandler):
             await self.services.store.write(files.drop, upload)
 
 
+def _is_picture(file: File) -> bool:
+    return file.type in FILE_TYPES and FILE_TYPES[file.type].is_picture
+
+
 class FileDownloadHandler(ApiHandler):
     """Streams a file from the store."""
 
@@ -159,10 +162,14 @@ class FileDownloadHandler(ApiHandler):
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """Pictures are served inline, other files as attachments."""
-        check_may_read(checked_user(conversation), self.caller)
+        await self.checked_conversation(conversation)
         stored = await self.services.store.read(files.find, conversation, file_id)
         if stored is None:
             raise Refused(ErrorCode.NOT_FOUND, "no such file")
+        if _is_picture(stored.file):  # the desk loads pictures along with the conversation
+            await self.log_read(ReadKind.OPENED, conversation)
+        else:
+            await self.log_read(ReadKind.EXPORTED, conversation, stored.file.name)
         self._set_file_headers(stored.file)
         if self.check_etag_header():
             self.set_status(304)
@@ -181,15 +188,13 @@ class FileDownloadHandler(ApiHandler):
         self.finish()
 
     def _set_file_headers(self, file: File) -> None:
-        file_type = FILE_TYPES.get(file.type)
-        is_picture = file_type is not None and file_type.is_picture
         ascii_name = re.sub("[^A-Za-z0-9._ -]", "_", file.name)
         is_text = file.type.startswith("text/")
         self.set_header("Content-Type", f"{file.type}; charset=utf-8" if is_text else file.type)
         self.set_header("Content-Length", str(file.bytes))
         self.set_header(
             "Content-Disposition",
-            f'{"inline" if is_picture else "attachment"}; filename="{ascii_name}";'
+            f'{"inline" if _is_picture(file) else "attachment"}; filename="{ascii_name}";'
             f" filename*=UTF-8''{quote(file.name, safe='')}",
         )
         self.set_header("Content-Security-Policy", POLICY)

@@ -21,12 +21,14 @@ from typing import Any, TypeVar
 import msgspec
 from tornado.web import HTTPError, RequestHandler
 
-from zmqchat.chat.permissions import Identity
+from zmqchat.chat.permissions import Identity, check_may_read
 from zmqchat.errors import ErrorCode, Limited, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name
 from zmqchat.protocol.tokens import BadToken
+from zmqchat.store import conversations, read_log
+from zmqchat.store.visibility import Viewer
 from zmqchat.web.auth.audit_trail import UNKNOWN
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.rights import Right, check_right
@@ -114,6 +116,7 @@ class ApiHandler(ReadHandler):
 
     is_monitoring = False  # if so, operators are not rate-limited
     defers_account_check = False  # a customer's account is checked when the WebSocket opens
+    auditors_may_post = False  # only for changes to the caller's own account
 
     def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
         """``rights`` maps each HTTP method to the right it requires."""
@@ -170,11 +173,18 @@ class ApiHandler(ReadHandler):
                 self.request, trust_customers=self.defers_account_check
             )
             check_right(self._right, self.identity, is_operator=is_operator)
+            self._check_read_only()
         except Refused as refused:
             actor = refused.user if isinstance(refused, AccountRefused) else UNKNOWN
             actor = actor if self.identity is None else self.identity.user
             services.access.audit_trail.refused("refused", self.request, refused.text, user=actor)
             raise
+
+    def _check_read_only(self) -> None:
+        """Refuse POST requests from auditors, except those that need no identity."""
+        is_exempt = self.auditors_may_post or self._right is Right.OPTIONAL_AUTH
+        if self.request.method == "POST" and not is_exempt and self.caller.auditor:
+            raise Refused(ErrorCode.FORBIDDEN, "auditors have read-only access")
 
     def _is_command(self) -> bool:
         """Whether the request has a command token; raise `Refused` if the token is not accepted."""
@@ -205,6 +215,33 @@ class ApiHandler(ReadHandler):
         if self.identity is None:
             raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {Right.SIGNED_IN.value}")
         return self.identity
+
+    @property
+    def viewer(self) -> Viewer:
+        """The caller's access to conversations; pass it to every query that lists them."""
+        return self.services.teams.viewer(self.caller)
+
+    async def checked_conversation(self, user: str) -> str:
+        """Return the conversation's name if the caller may access it, or raise `Refused`.
+
+        An agent who is restricted to teams gets the same error for hidden and missing ones.
+        """
+        name, viewer, store = checked_user(user), self.viewer, self.services.store
+        check_may_read(name, self.caller)
+        if viewer.restricted and not await store.read(conversations.is_visible, name, viewer):
+            raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {name!r}")
+        return name
+
+    async def log_read(
+        self, kind: read_log.ReadKind, conversation: str | None = None, detail: str | None = None
+    ) -> None:
+        """Add a read log entry. Call this before responding, so that no read goes unrecorded."""
+        caller, services = self.caller, self.services
+        has_accounts = services.access.sign_ins is not None
+        is_staff = has_accounts and caller.role in (Role.AGENT, Role.ADMIN)
+        if is_staff and services.config.read_log.enabled:
+            access = read_log.ReadAccess(caller.user, kind, conversation, detail)
+            await services.store.write(read_log.record, access)
 
     def body(self, kind: type[Body]) -> Body:
         """Decode the JSON body; raise `Refused`."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from urllib.parse import quote
 
-from zmqchat.chat.permissions import check_may_read
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, Message, Number
 from zmqchat.store import conversations
+from zmqchat.store.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler, checked_user
 from zmqchat.web.operations import Only, operation, up_to
@@ -55,8 +55,7 @@ class HistoryHandler(ApiHandler):
         after = self.number("after", 0, MAX_NUMBER)
         if before is not None and after is not None:
             raise Refused(ErrorCode.BAD_ARGUMENT, "before and after are mutually exclusive")
-        conversation = checked_user(user)
-        check_may_read(conversation, self.caller)
+        conversation = await self.checked_conversation(user)
         page = await self.services.store.read(
             conversations.page,
             conversation,
@@ -67,6 +66,7 @@ class HistoryHandler(ApiHandler):
         # The client may have missed the ERASED event.
         if not page.messages and await self.services.store.is_erased(conversation):
             raise Refused(ErrorCode.ERASED)
+        await self.log_read(ReadKind.OPENED, conversation)
         await self.respond_large(page.messages, hasMore=page.has_more)
 
 
@@ -81,4 +81,5 @@ class UserListHandler(ApiHandler):
     )
     async def get(self) -> None:
         """Return at most 10,000 names, newest first."""
-        await self.respond_large(await self.services.store.read(conversations.customers, USERS_MAX))
+        names = await self.services.store.read(conversations.customers, USERS_MAX, self.viewer)
+        await self.respond_large(names)

@@ -31,6 +31,8 @@ class UploadedPicture(msgspec.Struct):
 class PictureUploadHandler(ApiHandler):
     """Stores a picture."""
 
+    auditors_may_post = True
+
     @operation(
         "/api/pictures",
         Right.AGENT,

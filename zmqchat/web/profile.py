@@ -43,6 +43,8 @@ class PasswordChange(msgspec.Struct, rename="camel"):
 class ProfileHandler(AuthHandler):
     """The caller's own profile."""
 
+    auditors_may_post = True
+
     @operation(
         "/api/profile", Right.AGENT, "Get your profile", response=OwnProfile, accounts_only=True
     )
@@ -84,6 +86,8 @@ class ProfileHandler(AuthHandler):
 
 class PasswordHandler(AuthHandler):
     """Changes the caller's password."""
+
+    auditors_may_post = True
 
     @operation(
         "/api/profile/password",

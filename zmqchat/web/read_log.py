@@ -1,1 +1,47 @@
 """REST API for the read log."""
+
+from __future__ import annotations
+
+from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.store import accounts, read_log
+from zmqchat.store.paging import first_page
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.operations import DisplayNames, operation, up_to
+
+PAGE_DEFAULT, PAGE_MAX = 100, 500
+
+
+class ReadLogHandler(ApiHandler):
+    """The read log."""
+
+    @operation(
+        "/api/read-log",
+        Right.AUDITOR,
+        "List the read log, newest first",
+        query={"before": Number, "agent": str, "limit": up_to(PAGE_MAX)},
+        response=list[read_log.ReadLogEntry],
+        extra={"hasMore": bool, "displayNames": DisplayNames, "enabled": bool, "days": int},
+        accounts_only=True,
+    )
+    async def get(self) -> None:
+        """To get the next page, pass the last entry's `id` as `before`.
+
+        `kind` is `opened`, `searched` or `exported`. `displayNames` has the customers' names;
+        `enabled` and `days` are the current `read_log` settings.
+        """
+        limit = self.limit(PAGE_DEFAULT, PAGE_MAX)
+        agent = self.get_query_argument("agent", "")
+        store, settings = self.services.store, self.services.config.read_log
+        found = await store.read(
+            read_log.entries,
+            before=self.number("before", 1, MAX_NUMBER),
+            agent=checked_user(agent) if agent else None,
+            limit=limit + 1,
+        )
+        rows, has_more = first_page(found, limit)
+        customers = {row.conversation for row in rows if row.conversation is not None}
+        names = await store.read(accounts.display_names, customers)
+        await self.respond_large(
+            rows, hasMore=has_more, displayNames=names, enabled=settings.enabled, days=settings.days
+        )

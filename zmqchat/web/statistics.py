@@ -12,7 +12,9 @@ from typing import Literal
 
 from zmqchat.config.opening_hours import is_date, is_zone
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role
 from zmqchat.store import statistics
+from zmqchat.store.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
@@ -30,12 +32,13 @@ class NumbersHandler(ApiHandler):
 
     @operation(
         "/api/numbers",
-        Right.ADMIN,
+        Right.LEAD,
         "Get team statistics",
         query={
             "from": datetime.date,
             "to": datetime.date,
             "zone": str,
+            "team": str,
             "separator": Literal[",", ";"],
             "format": Literal["json", "csv"],
         },
@@ -47,6 +50,9 @@ class NumbersHandler(ApiHandler):
         `from` and `to` are days such as `2026-12-01` in the time zone `zone`, such as
         `Europe/Berlin`. `total` and each row of `agents`, `sites` and `days` is `{name,
         conversations, answers, good, bad}`. See [how they are counted](operating.md#statistics).
+
+        `team` counts only the conversations that currently belong to that team. Leads can select
+        only the teams that they lead, and get the total for those teams by default.
 
         `format=csv` returns a file. With `separator=;` it has semicolons and decimal commas, as
         spreadsheets in many countries expect. Names that a spreadsheet would read as a formula or a
@@ -74,14 +80,27 @@ class NumbersHandler(ApiHandler):
             text = f"separator: expected a comma or a semicolon: {separator[:20]!r}"
             raise Refused(ErrorCode.BAD_ARGUMENT, text)
         days = statistics.days_between(first, last, time_zone)
-        report = await self.services.store.read(statistics.read, days, now_ms)
+        report = await self.services.store.read(statistics.read, days, now_ms, self._teams())
         if output_format == "json":
             await self.respond_large(report)
             return
-        self.set_header("Content-Type", "text/csv; charset=utf-8")
         name = f"numbers-{first}-{last}.csv"
+        await self.log_read(ReadKind.EXPORTED, detail=name)
+        self.set_header("Content-Type", "text/csv; charset=utf-8")
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
         self.finish(_to_csv(report, separator))
+
+    def _teams(self) -> frozenset[str] | None:
+        """Return the teams to report on, or None for all conversations."""
+        sees_all = self.caller.role is Role.ADMIN or self.caller.auditor
+        team = self.get_query_argument("team", "")
+        if not team:
+            return None if sees_all else self.viewer.leads
+        if team not in self.services.teams.by_id:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {team[:40]!r}")
+        if not sees_all and team not in self.viewer.leads:
+            raise Refused(ErrorCode.FORBIDDEN, f"requires a lead of team {team!r}")
+        return frozenset({team})
 
     def _date(self, name: str, default: datetime.date) -> datetime.date:
         text = self.get_query_argument(name, "")

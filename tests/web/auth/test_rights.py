@@ -220,6 +220,8 @@ DECLARED = {
     Right.OPTIONAL_AUTH: OPTIONAL_AUTH,
     Right.SIGNED_IN: ANY_KNOWN,
     Right.AGENT: AGENTS,
+    Right.LEAD: ADMINS,  # test_team_access.py covers leads and auditors
+    Right.AUDITOR: ADMINS,
     Right.ADMIN: ADMINS,
     Right.OPERATOR: ADMINS,
     Right.COMMAND: ADMINS,
@@ -323,7 +325,7 @@ EVENTS: list[tuple[Key, dict[str, Any], str, str, str]] = [
     *(
         (key, {}, "unknown_key", "unknown_key", "unknown_key")
         for key in Key
-        if key in (10, 12, 14, 15, 16, 18, 19)
+        if key in (10, 12, 14, 15, 16, 18, 19, Key.HIDDEN, Key.QUEUE)
     ),
 ]
 

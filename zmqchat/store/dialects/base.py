@@ -253,13 +253,15 @@ class SearchStatements(Protocol):
 
     share: float  # the fraction of time that a node may spend indexing
     scans_first: int  # the number of newest messages that are scanned without the index
+    id_column: str  # the message id in the `candidates` query
 
     def candidates(
-        self, terms: SearchQuery, before: int, limit: int
+        self, terms: SearchQuery, before: int, limit: int, condition: str
     ) -> tuple[str, tuple[Any, ...]]:
         """Build the query for ids of possible matches below ``before``, newest first.
 
-        The result contains all matches, and may contain other messages.
+        The result contains all matches, and may contain other messages. ``condition`` is an
+        additional SQL filter; the caller passes its values before the returned ones.
         """
 
     def locking(self, query: Any, *, shared: bool) -> Any:

@@ -222,14 +222,15 @@ class MysqlSearch:
 
     share = 0.25  # writers don't block each other
     scans_first = 1000
+    id_column = "search_text.message"
 
     def candidates(
-        self, terms: SearchQuery, before: int, limit: int
+        self, terms: SearchQuery, before: int, limit: int, condition: str
     ) -> tuple[str, tuple[Any, ...]]:
         expression = " ".join(token for run in terms.selective_runs for token in _tokens(run))
         sql = (
-            "SELECT message FROM search_text"
-            " WHERE MATCH(tokens) AGAINST (%s IN BOOLEAN MODE) AND message < %s"
+            f"SELECT message FROM search_text WHERE {condition}"  # nosec B608
+            " AND MATCH(tokens) AGAINST (%s IN BOOLEAN MODE) AND message < %s"
             " ORDER BY message DESC LIMIT %s"
         )
         return sql, (expression, before, limit)

@@ -225,14 +225,15 @@ class SqliteSearch:
 
     share = 0.01  # indexing locks the whole file
     scans_first = 0  # the index is fast even for very common text
+    id_column = "search_index.rowid"
 
     def candidates(
-        self, terms: SearchQuery, before: int, limit: int
+        self, terms: SearchQuery, before: int, limit: int, condition: str
     ) -> tuple[str, tuple[Any, ...]]:
         expression = " AND ".join(map(_phrase, terms.selective_runs))
         sql = (
-            "SELECT rowid FROM search_index WHERE search_index MATCH ? AND rowid < ?"
-            " ORDER BY rowid DESC LIMIT ?"
+            f"SELECT rowid FROM search_index WHERE {condition}"  # nosec B608
+            " AND search_index MATCH ? AND rowid < ? ORDER BY rowid DESC LIMIT ?"
         )
         return sql, (expression, before, limit)
 
