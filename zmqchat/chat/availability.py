@@ -4,6 +4,7 @@
   of inactivity. The away flag is stored in the account, and nodes poll it.
 - Agents who left less than `GRACE_S` ago keep their cases, since they may return soon.
 - Connected bots also keep their cases, but the desk is not staffed by bots alone.
+- Auditors are never here, since they cannot answer.
 - Customers are notified when the first agent arrives and when the last one leaves. Notifications
   are sent in batches, so that they do not delay messages.
 """
@@ -17,6 +18,7 @@ from collections.abc import Sequence, Set
 from zmqchat.chat.hub import Hub, Session
 from zmqchat.protocol.client_frames import desk_frame, team_frame
 from zmqchat.protocol.mesh_frames import Audience
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import accounts
 from zmqchat.store.database import Store
 from zmqchat.tasks import Repeating, Tasks, in_batches
@@ -28,7 +30,7 @@ AWAY_RECHECK_S = 3.0
 class AgentAvailability:
     """Reports team presence to agents and desk availability to customers."""
 
-    def __init__(self, store: Store, hub: Hub, rng: random.Random) -> None:
+    def __init__(self, store: Store, hub: Hub, teams: TeamDirectory, rng: random.Random) -> None:
         self.recheck = Repeating(
             "read which agents are away",
             self._read_absent,
@@ -36,6 +38,7 @@ class AgentAvailability:
         )
         self._store = store
         self._hub = hub
+        self._teams = teams
         self._loop = asyncio.get_running_loop()
         self._online: frozenset[str] = frozenset()
         self._connected: frozenset[str] = frozenset()  # online accounts whose state has been read
@@ -49,11 +52,12 @@ class AgentAvailability:
         self._notifying: asyncio.Task[None] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self.recheck.soon()
+        teams.on_change(self._update)
 
     def presence_of(self, user: str) -> str:
         """Return an agent's presence: ``here``, ``away`` (but connected) or ``gone``."""
         if user in self._connected:
-            return "away" if user in self._away else "here"
+            return "here" if user in self._working else "away"
         return "gone"
 
     def greet(self, session: Session) -> None:
@@ -86,7 +90,7 @@ class AgentAvailability:
 
     def _update(self) -> None:
         now, before, was_working = self._loop.time(), self.here, self._working
-        self._working = self._connected - self._away
+        self._working = self._connected - self._away - self._teams.auditors
         self.here = self._working - self._bots
         grace_ends = self._grace_ends | dict.fromkeys(was_working - self._working, now + GRACE_S)
         self._grace_ends = {

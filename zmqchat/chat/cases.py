@@ -1,4 +1,4 @@
-"""Stores case changes and sends them to all agents in the cluster.
+"""Stores case changes and sends them to the agents who may see them, on all nodes.
 
 If a frame is lost, `recovery` finds the newer version in the database and sends the case again.
 Customers are only told whether they can rate their conversation, which requires the case to be
@@ -8,7 +8,7 @@ marked as done.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 import msgspec
 
@@ -64,11 +64,13 @@ class Cases:
         to: str | None,
         seen: str | None,
         seq: int | None = None,
+        *,
+        team: str | None = None,
     ) -> tuple[Case, Entry]:
         """Apply an action to a case; raise `Refused` if someone else changed it first."""
         author = (agent.user, agent.display_name)
         changed = await self._store.write(
-            cases.act, conversation, act, author, to=to, seen=seen, seq=seq
+            cases.act, conversation, act, author, to=to, seen=seen, seq=seq, team=team
         )
         self.publish(conversation, *changed)
         return changed
@@ -83,7 +85,7 @@ class Cases:
         return changed
 
     def publish(self, conversation: str, case: Case, entry: Entry | None = None) -> None:
-        """Notify all agents of a committed change."""
+        """Notify agents of a committed change."""
         body = encode_case(conversation, case, entry)
         chat = ChatFrame(ChatKind.CASE, Audience.DESK, conversation, case.version, body)
         self._bus.publish_chat(chat)
@@ -108,10 +110,13 @@ class Cases:
             self._sent_versions.clear()
         self._sent_versions[conversation] = version
         event = text_frame(body)
-        # Iterate over a copy: `push` may remove a slow session.
-        for agent in list(self._hub.agents):
-            if agent.v1:
-                agent.push(event)
+
+        def push(agents: Sequence[Session]) -> None:
+            for agent in agents:
+                if agent.v1:
+                    agent.push(event)
+
+        self._hub.send(conversation, Audience.DESK, push)
 
     # Ratings.
 

@@ -10,10 +10,13 @@ from typing import Any
 from zmqchat.chat.announcements import Announcements
 from zmqchat.chat.availability import AgentAvailability
 from zmqchat.chat.cases import Cases
-from zmqchat.chat.delivery import Delivery
+from zmqchat.chat.delivery import Delivery, write_refusal
 from zmqchat.chat.desk_presence import DeskPresence
+from zmqchat.chat.event_filter import EventFilter
 from zmqchat.chat.feeds import Feeds
+from zmqchat.chat.heads import with_open_timeout
 from zmqchat.chat.hub import Hub, Session
+from zmqchat.chat.permissions import check_may_write, conversation_typed_in
 from zmqchat.chat.recovery import Recovery
 from zmqchat.chat.resume import Resumes
 from zmqchat.chat.revocation import Revocation
@@ -35,7 +38,7 @@ from zmqchat.protocol.client_events import (
     Send,
     Typing,
 )
-from zmqchat.protocol.client_frames import PING_FRAME
+from zmqchat.protocol.client_frames import PING_FRAME, hidden_frame
 from zmqchat.protocol.mesh_frames import (
     AccountChanged,
     Announced,
@@ -75,7 +78,7 @@ class Chat:
         self._settings = settings
         self.cluster = cluster
         self._bus = bus
-        self.hub = Hub()
+        self.hub = Hub(settings.teams.viewer)
         self._now = asyncio.get_running_loop().time
         self.trace = Trace()
         self.feeds = Feeds(store, self.hub, cluster, self.trace, rng)
@@ -84,13 +87,15 @@ class Chat:
         self.resumes = Resumes(store, self.trace)
         self.typing = TypingRelay(self.hub, bus, cluster)
         self.presence = DeskPresence(store, self.hub, cluster)
-        self.availability = AgentAvailability(store, self.hub, rng)
+        self.filter = EventFilter(store, self.hub, self.presence.restricted.on_moved)
+        self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
         self.single_session = SingleSession(store, bus, cluster, config.sessions, secret)
         self.revocation = Revocation(
             store,
             self.hub,
             self.feeds,
+            self.filter,
             node=cluster.peers.own.name,
             check_passwords=config.auth.mode != "open",
             rng=rng,
@@ -109,7 +114,7 @@ class Chat:
             },
         )
         self.scheduled = Scheduled(
-            store, self.delivery, config.limits, cluster.peers.own.number, rng
+            store, self.delivery, settings.teams, config.limits, cluster.peers.own.number, rng
         )
         self._handlers: dict[type, Callable[[Session, Any], None]] = {
             Send: self.delivery.send,
@@ -120,6 +125,7 @@ class Chat:
             Rate: self.cases.rate,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
+        settings.teams.on_change(self._on_teams_changed)
         cluster.listen(self.presence.on_change, self.availability.on_agents, self._on_member_event)
 
     @property
@@ -147,7 +153,9 @@ class Chat:
         disabled or erased, or this identity is no longer valid.
         """
         try:
-            if not session.agent and self.single_session.applies_to(session):
+            if session.agent:  # the ticket may come from a node that knows of newer rights
+                await with_open_timeout(self._settings.reload())
+            elif self.single_session.applies_to(session):
                 # Do this before logging in, which closes the user's other sessions.
                 self.revocation.check(session, await self.feeds.access(session.user))
             greet(await self.single_session.log_in(session, proof))
@@ -155,6 +163,8 @@ class Chat:
         except BaseException:
             self.single_session.close(session)
             raise
+        if session.agent:
+            self._on_agents_changed()
 
     async def announce(self, session: Session) -> None:
         """Publish a connected session to the cluster, and send an agent the online customers."""
@@ -168,7 +178,32 @@ class Chat:
 
     def on_event(self, session: Session, event: ClientEvent) -> None:
         """Handle an event from a client, or raise `Refused`."""
-        self._handlers[type(event)](session, event)
+        viewer = session.viewer
+        is_limited = session.agent and (viewer.restricted or viewer.auditor)
+        if is_limited and isinstance(event, Send | MarkRead | Typing):
+            self._handle_if_allowed(session, event)
+        else:
+            self._handlers[type(event)](session, event)
+
+    def _handle_if_allowed(self, session: Session, event: Send | MarkRead | Typing) -> None:
+        """Handle an event after an access check; only a rejected message causes an error."""
+        client_id = None
+        if isinstance(event, Send):
+            conversation, client_id = check_may_write(event, session.identity), event.client_id
+        elif isinstance(event, Typing):
+            conversation = conversation_typed_in(event, session.identity)
+        else:
+            conversation = event.conversation
+
+        def handle(is_allowed: bool) -> None:
+            if isinstance(event, Typing) and session not in self.hub.agents:
+                return  # the session closed during the check
+            if is_allowed:
+                self._handlers[type(event)](session, event)
+            elif isinstance(event, Send):
+                raise write_refusal(session.viewer, client_id)
+
+        self.filter.filter_incoming(session, conversation, handle, client_id)
 
     def close(self, session: Session) -> None:
         self.resumes.close(session)
@@ -176,14 +211,27 @@ class Chat:
         self.feeds.close(session)
         self.single_session.close(session)
         self.cluster.close(session.number)
+        if session.agent:
+            self._on_agents_changed()
+
+    def _on_teams_changed(self) -> None:
+        for session in self.hub.update_viewers():
+            if session.v1:
+                session.push(hidden_frame(None))
+        self._on_agents_changed()
+
+    def _on_agents_changed(self) -> None:
+        self.filter.on_agents_changed()
+        self.presence.restricted.on_agents_changed()
 
     def account_changed(self) -> None:
-        """Make every node check for revoked sessions, after an account change is stored."""
+        """Make every node check sessions and access rights, after an account change is stored."""
+        self._settings.recheck.soon()
         self.revocation.recheck.soon()
         self._bus.publish_control(AccountChanged())
 
     async def stop(self) -> None:
-        for part in (self.single_session, self.revocation, self.resumes, self.feeds):
+        for part in (self.single_session, self.revocation, self.resumes, self.filter, self.feeds):
             await part.stop()
         await self.presence.stop()
         await self.availability.stop()
@@ -209,6 +257,7 @@ class Chat:
             self.single_session.on_takeover(header, control)
             return
         if isinstance(control, AccountChanged):
+            self._settings.recheck.soon()
             self.revocation.recheck.soon()
             return
         if isinstance(control, Announced):

@@ -27,6 +27,7 @@ from zmqchat.protocol.client_frames import (
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
+from zmqchat.store.visibility import Viewer
 
 OBSERVE_EVERY = 16  # sample latency under load: measuring adds 10% to the cost of a delivery
 OBSERVE_AFTER_S = 0.1  # always take a sample if the previous one is older than this
@@ -183,7 +184,15 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         login_epoch=login_epoch,
         file=send.file,
         takes=identity.role is not Role.BOT,
+        route=send.route,
     )
+
+
+def write_refusal(viewer: Viewer, client_id: str | None) -> Refused:
+    """Return the error for an auditor's message, or for one to a hidden or missing conversation."""
+    if viewer.auditor:
+        return Refused(ErrorCode.FORBIDDEN, "auditors have read-only access", client_id)
+    return Refused(ErrorCode.NOT_FOUND, "no such conversation", client_id)
 
 
 def _busy(client_id: str | None) -> Refused:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from zmqchat.chat.hub import Hub, Session
+from zmqchat.chat.permissions import Identity
+from zmqchat.chat.restricted_presence import OnlineList, RestrictedPresence
 from zmqchat.cluster.cluster import Cluster
-from zmqchat.cluster.online import OnlineChange
+from zmqchat.cluster.online import Online, OnlineChange, OnlineStatus
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.client_frames import (
@@ -18,6 +20,7 @@ from zmqchat.protocol.client_frames import (
 )
 from zmqchat.store import accounts, conversations
 from zmqchat.store.database import Store
+from zmqchat.store.visibility import UNRESTRICTED, Viewer
 from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
@@ -38,13 +41,37 @@ class DeskPresence:
         self._cluster = cluster
         self._order = asyncio.Lock()  # changes are numbered, and sent in that order
         self._tasks = Tasks()
+        self.restricted = RestrictedPresence(store, hub, cluster, self._send_restricted)
+
+    async def online_for(self, agent: Identity) -> tuple[Mapping[str, OnlineStatus], int]:
+        """Return the online customers that an agent may see, and the version of that list."""
+        # Otherwise a customer who leaves before being announced would stay listed.
+        self._cluster.flush_online()
+        viewer = self._hub.get_viewer(agent)
+        online = await self.restricted.read(viewer) if viewer.restricted else self._cluster.online
+        return online.users, online.version
+
+    def version_for(self, agent: Identity) -> int:
+        return self._list_for(self._hub.get_viewer(agent)).version
 
     def on_change(self, change: OnlineChange) -> None:
-        if agents := list(self._hub.agents):
+        if agents := self._hub.unrestricted:
             self._tasks.spawn(self._send_change(agents, change))
+        self.restricted.recheck([*change.opened, *change.closed, *change.unknown])
 
     async def stop(self) -> None:
+        await self.restricted.stop()
         await self._tasks.cancel()
+
+    def _list_for(self, viewer: Viewer) -> Online | OnlineList:
+        return self.restricted.reported(viewer) if viewer.restricted else self._cluster.online
+
+    def _send_restricted(self, sessions: Sequence[Session], change: PresenceChange) -> None:
+        for session in sessions:
+            if session.v1:
+                session.push(presence_change_frame(change))
+            else:
+                self._tasks.spawn(self._send_lists([session], session.viewer, Key(change.key)))
 
     async def _send_change(self, sessions: Sequence[Session], change: OnlineChange) -> None:
         key = Key.OPEN if change.opened else Key.CLOSE
@@ -55,19 +82,19 @@ class DeskPresence:
                 event = PresenceChange(
                     key, change.opened, change.closed, change.unknown, online, change.version, names
                 )
-                _push(v1, presence_change_frame(event))
+                _push(v1, UNRESTRICTED, presence_change_frame(event))
         others = [session for session in sessions if not session.v1]
         if others and change.list_changed:
-            await self._send_lists(others, key)
+            await self._send_lists(others, UNRESTRICTED, key)
 
     async def send_current(self, session: Session) -> None:
         """Send the online list to a new session. V1 clients get only its version, and use REST."""
-        online = self._cluster.online
+        online = self._list_for(session.viewer)
         if session.v1:
             no_change = PresenceChange(Key.OPEN, [], [], [], len(online.users), online.version)
             session.push(presence_change_frame(no_change))
         else:
-            await self._send_lists([session], Key.OPEN)
+            await self._send_lists([session], session.viewer, Key.OPEN)
 
     async def _display_names(self, users: Sequence[str]) -> dict[str, str]:
         if not users:
@@ -79,17 +106,19 @@ class DeskPresence:
             log.warning("cannot read display names: %s", error or "timeout")
             return {}
 
-    async def _send_lists(self, sessions: Sequence[Session], key: Key) -> None:
+    async def _send_lists(self, sessions: Sequence[Session], viewer: Viewer, key: Key) -> None:
         try:
-            customers = await self._store.read(conversations.customers, LIST_LIMIT)
+            customers = await self._store.read(conversations.customers, LIST_LIMIT, viewer=viewer)
         except StoreUnavailable as error:
             log.warning("cannot read the list of customers: %s", error)
             customers = []
-        online = self._cluster.online.users
+        online = self._list_for(viewer).users
         newest = list(online)[-LIST_LIMIT:][::-1]
-        _push(sessions, presence_lists_frame(key, newest, customers, len(online)))
+        _push(sessions, viewer, presence_lists_frame(key, newest, customers, len(online)))
 
 
-def _push(sessions: Sequence[Session], frame: bytes) -> None:
+def _push(sessions: Sequence[Session], viewer: Viewer, frame: bytes) -> None:
+    """Push a frame built for ``viewer``, except to sessions whose access has changed since."""
     for session in sessions:
-        session.push(frame)
+        if session.viewer.visible_teams == viewer.visible_teams:
+            session.push(frame)

@@ -11,6 +11,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import logging
 import random
 from collections.abc import Callable, Iterable, Sequence
@@ -171,8 +172,17 @@ class Feeds:
         if events:
             sessions = self._hub.numbers(conversation)
             self._trace((self._now(), DELIVERED, conversation, first, last, sessions))
+            if self._hub.restricted:
+                record = functools.partial(self._trace_filtered, conversation, first, last)
+                self._hub.push_filtered(conversation, record)
         for event in events:
             self._hub.deliver(conversation, event)
+
+    def _trace_filtered(
+        self, conversation: str, first: int, last: int, sessions: Sequence[Session]
+    ) -> None:
+        if numbers := tuple(session.number for session in sessions):
+            self._trace((self._now(), DELIVERED, conversation, first, last, (numbers,)))
 
     # Starting a feed.
 

@@ -8,6 +8,7 @@ leaves half of it for live events.
 from __future__ import annotations
 
 import dataclasses
+import functools
 import itertools
 from collections.abc import Callable, Collection, Sequence
 
@@ -17,6 +18,7 @@ from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.client_frames import message_frame
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.store.paging import PAGE_BYTES
+from zmqchat.store.visibility import UNRESTRICTED, Viewer
 
 MAX_OUTBOX_BYTES = 4 * PAGE_BYTES
 MAX_OUTBOX_EVENTS = 1000
@@ -104,6 +106,7 @@ class Session:
     user: str = dataclasses.field(init=False)
     agent: bool = dataclasses.field(init=False)
     outbox: Outbox = dataclasses.field(default_factory=Outbox)
+    viewer: Viewer = UNRESTRICTED  # an agent's current access, set by the hub
     login_epoch: int | None = None  # set only for users limited to a single session
     since_ms: int = 0  # when the session opened (Unix time)
     writing: int = 0  # bytes taken from the outbox but not yet written
@@ -129,10 +132,22 @@ class Session:
             self.wake()
 
 
-class Hub:
-    """The registry of this node's open sessions. Agents follow every conversation."""
+Push = Callable[[Sequence[Session]], None]  # sends one event to the given sessions
 
-    def __init__(self) -> None:
+
+class Hub:
+    """The registry of this node's open sessions.
+
+    Agents follow every conversation. Events for restricted agents go through ``push_filtered``,
+    which `event_filter` provides.
+    """
+
+    def __init__(self, get_viewer: Callable[[Identity], Viewer] = lambda _: UNRESTRICTED) -> None:
+        self.get_viewer = get_viewer
+        self.push_filtered: Callable[[str, Push], None] = lambda _conversation, _push: None
+        # The agents' sessions, split by access. Both are replaced, never changed in place.
+        self.restricted: Sequence[Session] = ()
+        self.unrestricted: Sequence[Session] = ()
         self._customers: dict[str, list[Session]] = {}
         self._agents: list[Session] = []
         self._numbers: dict[str, tuple[int, ...]] = {}  # cache for `numbers`; agents use the key ""
@@ -168,24 +183,44 @@ class Hub:
     def add(self, session: Session) -> None:
         self._list_for(session).append(session)
         self._count += 1
-        self._numbers.pop("" if session.agent else session.user, None)
+        if session.agent:
+            session.viewer = self.get_viewer(session.identity)
+            self._split_agents()
+        self._numbers.pop(session.user, None)
 
     def remove(self, session: Session) -> None:
         self._list_for(session).remove(session)
         self._count -= 1
-        if not session.agent and not self._customers[session.user]:
+        if session.agent:
+            self._split_agents()
+        elif not self._customers[session.user]:
             del self._customers[session.user]
-        self._numbers.pop("" if session.agent else session.user, None)
+        self._numbers.pop(session.user, None)
+
+    def update_viewers(self) -> list[Session]:
+        """Look up each agent's access again; return the sessions whose access has changed."""
+        changed = []
+        for session in self._agents:
+            if (viewer := self.get_viewer(session.identity)) != session.viewer:
+                session.viewer = viewer
+                changed.append(session)
+        self._split_agents()
+        return changed
+
+    def _split_agents(self) -> None:
+        self.restricted = [agent for agent in self._agents if agent.viewer.restricted]
+        self.unrestricted = [agent for agent in self._agents if not agent.viewer.restricted]
+        self._numbers.pop("", None)
 
     def follows(self, conversation: str) -> bool:
         return bool(self._agents) or conversation in self._customers
 
     def numbers(self, conversation: str) -> tuple[tuple[int, ...], tuple[int, ...]]:
-        """Return the session numbers of the agents, and of the customer."""
+        """Return the session numbers of the unrestricted agents, and of the customer."""
         cache = self._numbers  # entries are invalidated when sessions change
         agents = cache.get("")
         if agents is None:
-            agents = cache[""] = tuple(session.number for session in self._agents)
+            agents = cache[""] = tuple(session.number for session in self.unrestricted)
         customers = cache.get(conversation, ())
         if not customers and conversation in self._customers:
             sessions = self._customers[conversation]
@@ -194,7 +229,13 @@ class Hub:
 
     def deliver(self, conversation: str, event: bytes) -> None:
         """Push a message, but not to sessions that are still getting missed messages."""
-        receivers = self.receivers(conversation)
+        # This is `send` without its overhead, since it runs for every message.
+        receivers = [*self.unrestricted, *self._customers.get(conversation, ())]
+        self._deliver(conversation, event, receivers)
+        if self.restricted:
+            self.push_filtered(conversation, functools.partial(self._deliver, conversation, event))
+
+    def _deliver(self, conversation: str, event: bytes, receivers: Sequence[Session]) -> None:
         for session in receivers:
             if session.resuming and conversation in session.resuming:
                 session.resuming[conversation] = True  # the resume will read it from the store
@@ -204,10 +245,13 @@ class Hub:
 
     def broadcast(self, conversation: str, event: bytes, audience: Audience = Audience.ALL) -> None:
         """Push a non-message event, which needs no ordering."""
-        receivers = self.receivers(conversation, audience)
-        for session in receivers:
-            session.push(event)
-        self.delivered += len(receivers)
+
+        def push(receivers: Sequence[Session]) -> None:
+            for session in receivers:
+                session.push(event)
+            self.delivered += len(receivers)
+
+        self.send(conversation, audience, push)
 
     def broadcast_ephemeral(
         self,
@@ -221,15 +265,26 @@ class Hub:
 
         Slow clients do not get it, to leave room for messages.
         """
-        for session in self.receivers(conversation, audience):
-            if session.v1 and session is not by and session.outbox.has_room():
-                session.push(event)
 
-    def receivers(self, conversation: str, audience: Audience = Audience.ALL) -> list[Session]:
-        # Return a copy: a session whose outbox overflows is removed while the caller iterates.
-        agents = () if audience is Audience.CUSTOMER else self._agents
+        def push(receivers: Sequence[Session]) -> None:
+            for session in receivers:
+                if session.v1 and session is not by and session.outbox.has_room():
+                    session.push(event)
+
+        self.send(conversation, audience, push)
+
+    def send(self, conversation: str, audience: Audience, push: Push) -> None:
+        """Call ``push`` now, and again later for restricted agents who may see the conversation."""
+        agents = () if audience is Audience.CUSTOMER else self.unrestricted
         customers = () if audience is Audience.DESK else self._customers.get(conversation, ())
-        return [*agents, *customers]
+        # Pass a copy: a session whose outbox overflows is removed during the iteration.
+        push([*agents, *customers])
+        if self.restricted and audience is not Audience.CUSTOMER:
+            self.push_filtered(conversation, push)
+
+    def followers(self, conversation: str) -> list[Session]:
+        """Return the sessions of the customer and of all agents, regardless of their access."""
+        return [*self._agents, *self._customers.get(conversation, ())]
 
     def _list_for(self, session: Session) -> list[Session]:
         if session.agent:

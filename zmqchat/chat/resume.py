@@ -10,6 +10,7 @@ import asyncio
 import collections
 import logging
 
+from zmqchat.chat.event_filter import may_access
 from zmqchat.chat.hub import PAGE_EVENTS, Outbox, Session, encode_page
 from zmqchat.chat.permissions import check_is_agent, check_may_read
 from zmqchat.chat.trace import Step, Trace
@@ -123,8 +124,11 @@ class Resumes:
             # An erased conversation has no head, so the client must reload everything.
             time_ms, complete = now_ms, len(states) <= MAX_HEADS and not erased
             heads = [_make_head(state) for state in states] if complete else []
-        answer = resumed_heads_frame(heads, time_ms, complete=complete)
         await wait_for_room(session.outbox)
+        if session.viewer.restricted:
+            # Heads cannot report conversations that became hidden, so the client must reload.
+            heads, complete = [], False
+        answer = resumed_heads_frame(heads, time_ms, complete=complete)
         self._answer(session, answer, complete=complete)
 
     def _answer(self, session: Session, answer: bytes, *, complete: bool) -> None:
@@ -163,6 +167,9 @@ class CatchUp:
             resuming[self._conversation] = False
             async with self._reads:
                 head = await self._store.read(conversations.last_seq, self._conversation)
+                # Check after reading the head: all messages up to it were visible to this agent.
+                if not await may_access(self._store, self._session.viewer, self._conversation):
+                    head = 0  # the same as for a missing conversation
             if not 0 <= head - self.up_to <= MAX_MISSED:
                 return False  # too many, or the client's seq is from another database
             while self.up_to < head:

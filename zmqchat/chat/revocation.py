@@ -17,6 +17,7 @@ import asyncio
 import logging
 import random
 
+from zmqchat.chat.event_filter import EventFilter
 from zmqchat.chat.feeds import Feeds
 from zmqchat.chat.hub import Hub, Session
 from zmqchat.errors import CloseCode, ErrorCode, Refused, StoreUnavailable
@@ -43,6 +44,7 @@ class Revocation:
         store: Store,
         hub: Hub,
         feeds: Feeds,
+        event_filter: EventFilter,
         *,
         node: str,
         check_passwords: bool,
@@ -57,6 +59,7 @@ class Revocation:
         self._store = store
         self._hub = hub
         self._feeds = feeds
+        self._filter = event_filter
         self._node = node
         self._check_passwords = check_passwords
         self._checked_ms: int | None = None  # database time up to which changes were handled
@@ -154,7 +157,7 @@ class Revocation:
                 self._forget(name)
 
     async def _resolve_hashes(self, hashes: set[str]) -> dict[str, str]:
-        names = list(self._hub.users | set(self._feeds.conversations()))
+        names = list(self._hub.users.union(self._feeds.conversations(), self._filter.conversations))
         found = {}
         for start in range(0, len(names), HASH_BATCH_SIZE):
             for name in names[start : start + HASH_BATCH_SIZE]:
@@ -164,14 +167,16 @@ class Revocation:
         return found
 
     def _notify_agents(self, name: str | None) -> None:
-        is_agent = name is not None and any(own.agent for own in self._hub.sessions_by_user(name))
-        event = erased_frame(None if is_agent else name)
+        if name is not None and any(own.agent for own in self._hub.sessions_by_user(name)):
+            name = None
+        event = erased_frame(name)
         for session in list(self._hub.agents):
-            if session.v1:
+            if session.v1 and (name is None or self._filter.was_visible(session.viewer, name)):
                 session.push(event)
 
     def _forget(self, name: str) -> None:
         self._feeds.forget(name)
+        self._filter.forget(name)
         sessions = self._hub.sessions_by_user(name)
         for session in (*self._hub.agents, *sessions):
             if name in session.resuming:

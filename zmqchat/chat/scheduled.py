@@ -14,16 +14,18 @@ import time
 
 import msgspec
 
-from zmqchat.chat.delivery import Delivery, make_draft
+from zmqchat.chat.delivery import Delivery, make_draft, write_refusal
+from zmqchat.chat.event_filter import may_access
 from zmqchat.chat.permissions import Identity
 from zmqchat.config import Limits
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Receipt
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import scheduled
 from zmqchat.store.database import Store
-from zmqchat.store.records import Stored
+from zmqchat.store.records import Draft, Stored
 from zmqchat.store.scheduled import Due
 from zmqchat.tasks import Repeating
 
@@ -37,7 +39,13 @@ class Scheduled:
     """Accepts REST messages and delivers them when due; ``node`` is this node's number."""
 
     def __init__(
-        self, store: Store, delivery: Delivery, limits: Limits, node: int, rng: random.Random
+        self,
+        store: Store,
+        delivery: Delivery,
+        teams: TeamDirectory,
+        limits: Limits,
+        node: int,
+        rng: random.Random,
     ) -> None:
         self.recheck = Repeating(
             "deliver scheduled messages",
@@ -47,6 +55,7 @@ class Scheduled:
         )
         self._store = store
         self._delivery = delivery
+        self._teams = teams
         self._limits = limits
         self._node = node
         self._next_s = math.inf  # time until the next message is due, as of the last check
@@ -62,6 +71,7 @@ class Scheduled:
         """
         client_id = send.client_id or _new_client_id()
         draft = make_draft(msgspec.structs.replace(send, client_id=client_id), identity)
+        await self._check_access(identity, draft)
         pending = None
         if due_at is not None:
             limits = self._limits.agent if identity.agent else self._limits.customer
@@ -79,12 +89,23 @@ class Scheduled:
         found = await self._store.write(scheduled.release, identity.user, client_id)
         if isinstance(found, Message):
             return Receipt(client_id, found, duplicate=True)
+        try:
+            await self._check_access(identity, found.draft)
+        except Refused:
+            self._forget(found)
+            raise
         return _receipt(await self._deliver(found))
 
     async def cancel(self, identity: Identity, client_id: str) -> Receipt:
         """Cancel a scheduled message; raise `Refused` if it is too late."""
         await self._store.write(scheduled.cancel, identity.user, client_id)
         return Receipt(client_id)
+
+    async def _check_access(self, identity: Identity, draft: Draft) -> None:
+        if identity.agent:
+            viewer = self._teams.viewer(identity)
+            if viewer.auditor or not await may_access(self._store, viewer, draft.conversation):
+                raise write_refusal(viewer, draft.client_id)
 
     async def _poll(self) -> None:
         self._next_s = math.inf  # fall back to the regular interval if the query fails

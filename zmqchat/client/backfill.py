@@ -79,7 +79,7 @@ class Backfill:
             self._gaps.put_nowait(message.conversation)  # handled after the backfill
 
     def forget(self, conversation: str | None) -> None:
-        """Forget an erased conversation."""
+        """Forget an erased or hidden conversation."""
         if conversation is not None:
             self._order.forget(conversation)
 
@@ -136,7 +136,7 @@ class Backfill:
                 else:
                     await self._fetch_after(conversation, last)
         except Refused as refused:
-            if refused.code is not ErrorCode.ERASED:
+            if refused.code not in (ErrorCode.ERASED, ErrorCode.NOT_FOUND):
                 raise
             self._order.forget(conversation)
 

@@ -235,14 +235,23 @@ class Client:
         return found.case, found.data
 
     async def act(
-        self, act: Act, on: str, *, to: str | None = None, seen: str | None = None
+        self,
+        act: Act,
+        on: str,
+        *,
+        to: str | None = None,
+        seen: str | None = None,
+        team: str | None = None,
     ) -> Case:
         """Change the case of a conversation, for example take it, or give it ``to`` a colleague.
 
         ``seen`` is the assignee that this user last saw. Raise `Refused` with the code ``taken`` if
-        another agent has taken the case since then.
+        another agent has taken the case since then. With ``give``, ``team`` moves the case to the
+        team with that id; "" removes its team.
         """
         body = {"act": act, "to": to, "seen": seen}
+        if team is not None:
+            body["team"] = team
         return (
             await self._reconnector.rest.request(f"{_conversation_path(on)}/case", _CHANGED, body)
         ).data.case

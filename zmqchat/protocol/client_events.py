@@ -15,7 +15,7 @@ from typing import Annotated
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.cases import Rating, Route
 from zmqchat.protocol.names import check_name, is_blank
 
 PROTOCOL_V1 = "zmqchat.v1"  # WebSocket subprotocol that enables events beyond the ATP protocol
@@ -116,6 +116,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     receiver: str
     client_id: str | None = None
     file: str | None = None  # id of an uploaded file; if set, msg may be empty
+    route: Route | None = None  # selects the team if this message creates the conversation
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

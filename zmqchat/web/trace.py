@@ -60,7 +60,7 @@ class TraceHandler(ApiHandler):
         # Use database time so that steps from different nodes can be sorted.
         offset_ms = services.clock.now_ms() - asyncio.get_running_loop().time() * 1000
         open_sessions = {
-            session.number: session for session in services.chat.hub.receivers(conversation)
+            session.number: session for session in services.chat.hub.followers(conversation)
         }
         self.respond(
             MessageTrace(

@@ -1,0 +1,155 @@
+"""Filters the events that are sent to and by agents who may see only some conversations.
+
+Each such event waits in a queue until its conversation's team and assignee have been read from the
+database. A cache would be faster, but a lost or late CASE frame would then leak messages to the
+previous team. One query covers all queued events, and their order is preserved. Nothing is queued
+or read unless a restricted agent is connected to this node.
+
+The last known owners are only used to decide who gets HIDDEN and ERASED.
+"""
+
+from __future__ import annotations
+
+import collections
+import functools
+import logging
+from collections.abc import Callable, Collection
+
+from zmqchat.chat.heads import read_with_retry
+from zmqchat.chat.hub import Hub, Push, Session
+from zmqchat.errors import CloseCode, ErrorCode, Refused
+from zmqchat.protocol.client_frames import error_frame, hidden_frame
+from zmqchat.store import owners
+from zmqchat.store.database import Store
+from zmqchat.store.owners import Owner, is_visible
+from zmqchat.store.visibility import Viewer
+from zmqchat.tasks import Tasks
+
+log = logging.getLogger(__name__)
+
+MAX_QUEUED = 4000  # events from agents may fill only half of the queue
+MAX_KNOWN_OWNERS = 10_000  # less recently used conversations are hidden without a HIDDEN event
+
+_Step = Callable[[Owner | None], None]
+
+
+async def may_access(store: Store, viewer: Viewer, conversation: str) -> bool:
+    """Check access to one conversation, without queueing; may raise `StoreUnavailable`."""
+    if not viewer.restricted:
+        return True
+    found = await store.read(owners.read, [conversation])
+    return is_visible(viewer, found.get(conversation))
+
+
+class EventFilter:
+    """Checks queued events; calls ``on_moved`` for conversations whose owner may have changed."""
+
+    def __init__(self, store: Store, hub: Hub, on_moved: Callable[[str], None]) -> None:
+        self._store = store
+        self._hub = hub
+        self._on_moved = on_moved
+        self._queue: list[tuple[str, _Step]] = []
+        self._known: collections.OrderedDict[str, Owner] = collections.OrderedDict()
+        self._is_tracking = False  # whether `_known` has been loaded and kept up to date
+        self._tasks = Tasks()
+        self.busy = False
+        hub.push_filtered = self._filter_outgoing
+
+    @property
+    def conversations(self) -> Collection[str]:
+        """The conversations whose last owner is known."""
+        return self._known.keys()
+
+    def was_visible(self, viewer: Viewer, conversation: str) -> bool:
+        return is_visible(viewer, self._known.get(conversation))
+
+    def forget(self, conversation: str) -> None:
+        self._known.pop(conversation, None)
+
+    def on_agents_changed(self) -> None:
+        """Start or stop tracking owners, depending on whether a restricted agent is connected."""
+        if self._hub.restricted:
+            self._start()
+        else:
+            self._is_tracking = False
+            self._known.clear()
+
+    def filter_incoming(
+        self,
+        session: Session,
+        conversation: str,
+        handle: Callable[[bool], None],
+        client_id: str | None = None,
+    ) -> None:
+        """Queue an agent's event; ``handle`` receives whether it is allowed, and may refuse it."""
+        if len(self._queue) * 2 >= MAX_QUEUED:
+            raise Refused(ErrorCode.BUSY, "too many pending access checks", client_id)
+
+        def step(owner: Owner | None) -> None:
+            try:
+                handle(not session.viewer.auditor and is_visible(session.viewer, owner))
+            except Refused as refused:
+                session.push(error_frame(refused))
+
+        self._queue.append((conversation, step))
+        self._start()
+
+    async def stop(self) -> None:
+        await self._tasks.cancel()
+
+    def _filter_outgoing(self, conversation: str, push: Push) -> None:
+        if len(self._queue) < MAX_QUEUED:
+            self._queue.append((conversation, lambda owner: push(self._allowed_sessions(owner))))
+            self._start()
+            return
+        log.warning("too many pending access checks, restricted agents must reconnect and resume")
+        self._queue.clear()
+        for session in self._hub.restricted:
+            session.end(CloseCode.TOO_SLOW)
+
+    def _allowed_sessions(self, owner: Owner | None) -> list[Session]:
+        return [session for session in self._hub.restricted if is_visible(session.viewer, owner)]
+
+    def _start(self) -> None:
+        if not self.busy:
+            self.busy = True
+            self._tasks.spawn(self._run())
+
+    async def _run(self) -> None:
+        try:
+            while True:
+                if self._hub.restricted and not self._is_tracking:
+                    await self._load_recent()
+                elif self._queue:
+                    await self._process_batch()
+                else:
+                    return
+        finally:
+            self.busy = False
+
+    async def _load_recent(self) -> None:
+        """Load the conversations that desks are likely to list, so that moves can be reported."""
+        self._is_tracking = True
+        read = functools.partial(self._store.read, owners.read_recent, MAX_KNOWN_OWNERS)
+        self._known = collections.OrderedDict(await read_with_retry(read))
+
+    async def _process_batch(self) -> None:
+        batch, self._queue = self._queue, []
+        names = {conversation for conversation, _ in batch}
+        found = await read_with_retry(lambda: self._store.read(owners.read, names))
+        for conversation, owner in found.items():
+            self._track(conversation, owner)
+        for conversation, step in batch:
+            step(found.get(conversation))
+
+    def _track(self, conversation: str, owner: Owner) -> None:
+        previous = self._known.pop(conversation, None)
+        self._known[conversation] = owner
+        if len(self._known) > MAX_KNOWN_OWNERS:
+            self._known.popitem(last=False)
+        if owner == previous:
+            return
+        for session in self._allowed_sessions(previous):
+            if session.v1 and not is_visible(session.viewer, owner):
+                session.push(hidden_frame(conversation))
+        self._on_moved(conversation)

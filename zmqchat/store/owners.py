@@ -1,0 +1,45 @@
+"""Reads the team and assignee of conversations, to filter live events."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import NamedTuple
+
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, fetch_rows
+from zmqchat.store.paging import batched
+from zmqchat.store.visibility import Viewer, may_see
+
+
+class Owner(NamedTuple):
+    """The columns that determine who may see a conversation."""
+
+    team: str | None
+    assignee: str | None
+
+
+def is_visible(viewer: Viewer, owner: Owner | None) -> bool:
+    """Apply `may_see`; a missing conversation is hidden from restricted viewers."""
+    return not viewer.restricted if owner is None else may_see(viewer, *owner)
+
+
+def read(database: Database, conversations: Collection[str]) -> dict[str, Owner]:
+    """Return the owners of these conversations, skipping unknown ones.
+
+    This is plain SQL because it runs for each batch of live events.
+    """
+    found = {}
+    for batch in batched(conversations):
+        names = ", ".join([database.param] * len(batch))
+        sql = f"SELECT customer, team, assignee FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
+        for customer, team, assignee in database.execute_sql(sql, batch).fetchall():
+            found[customer] = Owner(team, assignee)
+    return found
+
+
+def read_recent(database: Database, limit: int) -> dict[str, Owner]:
+    """Return the owners of the most recently changed conversations, oldest first."""
+    table = ConversationTable
+    query = table.select(table.customer, table.team, table.assignee)
+    rows = list(fetch_rows(database, query.order_by(table.updated_at.desc()).limit(limit)))
+    return {customer: Owner(team, assignee) for customer, team, assignee in reversed(rows)}
