@@ -69,6 +69,8 @@ async def test_only_the_first_message_selects_the_team(db):
         await asyncio.gather(ask("a", "fr-CA"), ask("b", "fr-CA"), ask("b", "fr"), ask("c", "en"))
         queue = await store.read(assignment.unassigned)
         assert queue == [("a", "french"), ("b", "quebec"), ("c", None)]
+        await store.write(cases.act, "c", Act.URGENT, ANNA)
+        assert [name for name, _ in await store.read(assignment.unassigned)] == ["c", "a", "b"]
 
 
 async def test_giving_a_case_to_a_team(db):
@@ -91,7 +93,7 @@ async def test_a_returning_customer_is_queued_again(db):
     async with opened(db) as store:
         store.set_routing([], Routing(auto_assign=True))
         await store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
-        await store.write(bots.renew, "faq")
+        await store.write(bots.renew, "faq", None)
         for name in ("anna", "faq"):
             await store_draft(store, draft("u", "help"))
             answer = await store_draft(store, draft("u", "yes", agent=name))
@@ -115,3 +117,21 @@ async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
         assert await first.read(assignment.open_counts, ["anna", "ben"]) == {"anna": 2, "ben": 2}
         for case in await first.read(assignment.waiting_cases):
             assert list(case.tried) == ([case.assignee] if case.assignee else [])
+
+
+async def test_polling_does_not_scan_tables(db):
+    async with opened(db) as store:
+        db.fill_people(500)
+        db.fill(500, 500)
+        for number in range(20):  # MariaDB scans empty tables
+            await store_draft(store, draft(f"u{number}", "help"))
+            await store.write(cases.act, f"u{number}", Act.DONE, ANNA)
+        await store_draft(store, draft("u", "help"))
+        queries = []
+        store._database.query_hooks.append(queries.append)
+        await store.read(assignment.unassigned)
+        await store.read(assignment.waiting_cases)
+        await store.read(assignment.open_counts, ["anna", "ben"])
+        scans = [db.scans(query.sql, query.params, may_walk=False) for query in queries]
+        assert len(scans) == 4
+        assert not any(scans), str(scans)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import collections
 from collections.abc import Collection, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from peewee import fn
 
@@ -25,11 +25,6 @@ _LOCK_KEY = "assignment_lock"
 
 # Unlike IS NOT NULL, a range always uses the index.
 _IS_WAITING = ConversationTable.waiting_since >= 0
-_QUEUE_ORDER = (
-    ConversationTable.is_urgent.desc(),
-    ConversationTable.waiting_since,
-    ConversationTable.id,
-)
 
 
 class WaitingCase(NamedTuple):
@@ -51,11 +46,18 @@ class Assignment(NamedTuple):
     reason: AssignmentReason
 
 
+def _queue(database: Database, *columns: Any) -> list[tuple[Any, ...]]:
+    """Select columns of the waiting cases: urgent ones first, then by the longest wait."""
+    table = ConversationTable
+    query = table.select(table.is_urgent, *columns).where(_IS_WAITING)
+    rows = fetch_rows(database, query.order_by(table.waiting_since, table.id))
+    return [row[1:] for row in sorted(rows, key=lambda row: not row[0])]
+
+
 def unassigned(database: Database) -> list[tuple[str, str | None]]:
     """List waiting customers without an assignee, and their teams, in queue order."""
     table = ConversationTable
-    query = table.select(table.customer, table.team, table.assignee).where(_IS_WAITING)
-    rows = fetch_rows(database, query.order_by(*_QUEUE_ORDER))
+    rows = _queue(database, table.customer, table.team, table.assignee)
     # Filtering in SQL would select the assignee index, which also contains closed cases.
     return [(customer, team) for customer, team, assignee in rows if assignee is None]
 
@@ -71,7 +73,7 @@ def waiting_cases(database: Database) -> list[WaitingCase]:
         .limit(1)
     )
     columns = (table.customer, table.team, table.assignee, table.case_version, known_agent)
-    rows = fetch_rows(database, table.select(*columns).where(_IS_WAITING).order_by(*_QUEUE_ORDER))
+    rows = _queue(database, *columns)
     tried = _tried_agents(database) if rows else {}
     return [WaitingCase._make((*row, tried.get(row[0], ()))) for row in rows]
 
