@@ -275,7 +275,10 @@ class RunningNode:
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
         chat = Chat(settings, store, bus, cluster, secret, self._rng)
         clock, tasks = StoreClock(store), Tasks()
-        jobs = [retention_job(store, lambda: settings.config.retention, clock.now_ms)]
+        jobs = [
+            chat.assigner.job,
+            retention_job(store, lambda: settings.config.retention, clock.now_ms),
+        ]
         self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
         proxies = Proxies(config.trusted_proxies)
         connections = max(1, file_limit() - RESERVED_FILES)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from zmqchat.chat.announcements import Announcements
+from zmqchat.chat.assignment import Assigner
 from zmqchat.chat.availability import AgentAvailability
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.delivery import Delivery, write_refusal
@@ -17,6 +18,7 @@ from zmqchat.chat.feeds import Feeds
 from zmqchat.chat.heads import with_open_timeout
 from zmqchat.chat.hub import Hub, Session
 from zmqchat.chat.permissions import check_may_write, conversation_typed_in
+from zmqchat.chat.queue_position import QueuePositions
 from zmqchat.chat.recovery import Recovery
 from zmqchat.chat.resume import Resumes
 from zmqchat.chat.revocation import Revocation
@@ -89,6 +91,8 @@ class Chat:
         self.presence = DeskPresence(store, self.hub, cluster)
         self.filter = EventFilter(store, self.hub, self.presence.restricted.on_moved)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
+        self.assigner = Assigner(settings, store, self.cases, self.availability)
+        self.queue_positions = QueuePositions(settings, store, self.hub)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
         self.single_session = SingleSession(store, bus, cluster, config.sessions, secret)
         self.revocation = Revocation(
@@ -137,6 +141,7 @@ class Chat:
             self.availability,
             self.scheduled,
             self.announcements,
+            self.queue_positions,
         )
         return tuple(part.recheck for part in parts)
 
