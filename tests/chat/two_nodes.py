@@ -110,6 +110,7 @@ class Node(Chat):
         sources = SettingsSources(config, read_file_secrets(config), SecretCipher(SECRET))
         settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
         super().__init__(settings, store, bus, self.quiet, SECRET, random.Random(1))
+        self.settings = settings
         self.store = store
         self.bus = bus
         self._record = record

@@ -1,0 +1,303 @@
+"""Live events with ``visibility: teams``, for every role and team, on two nodes."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+
+import msgspec
+import pytest
+
+from tests.chat.two_nodes import MANY, two_nodes
+from tests.support.client import DESK, identity_of, until
+from zmqchat.chat.event_filter import MAX_QUEUED
+from zmqchat.config import Routing, Team
+from zmqchat.errors import CloseCode, ErrorCode, Refused
+from zmqchat.protocol.cases import Act, Rating, Route
+from zmqchat.protocol.client_events import (
+    Key,
+    MarkRead,
+    Rate,
+    Resume,
+    ResumeHeads,
+    Role,
+    Send,
+    Typing,
+)
+from zmqchat.protocol.client_frames import PING_FRAME
+from zmqchat.store import accounts, bots, conversations, privacy, teams
+
+CONFIG = msgspec.structs.replace(
+    MANY,
+    teams=[Team(name, name) for name in ("sales", "support", "empty")],
+    routing=Routing(visibility="teams", ask_customer=True),
+)
+STAFF = {"seller", "lead", "supporter", "teamless", "admin", "auditor", "bot"}
+SEE_ALL = {"admin", "auditor", "bot"}
+ADMIN = identity_of("admin", agent=True)
+ABOUT_CUSTOMERS = {Key.OPEN, Key.MESSAGE, Key.TYPING, Key.READ, Key.CASE, Key.CUSTOMER, Key.ERASED}
+
+
+def add_staff(transactions):
+    for name in STAFF - {"bot"}:
+        role = Role.ADMIN if name == "admin" else Role.AGENT
+        accounts.add_user(transactions, name, role=role, password=None, auditor=name == "auditor")
+    bots.renew(transactions, "bot", None)
+    teams.set_member(transactions, "sales", "seller")
+    teams.set_member(transactions, "sales", "lead", lead=True)
+    teams.set_member(transactions, "support", "supporter")
+
+
+def received(client, key):
+    return [event.get("data", event) for event in client.events if event["key"] == key]
+
+
+async def receive(client, key, count=1):
+    await until(key.name, lambda: len(received(client, key)) >= count, lambda: client.events)
+    return received(client, key)
+
+
+class Shop:
+    """Two nodes with an account for each role; customers write on the first node."""
+
+    def __init__(self, first, second, network):
+        self.first, self.second, self.network = first, second, network
+        self.nodes = (first, second)
+
+    async def change(self, function, *args, **kwargs):
+        await self.first.store.write(function, *args, **kwargs)
+        for node in self.nodes:
+            await node.settings.reload()
+
+    async def agent(self, name, node=None, **options):
+        client = await (node or self.second).enter(name, agent=True, password_version=9, **options)
+        await self.settle()
+        return client
+
+    async def customer(self, name, team):
+        client = await self.first.enter(name)
+        self.first.on_event(client.session, Send("hello", name, DESK, route=Route(team=team)))
+        await client.shows(["hello"])
+        await self.settle()
+        return client
+
+    async def go_online(self, name):
+        for node in self.nodes:  # these nodes do not exchange presence
+            await node.announce((await node.enter(name)).session)
+            node.cluster.flush_online()
+
+    async def give(self, conversation, team=None, to=None, seen=None):
+        await self.first.cases.act(ADMIN, conversation, Act.GIVE, to, seen, team=team)
+
+    async def settle(self):
+        """Wait until all published events have been checked and delivered."""
+        parts = [part for node in self.nodes for part in (node.filter, node.presence.restricted)]
+        await asyncio.sleep(0)
+        await until("idle", lambda: not any(part.busy for part in parts), lambda: parts)
+        await asyncio.sleep(0)
+
+
+@contextlib.asynccontextmanager
+async def open_shop(directory):
+    async with two_nodes(directory, CONFIG) as parts:
+        shop = Shop(*parts)
+        await shop.change(add_staff)
+        shop.first.store.set_routing(CONFIG.teams, CONFIG.routing)
+        yield shop
+
+
+def test_every_event_is_classified():
+    """A new event about customers must be added to `ABOUT_CUSTOMERS`, and so to the next test."""
+    tested_separately = {Key.CLOSE, Key.RESUME, Key.HIDDEN, Key.ACK, Key.ERROR}
+    general = {Key.WELCOME, Key.RE_OPEN, Key.DRAIN, Key.PING, Key.TEAM, Key.ANNOUNCEMENT}
+    for_customers = {Key.DESK, Key.RATE, Key.QUEUE}
+    assert set(Key) == ABOUT_CUSTOMERS | tested_separately | general | for_customers
+
+
+@pytest.mark.parametrize(
+    ("team", "assignee", "allowed"),
+    [
+        ("sales", None, {"seller", "lead"}),
+        ("support", None, {"supporter"}),
+        ("support", "teamless", {"supporter", "teamless"}),
+        ("empty", None, STAFF),
+        ("", None, STAFF),
+    ],
+)
+async def test_events_reach_only_agents_who_may_see_them(tmp_path, team, assignee, allowed):
+    async with open_shop(tmp_path) as shop:
+        desks = [await shop.agent(name, node) for name in STAFF for node in shop.nodes]
+        insiders = [desk for desk in desks if desk.session.user in allowed | SEE_ALL]
+        await shop.go_online("zoe")
+        zoe, node = await shop.customer("zoe", team), shop.first
+        if assignee:
+            await shop.give("zoe", to=assignee)
+        await node.say(zoe, "again")
+        admin = await shop.agent("admin", node)
+        node.on_event(admin.session, MarkRead("zoe", 2))
+        node.on_event(admin.session, Typing(True, True, "zoe"))
+        node.on_event(zoe.session, Typing(True))
+        node.typing.notify_customer_changed("zoe", "Zoé")
+        await node.cases.note(ADMIN, "zoe", "a note", None)
+        await node.cases.act(ADMIN, "zoe", Act.DONE, None, assignee)
+        node.on_event(zoe.session, Rate(Rating.GOOD))
+        await receive(zoe, Key.RATE, 3 if assignee else 2)
+        for desk in insiders:
+            for key in ABOUT_CUSTOMERS - {Key.ERASED}:
+                await receive(desk, key)
+
+        await node.store.write(privacy.erase, "zoe", desk=DESK)
+        for node in shop.nodes:
+            node.repeat(node.revocation.recheck)
+            node.revocation.recheck.soon()
+        for desk in insiders:
+            assert await receive(desk, Key.ERASED) == [{"conversation": "zoe"}]
+        await shop.settle()
+        assert [desk for desk in desks if desk.events] == insiders
+
+
+async def test_transfer_updates_both_teams_and_their_online_lists(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.customer("zoe", "sales")
+        await shop.go_online("zoe")
+        await shop.go_online("visitor")
+        seller, supporter, teamless = [
+            await shop.agent(name) for name in ("seller", "supporter", "teamless")
+        ]
+        legacy = await shop.agent("supporter", v1=False)
+        await shop.second.presence.send_current(legacy.session)
+        assert await receive(legacy, Key.OPEN) == [
+            {"key": 1, "onlineList": [], "userList": [], "online": 0}
+        ]
+
+        await shop.give("zoe", "support")
+        [closed], [opened] = await receive(seller, Key.CLOSE), await receive(supporter, Key.OPEN)
+        assert (closed["closed"], closed["online"], closed["listVersion"]) == (["zoe"], 0, 2)
+        assert (opened["opened"], opened["online"], opened["listVersion"]) == (["zoe"], 1, 1)
+        assert [event["key"] for event in seller.events] == [Key.OPEN, Key.HIDDEN, Key.CLOSE]
+        assert received(supporter, Key.CASE)[0]["case"]["team"] == "support"
+        lists = (await receive(legacy, Key.OPEN, 2))[1]
+        assert lists["onlineList"] == lists["userList"] == ["zoe"]
+        assert teamless.events == []
+        assert await shop.second.presence.online_for(teamless.session.identity) == ({}, 0)
+        for node, expected_version in (shop.first, 0), (shop.second, 1):
+            online, version = await node.presence.online_for(supporter.session.identity)
+            assert (list(online), version) == (["zoe"], expected_version)
+
+
+@pytest.mark.parametrize("message_is_lost", [False, True])
+async def test_lost_transfer_frame_leaks_nothing_to_the_previous_team(tmp_path, message_is_lost):
+    async with open_shop(tmp_path) as shop:
+        seller, supporter = await shop.agent("seller"), await shop.agent("supporter")
+        zoe = await shop.customer("zoe", "sales")
+        await receive(seller, Key.CASE)
+        seller.events.clear()
+        shop.network.cut(1, 2)
+        await shop.give("zoe", "support")
+        if not message_is_lost:
+            shop.network.heal(1, 2)
+        await shop.first.say(zoe, "secret")
+        shop.second.repeat(shop.second.recovery.recheck)
+        shop.second.take_beat(shop.first)
+
+        await supporter.shows(["secret"])
+        await receive(supporter, Key.CASE)
+        assert seller.events == [{"key": Key.HIDDEN, "data": {"conversation": "zoe"}}]
+
+
+async def test_hidden_and_missing_conversations_get_the_same_responses(tmp_path):
+    async def probe():
+        agent = await shop.agent("supporter")
+        for event in Typing(True, True, "zoe"), MarkRead("zoe", 1), Send("hi", DESK, "zoe", "c1"):
+            shop.second.on_event(agent.session, event)
+        await receive(agent, Key.ERROR)
+        for count, event in enumerate([Resume("zoe", 0), Resume("zoe", 1), ResumeHeads(0)], 1):
+            shop.second.on_event(agent.session, event)
+            await receive(agent, Key.RESUME, count)
+        del agent.events[-1]["data"]["time"]
+        await shop.second.presence.send_current(agent.session)
+        await receive(agent, Key.OPEN)
+        agent.leave()
+        return agent.events
+
+    async with open_shop(tmp_path) as shop:
+        missing = await probe()
+        zoe = await shop.customer("zoe", "sales")
+        await shop.go_online("zoe")
+        assert await probe() == missing
+        assert missing[0]["data"]["code"] == "not_found"
+        assert [event["key"] for event in zoe.events] == [Key.MESSAGE]
+
+
+async def test_member_can_resume_type_read_and_write_in_order(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        zoe = await shop.customer("zoe", "sales")
+        seller = await shop.agent("seller")
+        for event in Resume("zoe", 0), Typing(True, True, "zoe"), MarkRead("zoe", 1):
+            shop.second.on_event(seller.session, event)
+        await receive(seller, Key.RESUME)
+        await receive(zoe, Key.TYPING)
+        await receive(zoe, Key.READ)
+        texts = [str(number) for number in range(50)]
+        for text in texts:
+            shop.second.on_event(seller.session, Send(text, DESK, "zoe"))
+            await asyncio.sleep(0)
+        await zoe.shows(["hello", *texts])
+        await seller.shows(["hello", *texts])
+
+
+async def test_auditor_changes_nothing_and_is_never_available(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        zoe = await shop.customer("zoe", "sales")
+        auditor, node = await shop.agent("auditor"), shop.second
+        for event in Typing(True, True, "zoe"), MarkRead("zoe", 1), Send("hi", DESK, "zoe"):
+            node.on_event(auditor.session, event)
+        assert [error["code"] for error in await receive(auditor, Key.ERROR)] == ["forbidden"]
+        node.availability.on_agents(["auditor", "seller"])
+        await node.availability.set_away("auditor", away=False)
+
+        assert node.availability.here == {"seller"}
+        [state] = await node.store.read(conversations.states, ["zoe"])
+        assert (state.last_seq, state.desk_read_seq) == (1, 0)
+        assert [event["key"] for event in zoe.events] == [Key.MESSAGE]
+
+
+async def test_access_changes_apply_to_open_sessions(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        seller, lead, admin = [await shop.agent(name) for name in ("seller", "lead", "admin")]
+        zoe = await shop.customer("zoe", "sales")
+        await shop.change(teams.set_member, "sales", "seller", member=False)
+        await shop.change(accounts.set_role, "admin", Role.AGENT)
+        await shop.first.say(zoe, "secret")
+        await lead.shows(["hello", "secret"])
+        assert received(lead, Key.HIDDEN) == []
+
+        await shop.change(accounts.disable_user, "lead")  # the last member of the team
+        await shop.first.say(zoe, "anyone?")
+        for desk in seller, admin:
+            await desk.shows(["hello", "anyone?"])
+            assert received(desk, Key.HIDDEN) == [{"conversation": None}] * 2
+
+
+async def test_held_message_cannot_be_released_after_a_transfer(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.customer("zoe", "sales")
+        seller, scheduled = identity_of("seller", agent=True), shop.first.scheduled
+        due_at = await shop.first.store.time_ms() + 60_000
+        await scheduled.send(Send("hi", DESK, "zoe", "c1"), seller, due_at, is_held=True)
+        await shop.give("zoe", "support")
+        with pytest.raises(Refused) as refused:
+            await scheduled.release(seller, "c1")
+        assert refused.value.code is ErrorCode.NOT_FOUND
+
+
+async def test_full_queue_disconnects_restricted_agents(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        seller = await shop.agent("seller")
+        for _ in range(MAX_QUEUED):
+            shop.second.hub.broadcast("zoe", PING_FRAME)
+        with pytest.raises(Refused) as refused:
+            shop.second.on_event(seller.session, Send("hi", DESK, "zoe", "c1"))
+        assert (refused.value.code, refused.value.client_id) == (ErrorCode.BUSY, "c1")
+        shop.second.hub.broadcast("zoe", PING_FRAME)
+        assert (seller.ended_with, seller.events) == (CloseCode.TOO_SLOW, [])
