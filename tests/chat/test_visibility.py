@@ -11,7 +11,7 @@ import pytest
 from tests.chat.two_nodes import MANY, two_nodes
 from tests.support.client import DESK, identity_of, until
 from zmqchat.chat.event_filter import MAX_QUEUED
-from zmqchat.config import Routing, Team
+from zmqchat.config import ReadLog, Routing, Team
 from zmqchat.errors import CloseCode, ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Rating, Route
 from zmqchat.protocol.client_events import (
@@ -26,11 +26,13 @@ from zmqchat.protocol.client_events import (
 )
 from zmqchat.protocol.client_frames import PING_FRAME
 from zmqchat.store import accounts, bots, conversations, privacy, teams
+from zmqchat.store.models import ReadLogTable, fetch_rows
 
 CONFIG = msgspec.structs.replace(
     MANY,
     teams=[Team(name, name) for name in ("sales", "support", "empty")],
     routing=Routing(visibility="teams", ask_customer=True),
+    read_log=ReadLog(enabled=True),
 )
 STAFF = {"seller", "lead", "supporter", "teamless", "admin", "auditor", "bot"}
 SEE_ALL = {"admin", "auditor", "bot"}
@@ -244,6 +246,17 @@ async def test_member_can_resume_type_read_and_write_in_order(tmp_path):
             await asyncio.sleep(0)
         await zoe.shows(["hello", *texts])
         await seller.shows(["hello", *texts])
+
+
+async def test_resume_is_logged_if_a_person_receives_messages(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.customer("zoe", "sales")
+        for name, after in ("seller", 0), ("lead", 1), ("supporter", 0), ("bot", 0):
+            agent = await shop.agent(name, role=Role.BOT if name == "bot" else Role.AGENT)
+            shop.second.on_event(agent.session, Resume("zoe", after))
+            await receive(agent, Key.RESUME)
+        query = ReadLogTable.select(ReadLogTable.agent, ReadLogTable.conversation)
+        assert await shop.first.store.read(fetch_rows, query) == [("seller", "zoe")]
 
 
 async def test_auditor_changes_nothing_and_is_never_available(tmp_path):

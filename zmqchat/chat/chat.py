@@ -86,7 +86,7 @@ class Chat:
         self.feeds = Feeds(store, self.hub, cluster, self.trace, rng)
         self.cases = Cases(store, bus, self.hub, self.feeds.heads)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
-        self.resumes = Resumes(store, self.trace)
+        self.resumes = Resumes(settings, store, self.trace)
         self.typing = TypingRelay(self.hub, bus, cluster)
         self.presence = DeskPresence(store, self.hub, cluster)
         self.filter = EventFilter(store, self.hub, self.presence.restricted.on_moved)

@@ -15,9 +15,10 @@ from zmqchat.chat.hub import PAGE_EVENTS, Outbox, Session, encode_page
 from zmqchat.chat.permissions import check_is_agent, check_may_read
 from zmqchat.chat.trace import Step, Trace
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
-from zmqchat.protocol.client_events import Resume, ResumeHeads, iso_time
+from zmqchat.protocol.client_events import Resume, ResumeHeads, Role, iso_time
 from zmqchat.protocol.client_frames import Head, resumed_frame, resumed_heads_frame
-from zmqchat.store import conversations, erased_names
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import conversations, erased_names, read_log
 from zmqchat.store.database import Store
 from zmqchat.store.paging import PAGE_BYTES
 from zmqchat.store.records import LOOK_BACK_MS, ConversationState
@@ -39,8 +40,9 @@ _HEADS = ""  # queue key for a `ResumeHeads` request; never a valid conversation
 class Resumes:
     """Answers RESUME events of this node's sessions."""
 
-    def __init__(self, store: Store, trace: Trace) -> None:
+    def __init__(self, settings: LiveSettings, store: Store, trace: Trace) -> None:
         self.answers: collections.Counter[str] = collections.Counter()  # responses by outcome
+        self._settings = settings
         self._store = store
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
@@ -93,8 +95,10 @@ class Resumes:
 
     async def _resume(self, session: Session, conversation: str, after: int) -> None:
         catch_up = CatchUp(self._store, self._reads, session, conversation, after)
+        config = self._settings.config
+        is_person = config.auth.mode != "open" and session.identity.role in (Role.AGENT, Role.ADMIN)
         try:
-            complete = await catch_up.run()
+            complete = await catch_up.run(log_access=is_person and config.read_log.enabled)
         except StoreUnavailable as error:
             log.warning("cannot resume %r for %s: %s", conversation, session.user, error)
             complete = False
@@ -154,11 +158,12 @@ class CatchUp:
         self._conversation = conversation
         self._next_read = FIRST_READ
 
-    async def run(self) -> bool:
+    async def run(self, *, log_access: bool) -> bool:
         """Send all missed messages in pages; return False if there are too many.
 
         This suspends live delivery. Afterwards the caller must remove the conversation from
         ``session.resuming`` before its next ``await``. May raise `StoreUnavailable`.
+        With ``log_access``, a read log entry is stored before any message is sent.
         """
         resuming = self._session.resuming
         resuming[self._conversation] = True
@@ -172,6 +177,11 @@ class CatchUp:
                     head = 0  # the same as for a missing conversation
             if not 0 <= head - self.up_to <= MAX_MISSED:
                 return False  # too many, or the client's seq is from another database
+            if log_access and self.up_to < head:
+                log_access = False
+                user, kind = self._session.user, read_log.ReadKind.OPENED
+                access = read_log.ReadAccess(user, kind, self._conversation)
+                await self._store.write(read_log.record, access)
             while self.up_to < head:
                 await self._send_page(head)
         return True
