@@ -101,6 +101,14 @@ def run_sql(sql: str) -> None:
 # -- user ---------------------------------------------------------------------------------------
 
 
+def test_user_add_auditor(run: Run, set_stdin: Typed) -> None:
+    set_stdin(PASSWORD)
+    added = run("user", "add", "Ida", "--role", "auditor", "--password-stdin")
+    assert added.out == "added Ida, role auditor\n"
+    assert run("user", "list").out.splitlines()[-1].split() == ["Ida", "auditor", "Ida", "yes"]
+    assert run("user", "add", "super_admin", "--role", "auditor").code == USAGE
+
+
 def test_user_add_and_list(run: Run, ann: CommandResult, set_stdin: Typed) -> None:
     """The first command creates the database; the desk account is an admin."""
     assert ann == CommandResult(SUCCESS, "added Ann, role agent\n", [])

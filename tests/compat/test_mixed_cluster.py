@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -13,6 +14,7 @@ from tests.compat.releases import by_release
 from tests.compat.test_interfaces import run
 from tests.store.stores import TempSqlite, opened
 from tests.support.accounts import (
+    PASSWORD,
     Person,
     address_for,
     ask,
@@ -26,8 +28,13 @@ from tests.support.client import V1Client, until
 from tests.support.processes import PATIENCE_S, ClusterProcesses
 from tests.web.auth.test_rights import add_people
 from tests.web.test_setup import as_admin
-from zmqchat.protocol.client_events import Key
-from zmqchat.store import leases, nodes, restore_hold
+from zmqchat.config import Config
+from zmqchat.config.cards import CardId
+from zmqchat.protocol.client_events import Key, Role
+from zmqchat.settings import editing
+from zmqchat.settings.merging import read_sources
+from zmqchat.store import accounts, leases, nodes, restore_hold
+from zmqchat.store.transactions import open_database
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -105,6 +112,42 @@ async def test_old_nodes_and_programs_keep_other_languages(cluster: ClusterProce
     for body in ({"name": "b", "en": "taken"}, {"name": "d", "texts": {"no tag!": "x"}}):
         assert error_of(await ask(new, admin, body)) == (400, "bad_argument")
     assert await save(new, "b", en="", zh="") == {}
+
+
+async def test_restriction_and_auditors_need_upgraded_nodes(cluster: ClusterProcesses) -> None:
+    new = cluster.urls[1]
+    admin = await as_admin(new)
+    refused = await ask(
+        f"{new}/api/settings/routing/-", admin, {"changes": {"visibility": "teams"}}
+    )
+    assert json.loads(refused.body)["data"]["problems"][0]["reason"] == "old_nodes"
+    invitation = {"user": "ida", "displayName": "Ida", "auditor": True}
+    for path, body in (("accounts", invitation), ("accounts/anna", {"auditor": True})):
+        assert error_of(await ask(f"{new}/api/team/{path}", admin, body)) == (409, "old_nodes")
+    people = data_of(await ask(f"{new}/api/team/accounts", admin))
+    assert "ida" not in {person["user"] for person in people}
+
+
+async def test_old_node_that_joins_later_is_reported_and_rejects_auditors(
+    cluster: ClusterProcesses, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    old, new = cluster.urls
+    admin = await as_admin(new)
+    monkeypatch.setattr(nodes, "outdated", lambda _: [])  # as if n1 had not started yet
+    cards = {CardId("routing"): {"visibility": "teams"}, CardId("team", "a"): {"name": "A"}}
+    with open_database(f"sqlite:///{cluster.database}") as transactions:
+        accounts.add_user(transactions, "otto", role=Role.AGENT, auditor=True, password=PASSWORD)
+        editor = editing.Editor(read_sources(transactions, Config([])))
+        editing.change_all(transactions, editor, cards)
+    try:
+        auditor = await sign_in(new, "otto")
+        assert data_of(await ask(f"{new}/api/teams", auditor))["restricted"]
+        assert error_of(await ask(f"{old}/api/me", auditor)) == (403, "disabled")
+        problem = data_of(await ask(f"{new}/api/cluster", admin))["troubles"][0]
+        assert (problem["kind"], problem["subject"]) == ("visibility", "n1")
+    finally:
+        for section, item in cards:
+            data_of(await ask(f"{new}/api/settings/{section}/{item}/delete", admin, {}))
 
 
 OLD_NODE = """

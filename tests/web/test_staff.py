@@ -46,6 +46,7 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
             "user": "rosa",
             **changes,
             "hasPassword": True,
+            "auditor": False,
             "disabled": False,
             "presence": "gone",
             "email": "r@shop.example",

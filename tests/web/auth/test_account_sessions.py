@@ -51,6 +51,9 @@ async def test_sign_in_and_out(tmp_path: Path) -> None:
             "role": "agent",
             "displayName": "anna",
             "hasPassword": True,
+            "auditor": False,
+            "teams": [],
+            "leads": [],
             "xsrf": anna.xsrf,
         }
         out = f"{here.url}/api/sign-out"
