@@ -34,6 +34,7 @@ from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store import accounts, cases, nodes
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock, maintenance_tasks
+from zmqchat.store.read_log import read_log_expiry_job
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.retention import retention_job
 from zmqchat.store.timed_worker import TimedWorker
@@ -278,6 +279,7 @@ class RunningNode:
         jobs = [
             chat.assigner.job,
             retention_job(store, lambda: settings.config.retention, clock.now_ms),
+            read_log_expiry_job(store, lambda: settings.config.read_log.days, clock.now_ms),
         ]
         self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
         proxies = Proxies(config.trusted_proxies)

@@ -12,7 +12,6 @@ from zmqchat.store.setup import SetupStatus
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
-from zmqchat.web.services import Services
 
 _Days = Annotated[int, msgspec.Meta(ge=1)] | None
 
@@ -25,8 +24,9 @@ class RetentionPeriods(msgspec.Struct, rename="camel"):
     audit_days: _Days = None
 
 
-async def _status(services: Services) -> SetupStatus:
-    return await services.store.read(setup.read, services.config)
+async def _status(handler: ApiHandler) -> SetupStatus:
+    services = handler.services
+    return await services.store.read(setup.read, services.config, handler.viewer)
 
 
 class SetupHandler(ApiHandler):
@@ -41,7 +41,7 @@ class SetupHandler(ApiHandler):
         `oldNodes` lists the nodes of an older release, which ignore the settings made in the
         browser. `restoreHold` is true while a restore is waiting for confirmation.
         """
-        self.respond(await _status(self.services))
+        self.respond(await _status(self))
 
 
 class FinishSetupHandler(ApiHandler):
@@ -56,7 +56,7 @@ class FinishSetupHandler(ApiHandler):
     )
     async def post(self) -> None:
         await self.services.store.write(setup.finish_first_start)
-        self.respond(await _status(self.services))
+        self.respond(await _status(self))
 
 
 class ConfirmRestoreHandler(ApiHandler):
@@ -71,7 +71,7 @@ class ConfirmRestoreHandler(ApiHandler):
     )
     async def post(self) -> None:
         await self.services.store.write(restore_hold.confirm, self.caller.user)
-        self.respond(await _status(self.services))
+        self.respond(await _status(self))
 
 
 class RetentionPreviewHandler(ApiHandler):
