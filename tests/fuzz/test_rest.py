@@ -43,8 +43,8 @@ METHODS = (
     "BREW",
     "get",
 )
-FIELDS = ("name", "password", "link", "displayName", "token", "x")
-ARGUMENTS = ("limit", "before", "after", "ticket", "x")
+FIELDS = ("name", "password", "link", "displayName", "token", "team", "route", "x")
+ARGUMENTS = ("limit", "before", "after", "ticket", "team", "agent", "x")
 PATHS = [PARAMETER.sub("{}", route.path) for route in ROUTES]
 ANSWERED_IN_JSON = (*PATHS, "/x{}", "/api/{}")
 PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/mq/websocket/{}")

@@ -46,16 +46,14 @@ class OnlineHandler(ApiHandler):
         """
         after = self.get_query_argument("after", "")
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
-        cluster = self.services.cluster
-        cluster.flush_online()  # a customer who leaves before being announced would stay listed
-        online = cluster.online.users
+        online, version = await self.services.chat.presence.online_for(self.caller)
         found = heapq.nsmallest(limit + 1, (name for name in online if name > after))
         names = found[:limit]
         extra = {
             "unknown": [name for name in names if online[name] is OnlineStatus.UNKNOWN],
             "hasMore": len(found) > limit,
             "online": len(online),
-            "listVersion": cluster.online.version,
+            "listVersion": version,
         }
         display_names = await self.services.store.read(accounts.display_names, names)
         await self.respond_large(names, displayNames=display_names, **extra)
@@ -80,7 +78,7 @@ class ConversationsHandler(ApiHandler):
         """
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
-        version = self.services.cluster.online.version
+        version = self.services.chat.presence.version_for(self.caller)
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         if list_name == "waiting":
             found = await store.read(

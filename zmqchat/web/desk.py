@@ -28,6 +28,7 @@ class CaseAct(msgspec.Struct):
     to: str | None = None  # the new assignee
     seen: str | None = None  # the assignee that the agent's page shows
     seq: Number | None = None  # the newest message that the agent's page shows
+    team: str | None = None  # the new team's id; "" removes the case from its team
 
 
 class CaseResult(msgspec.Struct):
@@ -78,11 +79,15 @@ class CaseActsHandler(ApiHandler):
         `seen` is the assignee that the caller last saw; if a colleague has since taken the case,
         the request fails with `taken`. For `done`, `seq` is the newest message that the caller has
         seen; if a newer message is awaiting a reply, the request fails with `unread`.
+
+        `give` also accepts a `team`, or `""` for none. Without `to`, the case becomes unassigned.
         """
         conversation = await self.checked_conversation(user)
         body = self.body(CaseAct)
+        if body.team and body.team not in self.services.teams.by_id:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
         changed = await self.services.chat.cases.act(
-            self.caller, conversation, body.act, body.to, body.seen, body.seq
+            self.caller, conversation, body.act, body.to, body.seen, body.seq, team=body.team
         )
         if body.act is Act.BLOCK:
             self.services.chat.revocation.recheck.soon()  # other nodes see it within seconds

@@ -8,6 +8,7 @@ import msgspec
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.cases import Route
 from zmqchat.protocol.client_events import Announcement, Number, Send, To, checked_send
 from zmqchat.protocol.client_frames import Receipt, ToCome
 from zmqchat.protocol.names import check_name
@@ -34,6 +35,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     receiver: str | None = None  # defaults to the desk for customers
     client_id: str | None = None
     file: str | None = None
+    route: Route | None = None  # selects the team if this message creates the conversation
     deliver_at: Number | None = None  # database time
     delay_ms: Number | None = None
     hold_ms: Number | None = None
@@ -94,7 +96,7 @@ class MessagesHandler(SenderHandler):
                 raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
             receiver = identity.desk
         sender = identity.user if sender is None else sender
-        send = Send(body.msg, sender, receiver, body.client_id, body.file)
+        send = Send(body.msg, sender, receiver, body.client_id, body.file, body.route)
         return await self.services.chat.scheduled.send(
             checked_send(send, self.services.limiter.limits.message_bytes),
             identity,
@@ -109,6 +111,8 @@ class MessagesHandler(SenderHandler):
             return None
         if times.count(None) < 2:
             raise Refused(ErrorCode.BAD_EVENT, "expected one of `deliverAt`, `delayMs`, `holdMs`")
+        if body.route is not None:
+            raise Refused(ErrorCode.BAD_EVENT, "a scheduled message cannot have a `route`")
         now_ms = self.services.clock.now_ms()
         due_at = body.deliver_at or now_ms + (body.delay_ms or body.hold_ms or 0)
         if due_at > now_ms + MAX_DELAY_MS:
