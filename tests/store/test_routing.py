@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import draft, opened, send, store_draft
+from tests.store.stores import TempMysql, draft, opened, send, store_draft
 from zmqchat.config import Routing, Team
 from zmqchat.protocol.cases import Act, AssignmentReason, Route
 from zmqchat.protocol.client_events import Role
@@ -127,6 +127,8 @@ async def test_polling_does_not_scan_tables(db):
             await store_draft(store, draft(f"u{number}", "help"))
             await store.write(cases.act, f"u{number}", Act.DONE, ANNA)
         await store_draft(store, draft("u", "help"))
+        if isinstance(db, TempMysql):
+            db.run("ANALYZE TABLE case_entry, ended_wait")
         queries = []
         store._database.query_hooks.append(queries.append)
         await store.read(assignment.unassigned)

@@ -1,0 +1,151 @@
+"""Routing, automatic assignment and queue positions on real nodes."""
+
+from __future__ import annotations
+
+import asyncio
+import collections
+import contextlib
+import itertools
+import random
+import sqlite3
+import time
+
+import pytest
+
+from tests.settings.admin import admin_node
+from tests.support.accounts import data_of
+from tests.support.client import until
+from tests.system.support_day import DAY_S, REACTION_S, Agent, Customer
+from zmqchat.config import Node, Routing, Team
+from zmqchat.protocol.cases import AssignmentReason
+from zmqchat.protocol.client_events import Key
+
+TEAMS = [
+    Team("support", "Support"),
+    Team("sales", "Sales", pages=["/pricing"]),
+    Team("french", "Français", languages=["fr"]),
+    Team("billing", "Billing"),
+]
+ROUTES = {
+    "support": {},
+    "sales": {"page": "https://shop.example/pricing"},
+    "french": {"language": "fr-CH"},
+    "billing": {"team": "billing"},
+}
+MAX_OPEN = 3
+
+# Unlike polling, a trigger cannot miss a brief violation.
+RECORD_CHANGES = """
+CREATE TABLE history (customer, version, previous, assignee, open_cases);
+CREATE TRIGGER record AFTER UPDATE ON conversation WHEN new.case_version != old.case_version BEGIN
+    INSERT INTO history SELECT new.customer, new.case_version, old.assignee, new.assignee, count(*)
+    FROM conversation WHERE assignee = new.assignee AND NOT is_done;
+END;
+"""
+
+
+@contextlib.asynccontextmanager
+async def two_nodes(directory, **routing):
+    async with (
+        admin_node(directory, teams=TEAMS) as n1,
+        admin_node(directory, teams=TEAMS, nodes=[Node("n2", "127.0.0.1:0")]) as n2,
+    ):
+        await n1.change("routing/-", {"default_team": "support", "ask_customer": True, **routing})
+        await until("new settings", lambda: n2.settings.config.routing != Routing(), str)
+        yield n1, n2
+
+
+async def visit(url, team, rng):
+    await asyncio.sleep(rng.uniform(0, DAY_S))
+    customer = await Customer.arrive(url)
+    await customer.ask_question(**ROUTES[team])
+    await asyncio.sleep(rng.uniform(0, REACTION_S))
+    if rng.random() < 0.25:
+        await customer.lose_connection(rng.uniform(0, REACTION_S))
+        await customer.ask_question()
+    await customer.close()
+    return customer.user, team
+
+
+async def supervise(database, agents, visits):
+    """Check the waiting times until all customers have left and all cases are closed."""
+    since = {}
+    query = "SELECT customer, team, assignee FROM conversation WHERE NOT is_done"
+    while (rows := database.execute(query).fetchall()) or not visits.done():
+        now, load = time.monotonic(), collections.Counter(row[2] for row in rows)
+        since = {
+            (customer, agent.user): since.get((customer, agent.user), now)
+            for customer, team, assignee in rows
+            for agent in agents
+            if not assignee and agent.team == team and agent.online and load[agent.user] < MAX_OPEN
+        }
+        assert now - min(since.values(), default=now) <= REACTION_S + 5
+        await asyncio.sleep(0.1)
+
+
+def check_history(database, agents, expected_teams):
+    assert dict(database.execute("SELECT customer, team FROM conversation")) == expected_teams
+    assert database.execute("SELECT max(open_cases) FROM history").fetchone() == (MAX_OPEN,)
+    history = database.execute("SELECT * FROM history").fetchall()
+    owners = {(customer, version): owner for customer, version, _, owner, _ in history}
+    for agent in agents:
+        assert not agent.of(Key.ERROR)
+        for event in agent.of(Key.CASE):
+            customer, case = event["data"]["conversation"], event["data"]["case"]
+            assert expected_teams[customer] == agent.team
+            assert owners.get((customer, case["version"])) == case["assignee"]
+    entries = database.execute("SELECT reason FROM case_entry WHERE author = ''")
+    reasons = collections.Counter(reason for (reason,) in entries)
+    assert set(reasons) == set(AssignmentReason)
+    # The timeline explains each case that was taken away from an agent.
+    handovers = sum(previous not in (None, owner) for _, _, previous, owner, _ in history)
+    assert handovers == reasons["agent_left"] + reasons["no_response"]
+
+
+@pytest.mark.long
+async def test_a_simulated_day(tmp_path):
+    routing = {"auto_assign": True, "max_open": MAX_OPEN, "reaction_s": REACTION_S}
+    teams, closing_time = itertools.cycle(ROUTES), asyncio.Event()
+    interruptions = itertools.cycle([Agent.fall_asleep, Agent.lose_connection, Agent.take_break])
+    async with two_nodes(tmp_path, visibility="teams", **routing) as nodes:
+        agents = [await Agent.hire(nodes[n % 2], f"agent{n}", next(teams)) for n in range(30)]
+        await asyncio.gather(*(agent.connect() for agent in agents))
+        assert all(admin.node.services.chat.hub.agents for admin in nodes)
+        with contextlib.closing(sqlite3.connect(tmp_path / "chat.db")) as database:
+            database.executescript(RECORD_CHANGES)
+            async with asyncio.TaskGroup() as shifts:
+                for agent in agents:
+                    shifts.create_task(agent.work(next(interruptions), closing_time))
+                day = [visit(nodes[n % 2].url, next(teams), random.Random(n)) for n in range(300)]
+                visits = asyncio.gather(*map(shifts.create_task, day))
+                await supervise(database, agents, visits)
+                closing_time.set()
+            await until("empty desks", lambda: not any(agent.own_cases for agent in agents), str)
+            await asyncio.gather(*(agent.close() for agent in agents))
+            check_history(database, agents, dict(await visits))
+
+
+async def test_queue_positions(tmp_path):
+    def received():
+        return [[event["data"]["ahead"] for event in user.of(Key.QUEUE)] for user in customers]
+
+    async def expect(*positions):
+        for admin in nodes:
+            await admin.settings.reload()
+            await admin.node.services.chat.queue_positions.refresh()
+        await until("queue positions", lambda: received() == list(positions), received)
+
+    async with two_nodes(tmp_path) as nodes:
+        anna, customers = await Agent.hire(nodes[0], "anna", "sales"), []
+        for team in ("sales", "french", "sales", "billing"):
+            customers.append(await Customer.arrive(nodes[1].url))
+            await customers[-1].ask_question(**ROUTES[team])
+        await nodes[0].change("routing/-", {"show_queue_position": True})
+        await expect([0], [0], [1], [1])  # teams without members share a queue
+        data_of(await anna.request(f"conversations/{customers[0].user}/case", {"act": "take"}))
+        await expect([0, None], [0], [1, 0], [1])
+        await customers[1].lose_connection(0)
+        await expect([0, None], [0, 0], [1, 0], [1])
+        await nodes[0].change("routing/-", {"show_queue_position": False})
+        await expect([0, None], [0, 0, None], [1, 0, None], [1, None])
+        await asyncio.gather(*(customer.close() for customer in customers))
