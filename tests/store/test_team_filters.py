@@ -1,0 +1,68 @@
+"""Team filters in search, statistics and the event queue."""
+
+import datetime
+import zoneinfo
+
+from tests.store.stores import draft, opened, store_draft
+from tests.store.test_customer_search import add_customer
+from tests.store.test_customer_search import index as index_customers
+from tests.store.test_events import ALL, ANNA, clock, kinds
+from tests.store.test_search import index
+from zmqchat.protocol.cases import Act, Rating
+from zmqchat.store import cases, customer_search, search, statistics
+from zmqchat.store.visibility import Viewer
+
+SALES = Viewer("anna", frozenset({"sales"}))
+
+
+async def transfer(store, customer, team):
+    await store.write(cases.act, customer, Act.GIVE, ANNA, team=team)
+
+
+async def test_hidden_matches_do_not_count_towards_search_limits(db, monkeypatch):
+    for name in ("MAX_CANDIDATES", "BATCH_CANDIDATES", "MAX_UNINDEXED"):
+        monkeypatch.setattr(search, name, 2)
+    monkeypatch.setattr(customer_search, "MAX_CANDIDATES", 2)
+    async with opened(db) as store:
+        monkeypatch.setattr(store._search._statements, "scans_first", 1)
+        for number in range(7):
+            await add_customer(store, f"id{number}", "Tom")
+            await transfer(store, f"id{number}", "sales" if number == 3 else "support")
+        unindexed = await store.search("hello", None, 10, SALES)
+        await index(store)
+        for page in (unindexed, await store.search("hello", None, 10, SALES)):
+            assert [hit.conversation for hit in page.hits] == ["id3"]
+            assert (page.next, page.complete) == (None, True)
+        await index_customers(store)
+        for text in ("tom", "id"):
+            found = await store.read(customer_search.find, text, SALES)
+            assert [customer.user for customer in found] == ["id3"]
+
+
+async def test_ratings_and_unanswered_waits_are_counted_by_team(db):
+    day = datetime.date(1970, 1, 1)
+    days = statistics.days_between(day, day, zoneinfo.ZoneInfo("UTC"))
+    now_ms, _ = clock()
+    async with opened(db, clock=now_ms) as store:
+        for customer, team in (("u1", "sales"), ("u2", "support"), ("u3", "")):
+            await store_draft(store, draft(customer, "hello"))
+            await transfer(store, customer, team)
+            await store.write(cases.act, customer, Act.DONE, ANNA)
+            await store.write(cases.rate, customer, Rating.GOOD, "")
+        for teams, count in ((None, 3), (["sales"], 1), ([], 0)):
+            report = await store.read(statistics.read, days, now_ms(), teams)
+            assert (report.total.good, report.unanswered) == (count, count)
+
+
+async def test_receiver_gets_only_events_of_its_teams(db):
+    sales = ALL._replace(name="sales", teams=frozenset({"sales"}))
+    async with opened(db, receivers=[ALL, sales]) as store:
+        await store_draft(store, draft("u1", "no team yet"))
+        assert await kinds(store, "sales") == []
+        for team in ("sales", "support"):
+            await transfer(store, "u1", team)
+            await store_draft(store, draft("u1", team))
+        await store.write(cases.act, "u1", Act.DONE, ANNA)
+        await store.write(cases.rate, "u1", Rating.GOOD, "")
+        assert await kinds(store, "sales") == ["opened", "waiting", "message"]
+        assert await kinds(store) == ["opened", "waiting", *["message"] * 3, "done", "rated"]
