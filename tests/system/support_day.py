@@ -39,6 +39,8 @@ class Participant(V1Client):
 
 
 class Customer(Participant):
+    """An anonymous visitor."""
+
     @classmethod
     async def arrive(cls, url):
         customer = cls(url, await visitor(url))

@@ -6,7 +6,7 @@ import collections
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 
-from peewee import fn
+from peewee import JOIN, fn
 
 from zmqchat.protocol.cases import Act, AssignmentReason, Case, Entry
 from zmqchat.store import cases, settings
@@ -80,13 +80,14 @@ def waiting_cases(database: Database) -> list[WaitingCase]:
 
 def _tried_agents(database: Database) -> dict[str, list[str]]:
     entry, table = CaseEntryTable, ConversationTable
-    waiting = table.select(table.id).where(_IS_WAITING)
+    in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
+    # The outer join makes the database start with the few waiting cases.
     query = (
-        entry.select(table.customer, entry.kind, entry.given_to, entry.author)
-        .join(table)
-        .where(entry.conversation.in_(waiting) & (entry.create_time >= table.waiting_since))
+        table.select(table.customer, entry.kind, entry.given_to, entry.author)
+        .join(entry, JOIN.LEFT_OUTER, on=in_this_wait)
+        .where(_IS_WAITING)
     )
-    tried = collections.defaultdict(list)
+    tried: dict[str, list[str]] = collections.defaultdict(list)
     for customer, kind, given_to, author in fetch_rows(database, query):
         if kind in cases.ASSIGNING:
             tried[customer] += filter(None, (given_to, author))
