@@ -15,11 +15,13 @@ import { CaseEntries, entryText } from "./desk/entries.js";
 import { Inbox } from "./desk/inbox.js";
 import { Lists } from "./desk/lists.js";
 import { Mentions, showMention } from "./desk/mentions.js";
+import { Navigation } from "./desk/navigation.js";
 import { Notices } from "./ui/notices.js";
 import { Panes } from "./desk/panes.js";
 import { Presence } from "./desk/presence.js";
 import { KEY } from "./net/protocol.js";
 import { Refused, Unreachable } from "./net/rest.js";
+import { Removal } from "./desk/removal.js";
 import { ReplyPicker } from "./desk/replies.js";
 import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
@@ -28,7 +30,6 @@ import { activateAppHeader } from "./ui/app-header.js";
 import { SetupStatus } from "./ui/setup-status.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
 import { recordActivity } from "./ui/visibility.js";
-import { showToast } from "./ui/toasts.js";
 import { activateTabs } from "./desk/tabs.js";
 import { NoteForm } from "./desk/note-form.js";
 import { Team } from "./desk/team.js";
@@ -43,7 +44,6 @@ const account = accounts ? await signedInAgent() : null;
 if (account) credentials.useCookie(account.xsrf);
 
 const log = byId("log", HTMLElement);
-const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 const roster = new Roster();
 /** @type {Set<string>} accounts whose display names were requested */
 const requestedNames = new Set();
@@ -88,10 +88,7 @@ const lists = new Lists(
     desk,
     hasDraft: (name) =>
       (name !== chat.name && chat.hasDraft(name)) || noteForm.hasDraft(name),
-    onSelect: (name, byPointer) => {
-      choose(name);
-      if (byPointer) focusComposer();
-    },
+    onSelect: (name, byPointer) => navigation.choose(name, byPointer),
     onMore: () => reportErrors(inbox.readMore()),
     changed: render,
   },
@@ -100,26 +97,28 @@ const buttons = {
   back: byId("back", HTMLButtonElement),
   details: byId("details", HTMLButtonElement),
   close: byId("close-details", HTMLButtonElement),
-  waiting: byId("open-waiting", HTMLButtonElement),
   next: byId("case-next", HTMLButtonElement),
 };
-buttons.waiting.addEventListener("click", chooseWaiting);
-buttons.next.addEventListener("click", chooseWaiting);
 const panes = new Panes(byId("desk", HTMLElement), buttons, {
   focusList: () => lists.focus(),
   changed: () => typingReporter.report(),
 });
-const search = new Search({ api, names, onJump: jump, findByName: lists.findByName.bind(lists) });
+const search = new Search({
+  api,
+  names,
+  onJump: (name, seq) => navigation.jump(name, seq),
+  findByName: lists.findByName.bind(lists),
+});
 const notices = new Notices({
   isOther: ({ sender }) => sender !== desk,
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
   authorOf: ({ sender }) => team?.nameOf(names.get(sender)) ?? names.get(sender),
-  onOpen: choose,
+  onOpen: (name) => navigation.choose(name),
 });
 activateShortcuts({
-  next: () => step(1),
-  previous: () => step(-1),
-  waiting: chooseWaiting,
+  next: () => navigation.step(1),
+  previous: () => navigation.step(-1),
+  waiting: () => navigation.chooseWaiting(),
   take: () => caseBar.takeOrRelease(),
   done: () => caseBar.closeOrReopen(),
   note: () => {
@@ -186,12 +185,12 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       if (data.heads) changes.onResponse(data);
     },
     [KEY.ERASED]: ({ data }) => {
-      if (data.conversation === null) reloadAll();
-      else forget(data.conversation);
+      if (data.conversation === null) reportErrors(removal.onUnknownErased());
+      else removal.onErased(data.conversation);
     },
   },
   extraRows: () => entries.extraRows,
-  onErased: forget,
+  onErased: (conversation) => removal.onErased(conversation),
   onRead: readByDesk,
   onDisconnected: () => {
     changes.disconnected();
@@ -208,6 +207,13 @@ const typingReporter = new TypingReporter({
   field: byId("text", HTMLTextAreaElement),
   isViewing: () => document.hasFocus() && log.clientHeight > 0,
 });
+/** @type {Navigation} */
+const navigation = new Navigation({ chat, lists, panes, search, select });
+/** @type {Removal} */
+const removal = new Removal(
+  { chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
+  { close: closeConversation, changed: render },
+);
 
 activateAppHeader(account, { chat, connection, waiting: () => lists.mineWaiting });
 if (account) staySignedIn(account, credentials);
@@ -247,33 +253,7 @@ function onCase(change) {
 function onMention(conversation, entry) {
   const msg = entry.msg || entryText(entry, (user) => team?.nameOf(user) ?? user);
   notices.onMention(conversation, { ...entry, msg });
-  showMention(entry, names.get(conversation), () => navigateTo(conversation));
-}
-
-/** Reload everything: a customer was erased, and the node does not know which one. */
-function reloadAll() {
-  const request = inbox.readAll(true).then(() => presence.reload());
-  reportErrors(request.then(() => lists.reset()));
-  chat.reopen();
-}
-
-/** @param {string} conversation the erased customer's account */
-function forget(conversation) {
-  if (chat.name === conversation) {
-    panes.saveConversation(null);
-    chat.composer.show(false);
-    panes.showLists();
-    typingReporter.open(null);
-  }
-  chat.forget(conversation);
-  roster.forget(conversation);
-  search.forget(conversation);
-  mentions?.forget(conversation);
-  noteForm.forget(conversation);
-  presence.forget(conversation);
-  names.forget(conversation);
-  lists.reset();
-  render();
+  showMention(entry, names.get(conversation), () => navigation.goTo(conversation));
 }
 
 /**
@@ -283,12 +263,6 @@ function forget(conversation) {
 function readByDesk(conversation, seq) {
   roster.readByDesk(conversation, seq);
   render();
-}
-
-/** @param {string} name */
-function choose(name) {
-  select(name);
-  panes.showChat();
 }
 
 /**
@@ -316,45 +290,12 @@ function openConversation(name, from) {
   render();
 }
 
-/**
- * @param {string} name
- * @param {number} seq the message to show; 0 for the default position
- */
-function jump(name, seq) {
-  if (name === chat.name && seq > 0) chat.goTo(seq);
-  else select(name, seq);
-  panes.showChat();
-}
-
-/** @param {1 | -1} by offset in the current list */
-function step(by) {
-  const { shown } = lists;
-  const at = shown.indexOf(chat.name ?? "");
-  const name = at < 0 ? shown[0] : shown[at + by];
-  if (name !== undefined) navigateTo(name);
-}
-
-/** Open the next waiting customer that no colleague is viewing, longest wait first. */
-function chooseWaiting() {
-  const name = lists.nextWaiting(chat.name);
-  if (name !== null) {
-    navigateTo(name);
-    focusComposer();
-  } else if (!buttons.next.disabled) {
-    showToast(t("desk.all_viewed"), "bad");
-  }
-}
-
-/** Focus the composer, unless an on-screen keyboard would cover the conversation. */
-function focusComposer() {
-  if (desktop.matches) byId("text", HTMLTextAreaElement).focus();
-}
-
-/** @param {string} name */
-function navigateTo(name) {
-  search.close();
-  choose(name);
-  lists.reveal(name);
+function closeConversation() {
+  panes.saveConversation(null);
+  chat.composer.show(false);
+  panes.showLists();
+  typingReporter.open(null);
+  chat.close();
 }
 
 function show() {
