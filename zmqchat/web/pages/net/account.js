@@ -20,6 +20,14 @@ export async function currentAccount() {
 }
 
 /**
+ * Whether the account may view statistics and the list of staff.
+ * @param {Account} account
+ */
+export function hasLeadAccess({ role, auditor = false, leads = [] }) {
+  return role === "admin" || auditor || leads.length > 0;
+}
+
+/**
  * @param {{name: string, password: string} | {link: string}} credentials
  * @returns {Promise<Account>}
  * @throws {import("./rest.js").Refused} if the credentials are invalid

@@ -78,6 +78,7 @@
  * @property {number} version
  * @property {number} entries number of case entries
  * @property {boolean} urgent
+ * @property {string | null} [team] the team's id
  *
  * @typedef {object} CaseEntry An action on a case, or an internal note.
  * @property {number} id
@@ -85,6 +86,8 @@
  * @property {string} author the author's account
  * @property {string} agent the author's display name
  * @property {string | null} to the new assignee
+ * @property {string} [team] the new team's id; "" if the case was removed from its team
+ * @property {string} [reason] why the assignee was changed automatically
  * @property {string} msg
  * @property {string} createTime
  *
@@ -145,6 +148,11 @@
  * @property {"agent" | "admin" | "bot"} role
  * @property {boolean} here
  *
+ * @typedef {object} TeamInfo
+ * @property {string} id
+ * @property {string} name
+ * @property {{user: string, lead: boolean}[]} members
+ *
  * @typedef {object} PresenceChange OPEN or CLOSE; the fields are next to `key`, not in `data`.
  * @property {string[]} opened
  * @property {string[]} closed
@@ -195,6 +203,9 @@
  * @property {string} displayName
  * @property {string | null} [picture] URL
  * @property {boolean} hasPassword
+ * @property {string[]} [teams] ids of the agent's teams
+ * @property {string[]} [leads] ids of the teams that the agent leads
+ * @property {boolean} [auditor] whether the account has read-only access to everything
  * @property {string} xsrf must be sent with every POST
  */
 
@@ -223,6 +234,8 @@ export const KEY = Object.freeze({
   RATE: 17,
   ANNOUNCEMENT: 18,
   CUSTOMER: 19,
+  HIDDEN: 20,
+  QUEUE: 21,
 });
 
 // After a close code in this range, the page must not reconnect automatically.

@@ -5,12 +5,13 @@
  */
 
 import { watchSignOut } from "../desk/agent.js";
+import { hasLeadAccess } from "../net/account.js";
 import { makeAvatar, updateAvatar } from "./avatar.js";
 import { byId } from "./dom.js";
 import { activatePreferencesMenu } from "./preferences-menu.js";
 
 /**
- * Fill in the header, and reveal the page's `.for-admins` elements to an admin.
+ * Fill in the header, and reveal the elements for the account's role.
  * @param {Account | null} account null in open mode
  * @param {import("../desk/agent.js").OpenWork} [work] passed only by the desk page
  */
@@ -21,11 +22,22 @@ export function activateAppHeader(account, work) {
     if (link.getAttribute("href") === `/${section}`) link.setAttribute("aria-current", "page");
   }
   if (account === null) return;
-  for (const element of document.querySelectorAll(".for-admins")) {
-    element.toggleAttribute("hidden", account.role !== "admin");
-  }
+  showForRole(account);
   showAccount(account);
   watchSignOut(account, work);
+}
+
+/**
+ * Show or hide the page's `.for-admins` and `.for-leads` elements.
+ * @param {Account} account
+ */
+export function showForRole(account) {
+  const access = { ".for-admins": account.role === "admin", ".for-leads": hasLeadAccess(account) };
+  for (const [selector, isAllowed] of Object.entries(access)) {
+    for (const element of document.querySelectorAll(selector)) {
+      element.toggleAttribute("hidden", !isAllowed);
+    }
+  }
 }
 
 /** @param {Pick<Account, "user" | "displayName" | "picture">} account */
