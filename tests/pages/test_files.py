@@ -40,7 +40,8 @@ def test_pages_exist() -> None:
     """Guards against the checks below passing vacuously."""
     assert len(SCRIPTS) > 10
     pages = ["customer", "desk", "framed", "look", "mail", "no-site", "not-found", "ops"]
-    pages += ["preview", "profile", "settings", "sign-in", "statistics", "team", "welcome"]
+    pages += ["preview", "profile", "read-log", "settings", "sign-in", "statistics", "team"]
+    pages += ["welcome"]
     assert [*HTML] == [f"{page}.html" for page in pages]
 
 

@@ -9,11 +9,13 @@
 
 import { panel } from "./forms/parts.js";
 import { account, credentials } from "./settings/api.js";
+import { assignmentPage } from "./settings/assignment.js";
 import { loadCards } from "./settings/cards.js";
 import { dataPage } from "./settings/data.js";
 import { hoursPage } from "./settings/hours.js";
 import { mailPage } from "./settings/mail.js";
 import { hasUnsaved, navigate, reloadPage } from "./settings/setting.js";
+import { teamsPage } from "./settings/teams.js";
 import { textsPage } from "./settings/texts.js";
 import { webhooksPage } from "./settings/webhooks.js";
 import { websitePage } from "./settings/website.js";
@@ -27,6 +29,8 @@ const PAGES = {
   website: websitePage,
   texts: textsPage,
   hours: hoursPage,
+  teams: teamsPage,
+  assignment: assignmentPage,
   mail: mailPage,
   webhooks: webhooksPage,
   data: dataPage,
@@ -41,7 +45,7 @@ if (await loadCards(byId("problem", HTMLElement))) {
   const name = location.pathname.split("/")[2];
   byId("frame", HTMLElement).classList.toggle("shows-menu", !name);
   showPage(name || "website");
-  new SetupStatus(credentials, upgradeNotice()).refresh();
+  new SetupStatus(credentials, upgradeNotice(name)).refresh();
   document.addEventListener("click", saveBeforeLeaving);
 }
 
@@ -57,8 +61,12 @@ function showPage(name) {
   byId("content", HTMLElement).append(make("div", "form-stack", ...cards), aside);
 }
 
-/** Explain what is unavailable while nodes of the previous release are running. */
-function upgradeNotice() {
+/**
+ * Explain what is unavailable while nodes of the previous release are running.
+ * @param {string} page
+ */
+function upgradeNotice(page) {
+  const key = ["teams", "assignment"].includes(page) ? "access.old_nodes" : "pages.old_nodes";
   const text = make("p");
   const notice = panel(t("pages.upgrading"), text);
   notice.hidden = true;
@@ -69,7 +77,7 @@ function upgradeNotice() {
     show({ oldNodes }) {
       this.isVisible = oldNodes.length > 0;
       notice.hidden = !this.isVisible;
-      setText(text, t("pages.old_nodes", { nodes: oldNodes.join(", ") }));
+      setText(text, t(key, { nodes: oldNodes.join(", ") }));
     },
   };
 }

@@ -1,11 +1,12 @@
 /**
- * The team page, where admins list, invite, edit and disable agents.
+ * The team page, where admins list, invite, edit and disable agents. Leads manage their own teams
+ * here, and auditors can view the list.
  *
  * @typedef {import("./net/staff.js").Colleague} Colleague
  * @typedef {import("./net/staff.js").SignInLink} SignInLink
  */
 
-import { goToSignIn } from "./net/account.js";
+import { goToSignIn, hasLeadAccess } from "./net/account.js";
 import { signedInAgent, staySignedIn } from "./desk/agent.js";
 import { fullTime } from "./desk/relative-time.js";
 import { IS_LOCAL } from "./forms/local-address.js";
@@ -13,6 +14,8 @@ import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
 import { Staff } from "./net/staff.js";
+import { showLedTeams } from "./team/led-teams.js";
+import { Roster } from "./team/roster.js";
 import { makeAvatar, updateAvatar } from "./ui/avatar.js";
 import { byId, make, metaContent, setText } from "./ui/dom.js";
 import { KeyedList } from "./ui/keyed-list.js";
@@ -35,8 +38,6 @@ const save = byId("save", HTMLButtonElement);
 const rows = { keyOf: (/** @type {Colleague} */ { user }) => user, make: makeRow, update: updateRow };
 const working = new KeyedList(byId("working", HTMLElement), rows);
 const disabled = new KeyedList(byId("disabled-list", HTMLElement), rows);
-/** @type {Colleague[]} */
-let colleagues = [];
 let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
@@ -47,8 +48,11 @@ activateAppHeader(account);
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 const staff = new Staff(credentials);
-if (account.role === "admin") await start();
-else showAdminsOnly();
+const roster = new Roster(staff);
+const isAdmin = account.role === "admin";
+byId("settings-nav", HTMLElement).hidden = !isAdmin;
+if (hasLeadAccess(account)) await start();
+else byId("refused", HTMLElement).hidden = false;
 
 async function start() {
   staySignedIn(account, credentials);
@@ -58,20 +62,20 @@ async function start() {
   byId("copy", HTMLButtonElement).addEventListener("click", copyLink);
   byId("link-local", HTMLElement).hidden = !IS_LOCAL;
   fields.displayName.addEventListener("input", suggestAccount);
+  byId("team", HTMLElement).classList.toggle("read-only", !isAdmin);
+  byId("read-log", HTMLElement).hidden = !account.auditor;
+  if (!isAdmin && !account.auditor) {
+    showLedTeams(byId("led-teams", HTMLElement), roster, account.user);
+  }
+  roster.watch(show);
   watchLanguage(show);
   await attempt(read);
   byId("team", HTMLElement).hidden = false;
   setInterval(poll, POLL_MS); // refreshes presence
 }
 
-function showAdminsOnly() {
-  byId("settings-nav", HTMLElement).hidden = true;
-  byId("refused", HTMLElement).hidden = false;
-}
-
-async function read() {
-  colleagues = await staff.read();
-  show();
+function read() {
+  return roster.load();
 }
 
 async function poll() {
@@ -84,6 +88,8 @@ async function poll() {
 }
 
 function show() {
+  const { colleagues, restricted } = roster;
+  byId("restricted", HTMLElement).hidden = !restricted;
   const gone = colleagues.filter((member) => member.disabled);
   working.show(colleagues.filter((member) => !member.disabled));
   disabled.show(gone);
@@ -110,6 +116,7 @@ function makeRow({ user }) {
   add("switch", disableOrEnable);
   actions.append(Object.assign(make("a", "form-link"), { href: "/profile" }));
   const who = make("div", "", make("p", "", name), make("p", "account"));
+  who.append(make("p", "memberships form-hint"));
   const status = make("div", "", make("p", "role"), make("p", "state"));
   return make("li", "colleague", makeAvatar(), who, status, actions);
 }
@@ -131,7 +138,8 @@ function updateRow(row, colleague) {
   updateAvatar(part("avatar"), { account: user, shownName: displayName, picture });
   setText(part("name"), displayName);
   setText(part("account"), isOwn ? t("team.own", { name: user }) : user);
-  setText(part("role"), t(`team.${role}`));
+  setText(part("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
+  setText(part("memberships"), describeTeams(colleague));
   const isHere = isOwn && presence === "gone"; // on this page, though not at the desk
   setText(part("state"), isInvited ? t("team.invited") : states[presence]);
   setText(part("edit"), t("message.edit"));
@@ -145,9 +153,29 @@ function updateRow(row, colleague) {
   part("switch").hidden = isOwn;
 }
 
+/** @param {Colleague} colleague */
+function describeTeams({ user, role, auditor }) {
+  if (roster.teams.length === 0) return "";
+  if (role === "bot" || auditor) return t("roles.sees_all");
+  const names = roster.teams.flatMap(({ name, members }) => {
+    const member = members.find((other) => other.user === user);
+    return member ? [member.lead ? t("roles.leads", { name }) : name] : [];
+  });
+  return names.join(", ") || t("routing.no_team");
+}
+
+/**
+ * Return a warning if only this colleague keeps a team's conversations restricted, or else "".
+ * @param {string} user
+ */
+function lastMemberWarning(user) {
+  const teams = roster.exposedWithout(user).map(({ name }) => name).join(", ");
+  return teams && t("members.last", { name: colleagueOf(user).displayName, teams });
+}
+
 /** @param {string} user */
 function colleagueOf(user) {
-  return /** @type {Colleague} */ (colleagues.find((member) => member.user === user));
+  return /** @type {Colleague} */ (roster.colleagues.find((member) => member.user === user));
 }
 
 /** @param {Colleague | null} colleague null for an invitation */
@@ -156,7 +184,7 @@ function edit(colleague) {
   fields.user.value = colleague?.user ?? "";
   fields.displayName.value = colleague?.displayName ?? "";
   fields.email.value = colleague?.email ?? "";
-  fields.role.value = colleague?.role ?? "agent";
+  fields.role.value = colleague?.auditor ? "auditor" : (colleague?.role ?? "agent");
   fields.user.readOnly = colleague !== null;
   // To prevent a lockout, admins cannot change the role of the desk account.
   const isFixed = fields.user.value === metaContent("zmqchat-desk");
@@ -171,7 +199,7 @@ function edit(colleague) {
 function suggestAccount() {
   if (edited || !["", suggestedAccount].includes(fields.user.value)) return;
   const name = fields.displayName.value.toLowerCase().match(/[\p{L}\p{M}\d]+/u)?.[0] ?? "";
-  const taken = new Set(colleagues.map(({ user }) => user.toLowerCase()));
+  const taken = new Set(roster.colleagues.map(({ user }) => user.toLowerCase()));
   suggestedAccount = name;
   for (let number = 2; taken.has(suggestedAccount); number++) suggestedAccount = name + number;
   fields.user.value = suggestedAccount;
@@ -181,11 +209,16 @@ function suggestAccount() {
 async function onSubmit(event) {
   event.preventDefault();
   if (save.disabled) return; // Enter was pressed twice
+  const auditor = fields.role.value === "auditor";
+  const warning = edited && auditor && lastMemberWarning(edited.user);
+  const answers = { yes: t("replies.save"), no: t("message.cancel") };
+  if (warning && !(await confirmDialog(warning, answers))) return;
   const wanted = {
     user: fields.user.value.normalize("NFC").trim(),
     displayName: fields.displayName.value.normalize("NFC").trim(),
     email: fields.email.value.trim(),
-    role: fields.role.value,
+    role: auditor ? "agent" : fields.role.value,
+    auditor,
   };
   save.disabled = true;
   const link = await attempt(
@@ -201,13 +234,14 @@ async function onSubmit(event) {
 
 /**
  * @param {Colleague} colleague
- * @param {{displayName: string, email: string, role: string}} wanted
+ * @param {import("./net/staff.js").AccountDetails} wanted
  */
-async function change({ user, displayName, email, role }, wanted) {
+async function change({ user, displayName, email, role, auditor }, wanted) {
   await staff.change(user, {
     displayName: wanted.displayName === displayName ? undefined : wanted.displayName,
     email: wanted.email === email ? undefined : wanted.email,
     role: wanted.role === role ? undefined : wanted.role,
+    auditor: wanted.auditor === auditor ? undefined : wanted.auditor,
   });
   return null;
 }
@@ -225,7 +259,8 @@ async function createLink({ user, displayName, hasPassword }) {
 
 /** @param {Colleague} colleague */
 async function disableOrEnable({ user, displayName, disabled: isDisabled }) {
-  const question = t("team.disable_question", { name: displayName });
+  const effects = [t("team.disable_question", { name: displayName }), lastMemberWarning(user)];
+  const question = effects.join("\n\n").trim();
   const answers = { yes: t("team.disable"), no: t("message.cancel") };
   if (!isDisabled && !(await confirmDialog(question, answers))) return;
   if (!(await attempt(() => staff.change(user, { disabled: !isDisabled })))) return;

@@ -15,6 +15,9 @@ export const phrases = Object.freeze({
   "pages.upgrading": "An upgrade is in progress",
   "pages.old_nodes":
     "These servers still run the previous version and ignore the settings here: {nodes}. Websites, appearance, texts, opening hours, e-mail and webhooks that you set up now will work for every customer once all servers are upgraded.",
+  "pages.teams": "Teams and routing",
+  "pages.assignment": "Assignment",
+  "pages.read_log": "Read log",
 
   "form.saved": "Saved",
   "form.not_saved": "Not saved",
@@ -68,6 +71,10 @@ export const phrases = Object.freeze({
     "This website has customers, so it can't be deleted. Clear its address instead.",
   "invalid.restore_hold": "Nothing was sent: confirm the restored backup first.",
   "invalid.incomplete": "Nothing was sent: complete the settings first.",
+  "invalid.old_nodes":
+    "This can be switched on once all servers are upgraded. Ask the person who installed the chat.",
+  "invalid.pages": "Enter one page per line, such as /pricing or www.shop.example/pricing.",
+  "invalid.max_open": "Enter a whole number from 1 to 1000.",
 
   "sites.menu": "Settings for",
   "sites.all": "All websites",
@@ -278,6 +285,8 @@ export const phrases = Object.freeze({
   "webhooks.delivered": "Delivered",
   "webhooks.failed": "Failed",
   "webhooks.delete_question": "Delete this webhook? {url} will no longer be notified.",
+  "webhooks.teams": "Only for these teams",
+  "webhooks.teams_hint": "If none is ticked, this webhook receives all conversations.",
 
   "data.retention": "How long data is kept",
   "data.retention_hint":
@@ -306,6 +315,120 @@ export const phrases = Object.freeze({
   "file_kind.spreadsheet": "Spreadsheet ({format})",
   "file_kind.slides": "Slides ({format})",
   "file_kind.document": "Document ({format})",
+
+  "routing.teams": "Teams",
+  "routing.intro":
+    "Teams such as Sales or Support get each customer to the right colleagues. If everyone answers everything, you don't need any.",
+  "routing.new_name": "Name of a new team",
+  "routing.create": "Create the team",
+  "routing.back": "Back to all teams",
+  "routing.deleted": "{id} (deleted)",
+  "routing.no_team": "No team",
+  "routing.title": "New conversations",
+  "routing.order":
+    "The customer's choice comes first, then each team's rules. Returning customers keep their team.",
+  "routing.ask": "Ask customers “What is it about?”",
+  "routing.ask_hint": "They can choose a team before their first message, or skip the question.",
+  "routing.default": "If no rule matches, send them to",
+  "routing.choice": "The customer's choice",
+  "routing.not_asked":
+    "This applies once you switch on “What is it about?” below the list of teams.",
+  "routing.offered": "Let customers choose this team",
+  "routing.label": "Name shown to customers",
+  "routing.label_hint":
+    "For example “A question about my order”. Leave it empty to use the team's name.",
+  "routing.delete": "Delete this team",
+  "routing.delete_question":
+    "Delete the team “{name}”? Its conversations are kept, and all agents will be able to see them. Its members keep their accounts.",
+
+  "rules.title": "Rules",
+  "rules.hint":
+    "Leave out anything that doesn't matter. If several teams match, the most specific one wins.",
+  "rules.sites": "Websites",
+  "rules.pages": "Pages",
+  "rules.pages_hint": "One per line. /pricing also covers /pricing/business.",
+  "rules.languages": "Languages",
+  "rules.languages_hint": "The language of the customer's browser.",
+  "rules.add_language": "Add language",
+  "rules.summary": "Gets new conversations if {conditions}.",
+  "rules.site_is": "the website is {list}",
+  "rules.page_is": "the page starts with {list}",
+  "rules.language_is": "the language is {list}",
+  "rules.or": " or ",
+  "rules.and": ", and ",
+  "rules.none": "No rules yet.",
+
+  "members.title": "Members",
+  "members.hint": "Leads can see this team's statistics, and add or remove its members.",
+  "members.lead_hint": "To invite someone new or change a lead, ask an admin.",
+  "members.choose": "Choose a colleague…",
+  "members.all_added": "Everyone has been added",
+  "members.add": "Add member",
+  "members.remove": "Remove {name}",
+  "members.lead": "Lead",
+  "members.is_lead": "{name} is a lead",
+  "members.none": "No active members, so all agents see this team's conversations.",
+  "members.last":
+    "{name} is the last active member of {teams}. All agents will be able to see those conversations.",
+
+  "roles.auditor": "Auditor",
+  "roles.auditor_hint": "Auditors can read all conversations but change nothing.",
+  "roles.leads": "{name} (lead)",
+  "roles.sees_all": "Sees all conversations",
+  "roles.organise": "Organise colleagues into teams, and choose leads",
+
+  "access.title": "Who sees what",
+  "access.label": "Agents see",
+  "access.all": "All conversations",
+  "access.teams": "Their teams' and their own",
+  "access.exceptions":
+    "All agents still see conversations without a team, including those from before you created teams, and those of teams without active members.",
+  "access.others":
+    "Admins, auditors and bots always see everything. So do webhooks, unless you limit them.",
+  "access.webhooks": "Limit webhooks to teams",
+  "access.restricted":
+    "Agents see their teams' conversations, their own, and those without a team. Admins, auditors and bots see everything.",
+  "access.old_nodes":
+    "These servers still run the previous version: {nodes}. They ignore teams and show every conversation to every agent. You can limit who sees what, and add auditors, once all servers are upgraded.",
+
+  "assignment.title": "Automatic assignment",
+  "assignment.enable": "Assign conversations automatically",
+  "assignment.hint":
+    "A waiting customer goes to the available agent with the fewest open conversations, within the conversation's team if it has one.",
+  "assignment.limit": "Maximum open conversations per agent",
+  "assignment.limit_hint":
+    "Conversations count until they are marked as done. Agents can still take more themselves.",
+  "assignment.reaction": "Reassign if unanswered for",
+  "assignment.reaction_hint": "Waiting customers are also reassigned when their agent leaves.",
+  "assignment.known": "Prefer the agent the customer knows",
+  "assignment.known_hint":
+    "Returning customers get the agent who last answered them, if that agent is available and below the limit.",
+  "assignment.queue": "Queue",
+  "assignment.place": "Show customers their place in the queue",
+  "assignment.place_hint": "They see how many people are ahead of them until an agent is assigned.",
+
+  "reads.forbidden": "Only admins and auditors can see the read log.",
+  "reads.recording": "Recording",
+  "reads.enable": "Record who opens, searches and exports",
+  "reads.hint":
+    "This is personal data about your staff. Check your local rules and tell them first. Admins and auditors can see the log.",
+  "reads.period": "Delete entries after",
+  "reads.question": "Entries older than {period} will be deleted. This can't be undone.",
+  "reads.on": "Recording is on. Entries are deleted after {period}.",
+  "reads.off": "Recording is off. An admin can switch it on.",
+  "reads.old_nodes": "These servers still run the previous version and record nothing: {nodes}.",
+  "reads.scope":
+    "Bots, previews in the inbox and messages that arrive live are not recorded. Repeats within 5 minutes appear once.",
+  "reads.entries": "Entries",
+  "reads.person": "Show entries for",
+  "reads.everyone": "Everyone",
+  "reads.refresh": "Refresh",
+  "reads.more": "Show older entries",
+  "reads.empty": "No entries.",
+  "reads.opened": "{name} opened the conversation with {customer}",
+  "reads.searched": "{name} searched for “{detail}”",
+  "reads.exported": "{name} exported {detail}",
+  "reads.downloaded": "{name} downloaded {detail} from the conversation with {customer}",
 
   "welcome.title": "Welcome to zmqchat",
   "welcome.position": "{step} of {count}",

@@ -1,5 +1,6 @@
 /**
- * Admin API for team accounts. Uses only the node that served the page, which receives the cookie.
+ * API for staff accounts, teams and the read log. Uses only the node that served the page, which
+ * receives the cookie.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").RestRequest} RestRequest
@@ -12,12 +13,29 @@
  * @property {string} email "" if there is none
  * @property {boolean} hasPassword
  * @property {boolean} disabled
+ * @property {boolean} auditor
  * @property {"here" | "away" | "gone"} presence
  *
  * @typedef {object} SignInLink
  * @property {string} user
  * @property {string} link single-use sign-in token
  * @property {number} expiresAt milliseconds since 1970
+ *
+ * @typedef {object} TeamList
+ * @property {{id: string, name: string, members: {user: string, lead: boolean}[]}[]} teams
+ * @property {boolean} restricted whether agents see only their own teams' conversations
+ *
+ * @typedef {{user: string, member: boolean, lead?: boolean}} MembershipChange
+ * @typedef {{displayName: string, email: string, role: string, auditor: boolean}} AccountDetails
+ *
+ * @typedef {object} ReadLogEntry
+ * @property {number} id
+ * @property {string} at ISO 8601
+ * @property {string} agent
+ * @property {string} displayName
+ * @property {"opened" | "searched" | "exported"} kind
+ * @property {string | null} conversation
+ * @property {string | null} detail the search text or file name
  */
 
 import { sendRequest, NO_AUTH } from "./rest.js";
@@ -38,7 +56,7 @@ export class Staff {
   }
 
   /**
-   * @param {{user: string, displayName: string, email: string, role: string}} colleague
+   * @param {AccountDetails & {user: string}} colleague
    * @returns {Promise<SignInLink>}
    */
   invite(colleague) {
@@ -47,7 +65,7 @@ export class Staff {
 
   /**
    * @param {string} user
-   * @param {{displayName?: string, email?: string, role?: string, disabled?: boolean}} changes
+   * @param {Partial<AccountDetails> & {disabled?: boolean}} changes
    * @returns {Promise<Colleague>}
    */
   change(user, changes) {
@@ -62,10 +80,39 @@ export class Staff {
     return this.#request({ path: `${pathOf(user)}/link`, body: {} });
   }
 
+  /** @returns {Promise<TeamList>} */
+  teams() {
+    return this.#request({ path: "/api/teams" });
+  }
+
+  /**
+   * @param {string} team
+   * @param {MembershipChange} change
+   * @returns {Promise<TeamList>}
+   */
+  setMember(team, change) {
+    return this.#request({ path: `/api/teams/${team}/members`, body: change });
+  }
+
+  /**
+   * @param {string} agent "" for all agents
+   * @param {number} [before] an entry ID
+   * @returns {Promise<{data: ReadLogEntry[], displayNames: Record<string, string>,
+   *   hasMore: boolean, enabled: boolean, days: number}>}
+   */
+  readLog(agent, before) {
+    return this.#send({ path: "/api/read-log", query: { agent, before } });
+  }
+
   /** @param {RestRequest} request */
   async #request(request) {
+    return (await this.#send(request)).data;
+  }
+
+  /** @param {RestRequest} request */
+  #send(request) {
     const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
-    return (await sendRequest(location.origin, request, auth)).data;
+    return sendRequest(location.origin, request, auth);
   }
 }
 

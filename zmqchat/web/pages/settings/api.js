@@ -73,9 +73,14 @@ export function poll(path, show) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   };
+  repeatWhileVisible(load);
+  return load;
+}
+
+/** @param {() => unknown} load called now, and periodically while the page is visible */
+export function repeatWhileVisible(load) {
   const loadIfVisible = () => document.hidden || load();
   setInterval(loadIfVisible, POLL_MS);
   document.addEventListener("visibilitychange", loadIfVisible);
   load();
-  return load;
 }

@@ -1,4 +1,4 @@
-/** Formats times, durations and language names in the user's language. */
+/** Formats times, durations and names for the settings pages. */
 
 import { currentLocale, t } from "../i18n.js";
 
@@ -33,4 +33,14 @@ export function duration(count, unit) {
 export function dayName(index, weekday = "long") {
   const day = new Date(2024, 0, 1 + index); // 2024 began on a Monday
   return day.toLocaleDateString(currentLocale(), { weekday });
+}
+
+/**
+ * Convert a name to an ID, or return undefined if it has no Latin letters or digits.
+ * @param {string} name
+ * @param {number} maxLength
+ */
+export function slug(name, maxLength) {
+  const letters = name.normalize("NFKD").replace(/[\p{M}'’]/gu, "").toLowerCase();
+  return letters.match(/[a-z0-9]+/g)?.join("-").slice(0, maxLength);
 }

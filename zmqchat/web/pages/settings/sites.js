@@ -9,6 +9,7 @@ import { tabStorage } from "../ui/storage.js";
 import { t } from "../i18n.js";
 import { attempt } from "./api.js";
 import { Card, cardsOf } from "./cards.js";
+import { slug } from "./formats.js";
 import { describeProblem } from "./problems.js";
 import { navigate } from "./setting.js";
 
@@ -99,8 +100,7 @@ async function deleteSite(site) {
 
 /** @param {string} name as the user typed it */
 function unusedId(name) {
-  const letters = name.normalize("NFKD").replace(/[\p{M}'’]/gu, "").toLowerCase();
-  const stem = letters.match(/[a-z0-9]+/g)?.join("-").slice(0, MAX_ID_CHARS) ?? FIRST_SITE;
+  const stem = slug(name, MAX_ID_CHARS) ?? FIRST_SITE;
   const taken = [FIRST_SITE, ...cardsOf("site").map(({ item }) => item)];
   let id = stem;
   for (let number = 2; taken.includes(id); number++) id = `${stem}-${number}`;

@@ -68,7 +68,7 @@ export function textsPage() {
  * @param {Card} site
  * @returns {string[]} the main language first; may contain duplicates
  */
-function usedLanguages({ values, typed }) {
+export function usedLanguages({ values, typed }) {
   const texts = [GREETING, AWAY, QUESTION].map((path) => typed[path] ?? values[path]);
   return [values["language"], ...texts.flatMap(Object.keys)];
 }

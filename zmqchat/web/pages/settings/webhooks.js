@@ -13,6 +13,7 @@ import { Card, cardsOf } from "./cards.js";
 import { deliveryResult, describeProblem } from "./problems.js";
 import { secretSection } from "./secret.js";
 import { saveAll, settingField } from "./setting.js";
+import { teamName } from "./teams.js";
 
 /** @type {Record<string, import("../i18n.js").Key>} */
 const EVENTS = {
@@ -67,6 +68,7 @@ function webhookCard(card, successor) {
   element.append(
     settingField(card, "url", t("website.address"), textControl(URL_INPUT)),
     settingField(card, "events", t("webhooks.events"), events),
+    teamFilter(card),
     settingField(card, "paused", t("webhooks.pause"), switchControl(), {
       help: t("webhooks.pause_hint"),
     }),
@@ -94,6 +96,16 @@ function webhookCard(card, successor) {
     element.remove();
     successor.focus();
   }
+}
+
+/** @param {Card} card */
+function teamFilter(card) {
+  // Deleted teams stay in the filter, because an empty filter would send everything.
+  const ids = [...new Set([...cardsOf("team").map(({ item }) => item), ...card.values["teams"]])];
+  if (ids.length === 0) return "";
+  const teams = checklistControl(ids.map((id) => [id, teamName(id)]));
+  const help = t("webhooks.teams_hint");
+  return settingField(card, "teams", t("webhooks.teams"), teams, { help });
 }
 
 /** @param {Card} card */

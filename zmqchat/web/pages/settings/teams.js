@@ -1,0 +1,107 @@
+/** The "Teams and routing" page: the list of teams, their conversations, and who can see them. */
+
+import { input, menuControl, segmentedControl, switchControl } from "../forms/controls.js";
+import { Field } from "../forms/field.js";
+import { button, formCard, hint, labelled, link, liveRegion, row } from "../forms/parts.js";
+import { Staff } from "../net/staff.js";
+import { Roster } from "../team/roster.js";
+import { make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { attempt, credentials, repeatWhileVisible } from "./api.js";
+import { Card, cardOf, cardsOf } from "./cards.js";
+import { slug } from "./formats.js";
+import { describeProblem } from "./problems.js";
+import { navigate, settingField } from "./setting.js";
+import { teamCards } from "./team-details.js";
+import { describeRules } from "./team-rules.js";
+
+const MAX_SLUG_CHARS = 24;
+
+export function teamsPage() {
+  const teams = cardsOf("team");
+  const roster = new Roster(new Staff(credentials));
+  const problem = liveRegion("problem", "alert");
+  repeatWhileVisible(() => attempt(problem, () => roster.load()));
+  const requested = new URLSearchParams(location.search).get("team");
+  const team = teams.find(({ item }) => item === requested);
+  if (team) return { cards: [problem, ...teamCards(team, roster)] };
+  const list = make("ul", "entries", ...teams.map((card) => teamEntry(card, roster)));
+  const overview = formCard(t("routing.teams"), hint(t("routing.intro")), list, newTeamField());
+  const options = teams.length > 0 ? [routingCard(teams), visibilityCard()] : [];
+  return { cards: [problem, overview, ...options] };
+}
+
+/** @param {string} id */
+export function teamName(id) {
+  const team = cardsOf("team").find(({ item }) => item === id);
+  return team?.values["name"] ?? t("routing.deleted", { id });
+}
+
+/**
+ * @param {Card} team
+ * @param {Roster} roster
+ */
+function teamEntry(team, roster) {
+  const members = hint();
+  roster.watch(() => {
+    const names = roster.activeMembers(team.item).map(({ displayName }) => displayName);
+    setText(members, names.join(", ") || t("members.none"));
+  });
+  const name = row(link(team.values["name"], `?team=${team.item}`));
+  return make("li", "", make("div", "", name, members, hint(describeRules(team))));
+}
+
+function newTeamField() {
+  const box = labelled(input(), t("routing.new_name"));
+  const add = button(t("routing.create"), create, "");
+  const field = new Field(t("routing.new_name"), row(box, add));
+  box.addEventListener("input", () => field.clear());
+  box.addEventListener("keydown", ({ key, isComposing }) => {
+    if (key === "Enter" && !isComposing) add.click();
+  });
+  // A reused ID would inherit the conversations and webhook filters of a deleted team.
+  const suffix = Date.now().toString(36).slice(-5);
+  return field.element;
+
+  async function create() {
+    const name = box.value.trim();
+    const taken = cardsOf("team").map(({ values }) => values["name"].toLowerCase());
+    if (!name) return field.showProblem(t("sites.no_name"));
+    if (taken.includes(name.toLowerCase())) return field.showProblem(t("invalid.duplicate"));
+    const item = `${slug(name, MAX_SLUG_CHARS) ?? "team"}-${suffix}`;
+    try {
+      await new Card({ section: "team", item }).save({ name });
+      await navigate(`?team=${item}`);
+    } catch (error) {
+      field.showProblem(describeProblem(error));
+    }
+  }
+}
+
+/** @param {Card[]} teams */
+function routingCard(teams) {
+  const routing = cardOf("routing");
+  const ids = teams.map(({ item }) => item);
+  const fallback = menuControl([null, ...ids], (id) => (id ? teamName(id) : t("routing.no_team")));
+  return formCard(
+    t("routing.title"),
+    hint(t("routing.order")),
+    settingField(routing, "ask_customer", t("routing.ask"), switchControl(), {
+      help: t("routing.ask_hint"),
+    }),
+    settingField(routing, "default_team", t("routing.default"), fallback),
+  );
+}
+
+function visibilityCard() {
+  const routing = cardOf("routing");
+  const choice = segmentedControl([
+    ["all", t("access.all")],
+    ["teams", t("access.teams")],
+  ]);
+  const field = settingField(routing, "visibility", t("access.label"), choice);
+  const exceptions = hint(t("access.exceptions"));
+  routing.watch(() => (exceptions.hidden = routing.values["visibility"] === "all"));
+  const others = hint(t("access.others"), " ", link(t("access.webhooks"), "/settings/webhooks"));
+  return formCard(t("access.title"), field, exceptions, others);
+}

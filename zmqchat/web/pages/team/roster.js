@@ -1,0 +1,85 @@
+/**
+ * The staff accounts and their team memberships.
+ *
+ * @typedef {import("../net/staff.js").Colleague} Colleague
+ * @typedef {import("../net/staff.js").TeamList} TeamList
+ */
+
+export class Roster {
+  /** @type {Colleague[]} */
+  colleagues = [];
+  /** @type {TeamList["teams"]} */
+  teams = [];
+  restricted = false;
+  #staff;
+  #writeCount = 0;
+  /** @type {(() => void)[]} */
+  #watchers = [];
+
+  /** @param {import("../net/staff.js").Staff} staff */
+  constructor(staff) {
+    this.#staff = staff;
+  }
+
+  /** @param {() => void} show called after each load or change */
+  watch(show) {
+    this.#watchers.push(show);
+  }
+
+  async load() {
+    const writeCount = this.#writeCount;
+    const [colleagues, list] = await Promise.all([this.#staff.read(), this.#staff.teams()]);
+    this.colleagues = colleagues;
+    if (writeCount === this.#writeCount) this.#update(list); // otherwise it may be outdated
+  }
+
+  /**
+   * @param {string} team
+   * @param {import("../net/staff.js").MembershipChange} change
+   */
+  async setMember(team, change) {
+    const list = await this.#staff.setMember(team, change);
+    this.#writeCount++;
+    this.#update(list);
+  }
+
+  /**
+   * @param {string} team
+   * @returns {(Colleague & {lead: boolean})[]} sorted by display name
+   */
+  members(team) {
+    const members = this.teams.find(({ id }) => id === team)?.members ?? [];
+    return this.colleagues.flatMap((colleague) => {
+      const member = members.find(({ user }) => user === colleague.user);
+      return member ? [{ ...colleague, lead: member.lead }] : [];
+    });
+  }
+
+  /** @param {string} team */
+  activeMembers(team) {
+    return this.members(team).filter(canAnswer);
+  }
+
+  /**
+   * List the teams whose conversations would become visible to all agents without this account.
+   * @param {string} user
+   */
+  exposedWithout(user) {
+    return this.teams.filter(({ id }) => {
+      const members = this.activeMembers(id);
+      return this.restricted && members.length === 1 && members[0].user === user;
+    });
+  }
+
+  /** @param {TeamList} list */
+  #update({ teams, restricted }) {
+    this.teams = teams;
+    this.restricted = restricted;
+    for (const show of this.#watchers) show();
+  }
+}
+
+/** @param {Colleague} colleague */
+export function canAnswer({ disabled, auditor }) {
+  return !disabled && !auditor;
+}
