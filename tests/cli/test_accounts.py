@@ -105,7 +105,7 @@ def test_user_add_auditor(run: Run, set_stdin: Typed) -> None:
     set_stdin(PASSWORD)
     added = run("user", "add", "Ida", "--role", "auditor", "--password-stdin")
     assert added.out == "added Ida, role auditor\n"
-    assert run("user", "list").out.splitlines()[-1].split() == ["Ida", "auditor", "Ida", "yes"]
+    assert ["Ida", "auditor", "Ida", "yes"] in map(str.split, run("user", "list").out.splitlines())
     assert run("user", "add", "super_admin", "--role", "auditor").code == USAGE
 
 
@@ -345,7 +345,8 @@ def test_erase_counts_rows_and_verifies(run: Run) -> None:
     erased = run("erase", "--user", "u1", "--yes")
     assert erased.code == SUCCESS
     assert erased.out.splitlines() == [
-        "erased u1: audit 0, login 0, setting 0, picture 0, file 0, scheduled message 0,"
+        "erased u1: audit 0, login 0, read log entry 0, team membership 0,"
+        " setting 0, picture 0, file 0, scheduled message 0,"
         " message 1, event 0, wait 0, case entry 0, conversation 1, details 0, account 0",
         "no data remains for u1",
     ]
