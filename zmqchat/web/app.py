@@ -38,7 +38,8 @@ AUTH_PAGES = {
     "/numbers": "statistics.html",
     "/ops": "ops.html",
     "/mail": "mail.html",
-    "/settings(?:/(?:website|texts|hours|mail|webhooks|data))?": "settings.html",
+    "/settings(?:/(?:website|texts|hours|mail|webhooks|data|teams|assignment))?": "settings.html",
+    "/read-log": "read-log.html",
     "/welcome": "welcome.html",
     "/profile": "profile.html",
 }
