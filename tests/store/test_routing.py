@@ -107,13 +107,14 @@ async def test_a_returning_customer_is_queued_again(db):
 async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
     async with opened(db) as first, opened(db, "n2") as second:
         await asyncio.gather(*(send(first, draft(f"u{n}", "help")) for n in range(8)))
+        queue, reason = await first.read(assignment.waiting_cases), AssignmentReason.AVAILABLE
         attempts = [
-            store.write(assignment.assign, Assignment(case, agent, AssignmentReason.AVAILABLE), 2)
-            for case in await first.read(assignment.waiting_cases)
+            store.write(assignment.assign, [Assignment(case, agent, reason) for case in part], 2)
+            for part in (queue[:4], queue[4:])
             for store in (first, second)
             for agent in ("anna", "ben")
         ]
-        assert sum(map(bool, await asyncio.gather(*attempts))) == 4
+        assert sum(map(len, await asyncio.gather(*attempts))) == 4
         assert await first.read(assignment.open_counts, ["anna", "ben"]) == {"anna": 2, "ben": 2}
         for case in await first.read(assignment.waiting_cases):
             assert list(case.tried) == ([case.assignee] if case.assignee else [])

@@ -69,11 +69,8 @@ class Assigner:
 
     async def _apply(self) -> None:
         max_open = self._settings.config.routing.max_open
-        for decision in self._planned:
-            changed = await self._store.write(assignment.assign, decision, max_open)
-            if changed is None:
-                continue  # outdated; the next step decides again
-            case, entry = changed
-            self._cases.publish(decision.case.conversation, case, entry)
-            if decision.agent is not None:
-                self._assigned_at_ms[decision.agent] = case.version
+        changes = await self._store.write(assignment.assign, self._planned, max_open)
+        for conversation, (case, entry) in changes.items():
+            self._cases.publish(conversation, case, entry)
+            if case.assignee is not None:
+                self._assigned_at_ms[case.assignee] = case.version

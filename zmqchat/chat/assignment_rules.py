@@ -33,7 +33,7 @@ class Staffing(NamedTuple):
 def decide(
     queue: Iterable[WaitingCase], staffing: Staffing, routing: Routing, now_ms: int
 ) -> Iterator[Assignment]:
-    """Yield the assignments that are due; each one assumes that the previous ones are applied."""
+    """Yield the assignments that are due; they can be applied in any order."""
     counts, reaction_ms = dict(staffing.open_counts), routing.reaction_s * 1000
     with_capacity = [agent for agent in counts if counts[agent] < routing.max_open]
     for case in queue:
@@ -58,8 +58,6 @@ def decide(
         yield Assignment(case, chosen, reason)
         if chosen is not None:
             counts[chosen] = counts.pop(chosen) + 1  # also moves the agent to the end
-        if case.assignee in counts:
-            counts[case.assignee] -= 1
         with_capacity = [agent for agent in counts if counts[agent] < routing.max_open]
 
 

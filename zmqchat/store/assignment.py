@@ -106,22 +106,32 @@ def open_counts(database: Database, agents: Collection[str]) -> dict[str, int]:
 
 
 def assign(
-    transactions: Transactions, assignment: Assignment, max_open: int
-) -> tuple[Case, Entry] | None:
-    """Apply a decision; return None if the case has changed or the agent has reached the limit."""
-    case, agent, reason = assignment
+    transactions: Transactions, assignments: Sequence[Assignment], max_open: int
+) -> dict[str, tuple[Case, Entry]]:
+    """Apply decisions in one transaction, and return the changes by conversation.
+
+    A decision is skipped if its case has changed or its agent has reached the limit.
+    """
     database, table = transactions.database, ConversationTable
     if settings.get(transactions.reading, _LOCK_KEY) is None:
         settings.set_default(database, _LOCK_KEY, "")
+    changes = {}
     with transactions.write() as now_ms:
-        # This row lock keeps the count valid, even if a node continues after losing its lease.
+        # This row lock keeps the counts valid, even if a node continues after losing its lease.
         settings.swap(database, _LOCK_KEY, "", "")
-        if agent is not None and open_counts(database, [agent])[agent] >= max_open:
-            return None
-        unchanged = (table.customer == case.conversation) & (table.case_version == case.version)
-        if not cases.update_case(database, now_ms, unchanged, {table.assignee: agent}):
-            return None
-        kind = Act.GIVE_BACK if agent is None else Act.GIVE
-        return cases.add_entry(
-            database, now_ms, case.conversation, kind, SYSTEM_AUTHOR, to=agent, reason=str(reason)
-        )
+        counts = open_counts(database, {agent for _, agent, _ in assignments if agent})
+        # Lock conversations in name order, as the writer does.
+        for case, agent, reason in sorted(assignments, key=lambda item: item.case.conversation):
+            if agent is not None and counts[agent] >= max_open:
+                continue
+            name = case.conversation
+            unchanged = (table.customer == name) & (table.case_version == case.version)
+            if not cases.update_case(database, now_ms, unchanged, {table.assignee: agent}):
+                continue
+            if agent is not None:
+                counts[agent] += 1
+            kind = Act.GIVE_BACK if agent is None else Act.GIVE
+            changes[name] = cases.add_entry(
+                database, now_ms, name, kind, SYSTEM_AUTHOR, to=agent, reason=str(reason)
+            )
+    return changes
