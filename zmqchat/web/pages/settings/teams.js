@@ -68,7 +68,7 @@ function newTeamField() {
     const taken = cardsOf("team").map(({ values }) => values["name"].toLowerCase());
     if (!name) return field.showProblem(t("sites.no_name"));
     if (taken.includes(name.toLowerCase())) return field.showProblem(t("invalid.duplicate"));
-    const item = `${slug(name, MAX_SLUG_CHARS) ?? "team"}-${suffix}`;
+    const item = [slug(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
     try {
       await new Card({ section: "team", item }).save({ name });
       await navigate(`?team=${item}`);
