@@ -46,6 +46,8 @@ FRAMES = {
     ),
     Key.DRAIN: frames.drain_frame("n2", "http://n2", 5),
     Key.ERASED: frames.erased_frame(None),
+    Key.HIDDEN: frames.hidden_frame("u1"),
+    Key.QUEUE: frames.queue_frame(2),
     Key.PING: frames.PING_FRAME,
     Key.CASE: frames.text_frame(frames.encode_case("u1", CASE, None)),
     Key.TEAM: frames.team_frame(["anna"], []),
