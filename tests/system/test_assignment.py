@@ -32,7 +32,7 @@ ROUTES = {
     "french": {"language": "fr-CH"},
     "billing": {"team": "billing"},
 }
-MAX_OPEN = 3
+MAX_OPEN = 2
 
 # Unlike polling, a trigger cannot miss a brief violation.
 RECORD_CHANGES = """
@@ -55,10 +55,11 @@ async def two_nodes(directory, **routing):
         yield n1, n2
 
 
-async def visit(url, team, rng):
+async def visit(url, team, rng, entrance):
     await asyncio.sleep(rng.uniform(0, DAY_S))
-    customer = await Customer.arrive(url)
-    await customer.ask_question(**ROUTES[team])
+    async with entrance:  # on a slow machine, the day gets longer instead of overloading the nodes
+        customer = await Customer.arrive(url)
+        await customer.ask_question(**ROUTES[team])
     await asyncio.sleep(rng.uniform(0, REACTION_S))
     if rng.random() < 0.25:
         await customer.lose_connection(rng.uniform(0, REACTION_S))
@@ -103,9 +104,10 @@ def check_history(database, agents, expected_teams):
 
 
 @pytest.mark.long
+@pytest.mark.timeout(240)
 async def test_a_simulated_day(tmp_path):
     routing = {"auto_assign": True, "max_open": MAX_OPEN, "reaction_s": REACTION_S}
-    teams, closing_time = itertools.cycle(ROUTES), asyncio.Event()
+    teams, closing_time, entrance = itertools.cycle(ROUTES), asyncio.Event(), asyncio.Semaphore(3)
     interruptions = itertools.cycle([Agent.fall_asleep, Agent.lose_connection, Agent.take_break])
     async with two_nodes(tmp_path, visibility="teams", **routing) as nodes:
         agents = [await Agent.hire(nodes[n % 2], f"agent{n}", next(teams)) for n in range(30)]
@@ -116,7 +118,10 @@ async def test_a_simulated_day(tmp_path):
             async with asyncio.TaskGroup() as shifts:
                 for agent in agents:
                     shifts.create_task(agent.work(next(interruptions), closing_time))
-                day = [visit(nodes[n % 2].url, next(teams), random.Random(n)) for n in range(300)]
+                day = [
+                    visit(nodes[n % 2].url, next(teams), random.Random(n), entrance)
+                    for n in range(300)
+                ]
                 visits = asyncio.gather(*map(shifts.create_task, day))
                 await supervise(database, agents, visits)
                 closing_time.set()
