@@ -9,11 +9,13 @@ from msgspec.structs import replace
 
 from tests.store.stores import TempMysql, draft, opened, send, store_draft
 from zmqchat.config import Routing, Team
+from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, AssignmentReason, Route
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, assignment, bots, cases
 from zmqchat.store.assignment import Assignment
 from zmqchat.store.routing import Router
+from zmqchat.store.visibility import Viewer
 
 ANNA = ("anna", "Anna")
 TEAMS = [
@@ -87,6 +89,18 @@ async def test_giving_a_case_to_a_team(db):
             assert (case.team, case.assignee) == expected
             assert entry.team == change.get("team")
             assert (await store.read(cases.entries, "u"))[-1] == entry
+
+
+async def test_access_is_checked_inside_the_transaction(db):
+    viewer = Viewer("anna", frozenset({"sales"}))
+    async with opened(db) as store:
+        await store_draft(store, draft("u", "help"))
+        await store.write(cases.act, "u", Act.GIVE, ANNA, team="french", viewer=viewer)
+        for name in ("u", "missing"):
+            with pytest.raises(Refused, match="there is no conversation"):
+                await store.write(cases.act, name, Act.TAKE, ANNA, viewer=viewer)
+            with pytest.raises(Refused, match="there is no conversation"):
+                await store.write(cases.note, name, ANNA, "too late", None, viewer)
 
 
 async def test_a_returning_customer_is_queued_again(db):

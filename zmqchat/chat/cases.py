@@ -68,9 +68,17 @@ class Cases:
         team: str | None = None,
     ) -> tuple[Case, Entry]:
         """Apply an action to a case; raise `Refused` if someone else changed it first."""
-        author = (agent.user, agent.display_name)
+        author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
         changed = await self._store.write(
-            cases.act, conversation, act, author, to=to, seen=seen, seq=seq, team=team
+            cases.act,
+            conversation,
+            act,
+            author,
+            to=to,
+            seen=seen,
+            seq=seq,
+            team=team,
+            viewer=viewer,
         )
         self.publish(conversation, *changed)
         return changed
@@ -79,8 +87,8 @@ class Cases:
         self, agent: Identity, conversation: str, msg: str, client_id: str | None
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
-        author = (agent.user, agent.display_name)
-        changed = await self._store.write(cases.note, conversation, author, msg, client_id)
+        author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
+        changed = await self._store.write(cases.note, conversation, author, msg, client_id, viewer)
         self.publish(conversation, *changed)
         return changed
 

@@ -24,6 +24,7 @@ from zmqchat.store.models import (
 from zmqchat.store.paging import batched
 from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, may_change
 
 ASSIGNING = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
@@ -58,6 +59,7 @@ def act(
     seen: str | None = None,
     seq: int | None = None,
     team: str | None = None,
+    viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
     """Change a case for an agent, given as account and display name; return its new state.
 
@@ -71,6 +73,7 @@ def act(
     # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
+        _check_access(database, viewer, conversation)
         before = events.before(database.cursor(), [conversation])
         where = ConversationTable.customer == conversation
         ends = act in (Act.DONE, Act.BLOCK)
@@ -104,6 +107,16 @@ def act(
         case, entry = add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
+
+
+def _check_access(database: Database, viewer: Viewer, conversation: str) -> None:
+    """Lock a conversation against transfers; raise `Refused` if the viewer may not change it."""
+    if viewer.restricted or viewer.auditor:
+        table, where = ConversationTable, ConversationTable.customer == conversation
+        table.update(entries=table.entries).where(where).execute(database)
+        rows = fetch_rows(database, table.select(table.team, table.assignee).where(where))
+        if not any(may_change(viewer, *row) for row in rows):
+            raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
 
 
 def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
@@ -191,10 +204,12 @@ def note(
     agent: tuple[str, str],
     msg: str,
     client_id: str | None,
+    viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
     """Store an internal note, once for each client id."""
     with transactions.write() as now_ms:
         database = transactions.database
+        _check_access(database, viewer, conversation)
         if client_id is not None:
             sent = (CaseEntryTable.author == agent[0]) & (CaseEntryTable.client_id == client_id)
             if found := _entries(database, conversation, sent):
