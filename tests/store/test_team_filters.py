@@ -9,7 +9,8 @@ from tests.store.test_customer_search import index as index_customers
 from tests.store.test_events import ALL, ANNA, clock, kinds
 from tests.store.test_search import index
 from zmqchat.protocol.cases import Act, Rating
-from zmqchat.store import cases, customer_search, search, statistics
+from zmqchat.store import cases, conversations, customer_search, search, statistics
+from zmqchat.store.models import ConversationTable
 from zmqchat.store.visibility import Viewer
 
 SALES = Viewer("anna", frozenset({"sales"}))
@@ -66,3 +67,23 @@ async def test_receiver_gets_only_events_of_its_teams(db):
         await store.write(cases.rate, "u1", Rating.GOOD, "")
         assert await kinds(store, "sales") == ["opened", "waiting", "message"]
         assert await kinds(store) == ["opened", "waiting", *["message"] * 3, "done", "rated"]
+
+
+async def test_list_cursors_do_not_count_hidden_conversations(db):
+    async def page(read, before=None):
+        return await store.read(read, before=before, limit=9, viewer=SALES)
+
+    async with opened(db) as store:
+        for name in ("a", "hidden", "b", "c"):
+            await store_draft(store, draft(name, "hello"))
+        await transfer(store, "hidden", "support")
+        same_time = ConversationTable.update(updated_at=5, waiting_since=5)
+        await store.write(lambda transactions: same_time.execute(transactions.database))
+        for read in (conversations.heads, conversations.waiting):
+            rows = await page(read)
+            assert len(rows) == 3
+            for position, row in enumerate(rows, 1):
+                assert await page(read, row.cursor) == rows[position:]
+            # Row ids are neither returned nor accepted, and an unknown cursor skips nothing.
+            for row in await store.read(read, before=None, limit=9):
+                assert await page(read, row.cursor) == rows

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Collection, Iterator
 from typing import Any
@@ -175,12 +176,12 @@ def heads(
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
-        updated_at, row_id = _parse_cursor(before)
+        updated_at, row_id = _resolve_cursor(database, before, changed, viewer)
         # Split into two conditions so that the first can use an index range scan.
-        query = query.where(
-            changed <= updated_at, (changed < updated_at) | (ConversationTable.id < row_id)
-        )
-    return _read_heads(database, query, changed)
+        query = query.where(changed <= updated_at)
+        if row_id is not None:
+            query = query.where((changed < updated_at) | (ConversationTable.id < row_id))
+    return _read_heads(database, query, changed, viewer)
 
 
 def waiting(
@@ -191,9 +192,11 @@ def waiting(
     query = _heads(viewer).where(since.is_null(False))
     query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
-        from_ms, row_id = _parse_cursor(before)
-        query = query.where(since >= from_ms, (since > from_ms) | (ConversationTable.id > row_id))
-    return _read_heads(database, query, since)
+        from_ms, row_id = _resolve_cursor(database, before, since, viewer)
+        query = query.where(since >= from_ms)
+        if row_id is not None:
+            query = query.where((since > from_ms) | (ConversationTable.id > row_id))
+    return _read_heads(database, query, since, viewer)
 
 
 def _heads(viewer: Viewer) -> Any:
@@ -204,12 +207,14 @@ def _heads(viewer: Viewer) -> Any:
     return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest).where(visible(viewer))
 
 
-def _read_heads(database: Database, query: Any, ordered_by: Any) -> list[ConversationHead]:
+def _read_heads(
+    database: Database, query: Any, ordered_by: Any, viewer: Viewer
+) -> list[ConversationHead]:
     by = 1 + [column.name for column in _STATE].index(ordered_by.name)
-    return [_head_from_row(row, row[by]) for row in fetch_rows(database, query)]
+    return [_head_from_row(row, row[by], viewer) for row in fetch_rows(database, query)]
 
 
-def _head_from_row(row: tuple[Any, ...], ordered_by: int) -> ConversationHead:
+def _head_from_row(row: tuple[Any, ...], ordered_by: int, viewer: Viewer) -> ConversationHead:
     row_id, state = row[0], _state_from_row(row[1 : 1 + len(_STATE)])
     newest = MessageRow._make(row[1 + len(_STATE) :])
     return ConversationHead(
@@ -221,8 +226,25 @@ def _head_from_row(row: tuple[Any, ...], ordered_by: int) -> ConversationHead:
         last_message=None if newest.id is None else newest.to_message(),
         updated_at=iso_time(state.updated_at_ms),
         case=state.case,
-        cursor=f"{ordered_by}-{row_id}",
+        cursor=f"{ordered_by}-{_cursor_key(state.conversation) if viewer.restricted else row_id}",
     )
+
+
+def _cursor_key(conversation: str) -> int:
+    """Return a substitute for the row id, since gaps between ids reveal hidden conversations."""
+    return int.from_bytes(hashlib.sha256(conversation.encode()).digest()[:7])
+
+
+def _resolve_cursor(
+    database: Database, cursor: str, ordered_by: Any, viewer: Viewer
+) -> tuple[int, int | None]:
+    """Return a cursor's time and row id; the id is None if the row has moved or become hidden."""
+    time_ms, key = _parse_cursor(cursor)
+    if not viewer.restricted:
+        return time_ms, key
+    query = ConversationTable.select(ConversationTable.customer, ConversationTable.id)
+    rows = fetch_rows(database, query.where(ordered_by == time_ms, visible(viewer)))
+    return time_ms, next((row_id for name, row_id in rows if _cursor_key(name) == key), None)
 
 
 def _parse_cursor(cursor: str) -> tuple[int, int]:
