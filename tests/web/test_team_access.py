@@ -9,8 +9,11 @@ import pytest
 
 from tests.store.test_customer_search import index as index_customers
 from tests.support.accounts import connected, error_of
+from tests.support.client import PATIENCE_S
 from tests.web.auth.test_rights import rows_of
 from tests.web.teams import call, request, start_conversation, two_teams
+from zmqchat.store import conversations
+from zmqchat.store.models import ScheduledMessageTable
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.operations import Only
 from zmqchat.web.routes import OPERATIONS, PARAMETER
@@ -139,6 +142,30 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
         assert await asyncio.to_thread(rows_of, here) == before
         await call(here, "audrey", "/api/profile", {"displayName": "Audrey"})
         await call(here, "audrey", "/api/sign-out", {})
+
+
+async def test_scheduled_messages_need_write_access_when_due(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ben", "sales")
+        ben, services = here["ben"].user, here.node.services
+        case, store = f"/api/conversations/{ben}/case", services.store
+        await call(here, "root", case, {"act": "give", "to": "sam"})
+        for who in ("anna", "sam", "lea", "faq"):
+            await call(
+                here, who, "/api/messages", {"msg": who, "receiver": ben, "delayMs": 600_000}
+            )
+        await call(here, "root", case, {"act": "give", "seen": "sam", "team": "sales"})
+        await call(here, "root", "/api/team/accounts/lea", {"auditor": True})
+
+        make_due = ScheduledMessageTable.update(due_at=1)
+        await store.write(lambda transactions: make_due.execute(transactions.database))
+        services.chat.scheduled.recheck.soon()
+        async with asyncio.timeout(PATIENCE_S):
+            while await store.read(lambda db: ScheduledMessageTable.select().bind(db).exists()):
+                pass
+        page = await store.read(conversations.page, ben, before=None, after=None, limit=9)
+        in_order = sorted(page.messages, key=lambda message: message.seq)
+        assert [message.msg for message in in_order] == ["hello", "anna", "faq"]
 
 
 async def test_statistics_by_team(tmp_path):

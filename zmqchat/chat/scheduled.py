@@ -23,7 +23,7 @@ from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Receipt
 from zmqchat.settings.teams import TeamDirectory
-from zmqchat.store import scheduled
+from zmqchat.store import owners, scheduled
 from zmqchat.store.database import Store
 from zmqchat.store.records import Draft, Stored
 from zmqchat.store.scheduled import Due
@@ -113,9 +113,28 @@ class Scheduled:
         if next_s <= 0 or self._delivered:
             delivered, self._delivered = self._delivered, []
             found = await self._store.write(scheduled.take, self._node, delivered)
-            await asyncio.gather(*map(self._deliver_due, found))
+            await asyncio.gather(*map(self._deliver_due, await self._drop_forbidden(found)))
             next_s = 0
         self._next_s = next_s
+
+    async def _drop_forbidden(self, found: list[Due]) -> list[Due]:
+        """Discard messages whose authors have lost write access; return the others in order."""
+        viewers = {
+            due: self._teams.viewer_for(due.draft.author)
+            for due in found
+            if due.draft.by_desk and due.draft.author in self._teams.staff
+        }
+        names = {due.draft.conversation for due, viewer in viewers.items() if viewer.restricted}
+        owner_of = await self._store.read(owners.read, names) if names else {}
+        forbidden = {
+            due
+            for due, viewer in viewers.items()
+            if viewer.auditor or not owners.is_visible(viewer, owner_of.get(due.draft.conversation))
+        }
+        for due in forbidden:
+            _reports.warn("discarded", "scheduled messages", f"{due.draft.author} has lost access")
+            self._forget(due)
+        return [due for due in found if due not in forbidden]
 
     async def _deliver_due(self, due: Due) -> None:
         try:
