@@ -9,7 +9,7 @@ from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, vi
 from tests.support.client import DESK
 from zmqchat.config.cards import CardId
 from zmqchat.settings.parsing import parse_changes
-from zmqchat.store import audit_log, teams
+from zmqchat.store import audit_log, shop_settings, teams
 from zmqchat.store.visibility import may_see
 
 FORBIDDEN, NOT_FOUND = (403, "forbidden"), (404, "not_found")
@@ -101,6 +101,23 @@ async def test_deleting_a_team_removes_its_members_and_the_default(tmp_path):
         await admin.change("team/sales", {"name": "Sales"})
         assert not admin.settings.teams.members("sales")
         assert error_of(await admin.post("team/sales/secret")) == (400, "bad_argument")
+
+
+@pytest.mark.parametrize("damaged", ['{"visibility": "te', '{"visibility": "team"}'])
+async def test_damaged_visibility_stays_restricted_until_it_is_set(tmp_path, damaged):
+    row = shop_settings.CardRow(damaged, 9, 0, DESK)
+    async with admin_node(tmp_path) as admin:
+        await admin.change("team/sales", {"name": "Sales"})
+        for changes in ({"max_open": 3}, {"visibility": "teams"}, {"visibility": "all"}):
+            await admin.store.write(
+                lambda t: shop_settings.save(t.database, CardId("routing"), row)
+            )
+            await admin.settings.reload()
+            assert admin.settings.teams.restricted
+            assert admin.settings.merged.problems
+            await admin.change("routing/-", changes)
+            assert admin.settings.teams.restricted is (changes != {"visibility": "all"})
+            assert not admin.settings.merged.problems
 
 
 async def test_auditor_role_survives_other_account_changes(tmp_path):

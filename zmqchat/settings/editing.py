@@ -169,7 +169,9 @@ class _Edit:
 
     def change(self, card: Card, values: Values) -> None:
         current = card.values
-        ignored = (decode_values(card.row) or {}).keys() - card.stored.keys()
+        raw = decode_values(card.row) or {}
+        ignored = raw.keys() - card.stored.keys()
+        ignored |= {path for path, value in card.stored.items() if raw.get(path) != value}
         changes = {
             path: value
             for path, value in values.items()
@@ -192,7 +194,8 @@ class _Edit:
     def save(self, card: Card, changes: Values) -> None:
         if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
             raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites, webhooks and teams")
-        stored = decode_values(card.row) or {}  # including keys of a newer release
+        # Keep the keys of a newer release, and the safe values that replace damaged ones.
+        stored = (decode_values(card.row) or {}) | card.stored
         values = {path: value for path, value in stored.items() if path not in changes}
         text = msgspec.json.encode(values | without_defaults(card.id.section, changes)).decode()
         row = CardRow(text, card.row.version + 1, self._now_ms, self._editor.account)

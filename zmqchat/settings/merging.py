@@ -190,6 +190,8 @@ class MergedSettings:
 
     def _add_row(self, card_id: CardId, row: CardRow) -> Card:
         stored = dict(self._valid_values(card_id, row))
+        if card_id == ROUTING and ((raw := decode_values(row)) is None or "visibility" in raw):
+            stored.setdefault("visibility", "teams")  # the default would reveal all conversations
         card = (
             self.cards.get(card_id) or self._take_file_webhook(card_id, stored) or new_card(card_id)
         )
