@@ -43,6 +43,7 @@ RANKS = {package: rank for rank, packages in enumerate(LAYERS) for package in pa
 # take, so that a test or a simulation can run them at any speed.
 ENGINES = {
     "zmqchat.client.ordering",
+    "zmqchat.chat.assignment_rules",
     "zmqchat.chat.hub",
     "zmqchat.chat.permissions",
     "zmqchat.chat.reorder",
