@@ -105,7 +105,7 @@ def test_auditor_reads_the_log(windows, shop):
     box(page, "Record who opens, searches and exports").check()
     is_saved(page, "Record who opens, searches and exports")
     page.evaluate(
-        "async () => { for (let n = 0; n < 101; n++) await fetch(`/api/search?q=wool${n}`); }"
+        "async () => { for (let n = 0; n < 31; n++) await fetch(`/api/search?q=wool${n}`); }"
     )
 
     auditor = sign_in(windows, shop, ada)

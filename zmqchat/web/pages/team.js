@@ -116,7 +116,7 @@ function makeRow({ user }) {
   add("switch", disableOrEnable);
   actions.append(Object.assign(make("a", "form-link"), { href: "/profile" }));
   const who = make("div", "", make("p", "", name), make("p", "account"));
-  who.append(make("p", "memberships form-hint"));
+  who.append(make("p", "memberships"));
   const status = make("div", "", make("p", "role"), make("p", "state"));
   return make("li", "colleague", makeAvatar(), who, status, actions);
 }

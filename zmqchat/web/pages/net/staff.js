@@ -41,6 +41,7 @@
 import { sendRequest, NO_AUTH } from "./rest.js";
 
 const ACCOUNTS = "/api/team/accounts";
+const LOG_PAGE_SIZE = 30;
 
 export class Staff {
   #credentials;
@@ -101,7 +102,7 @@ export class Staff {
    *   hasMore: boolean, enabled: boolean, days: number}>}
    */
   readLog(agent, before) {
-    return this.#send({ path: "/api/read-log", query: { agent, before } });
+    return this.#send({ path: "/api/read-log", query: { agent, before, limit: LOG_PAGE_SIZE } });
   }
 
   /** @param {RestRequest} request */
