@@ -14,6 +14,7 @@ from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.protocol.names import site_of
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
+from zmqchat.store.entry_ids import insert_entry
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -339,7 +340,7 @@ def add_entry(
         "team": team,
         "reason": reason,
     }
-    entry_id = int(CaseEntryTable.insert(values).execute(database))
+    entry_id = insert_entry(database, values)
     entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms), team, reason)
     return _case(database, conversation), entry
 
