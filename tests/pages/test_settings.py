@@ -207,6 +207,8 @@ def test_sites_locked_values_and_hours(windows, start):
     assert hours["hours.sat"] == "9:00-12:30, 14:00-17:00"
     assert hours["hours.time_zone"] == "Europe/Berlin"
     assert hours["hours.closed"] == ["2040-12-31", "2041-01-01"]
+    click(field(page, "Tuesday"), "Remove this break")
+    expect(field(page, "Tuesday").get_by_label("To", exact=True)).to_have_value(re.compile("^6:00"))
     page.set_viewport_size({"width": 360, "height": 740})
     assert page.locator("main").evaluate("main => main.scrollWidth") == 360
     is_accessible(page)

@@ -129,8 +129,8 @@ def _normalize_origin(text: str) -> str:
 
 
 def _normalize_colour(text: str) -> str:
-    """Convert colours such as ``#FFF``, ``2f6b3a`` and ``green`` to #rrggbb."""
-    name = text.strip().lower()
+    """Convert colours such as ``#FFF``, ``2f6b3a`` and ``Hot pink`` to #rrggbb."""
+    name = "".join(text.lower().split())
     digits = re.fullmatch(r"#?([0-9a-f]{3}|[0-9a-f]{6})", name)
     try:
         return str(

@@ -203,7 +203,7 @@ export const phrases = Object.freeze({
   "hours.to": "To",
   "hours.overnight": "Ends the next day.",
   "hours.add_shift": "Add a break or more hours",
-  "hours.remove_shift": "Remove these hours",
+  "hours.remove_shift": "Remove this break",
   "hours.same": "Same for Tuesday to Friday",
   "hours.zone": "Time zone",
   "hours.own_zone": "{zone}, as on this device",
@@ -441,7 +441,7 @@ export const phrases = Object.freeze({
   "welcome.address_hint": "The chat will only work there, so no other website can use it.",
   "welcome.hours": "When are you open?",
   "welcome.hours_hint":
-    "Outside these hours, customers can leave a message and see when you're back. You can add lunch breaks later.",
+    "Outside these hours, customers can leave a message and see when you're back, unless you have the inbox open. You can add lunch breaks later.",
   "welcome.colour": "Pick your colour",
   "welcome.colour_hint": "Text stays readable, whichever you choose.",
   "welcome.done": "All done",

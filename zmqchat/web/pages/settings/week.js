@@ -47,6 +47,7 @@ export function shiftControl() {
   element.addEventListener("change", (event) => event.stopPropagation()); // wait for both times
   return {
     element,
+    boxes,
     get() {
       const times = boxes.map((box) => box.value.trim());
       return times.find((time) => RANGE.test(time)) ?? (times.some(Boolean) ? times.join("-") : "");
@@ -113,6 +114,7 @@ export function dayControl(name, inherited) {
     const add = () => addShift().element.querySelector("input")?.focus();
     const remove = () => {
       toggle.focus();
+      extendPrevious(shift);
       removeShift(shift);
       notifyChange(element);
     };
@@ -124,6 +126,15 @@ export function dayControl(name, inherited) {
     shifts.push(shift);
     list.append(shift.element);
     return shift;
+  }
+
+  /**
+   * Close the gap before a shift, so that removing a break keeps the closing time.
+   * @param {ReturnType<typeof shiftControl>} shift
+   */
+  function extendPrevious(shift) {
+    const [start, end] = shift.boxes.map((box) => box.value.trim());
+    if (start && end) shifts[shifts.indexOf(shift) - 1].boxes[1].value = end;
   }
 
   /** @param {ReturnType<typeof shiftControl>} shift */
