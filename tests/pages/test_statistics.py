@@ -117,7 +117,9 @@ def test_statistics_are_for_admins(windows: Windows, staff: Staff) -> None:
     expect(desk.agent).to_have_text("Ben")
     expect(desk.page.locator("[href='/numbers']:visible")).to_have_count(0)
     desk.page.goto(f"{staff.urls[0]}/numbers")
-    expect(desk.page.get_by_role("alert")).to_have_text("Only admins can see the team's numbers.")
+    expect(desk.page.get_by_role("alert")).to_have_text(
+        "Only admins, team leads and auditors can see statistics."
+    )
     expect(desk.page.locator("#numbers")).to_be_hidden()
 
 

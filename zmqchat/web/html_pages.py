@@ -135,6 +135,7 @@ async def render_page(
         hosts=" ".join(hosts),
         look=json.dumps(look),
         site_settings=_site_settings(find_site(services.config, site)),
+        routing=_routing(services.config, site),
         sites=[site.name for site in services.config.auth.sites],
         looks=site_themes(services.config),
         sends_mail="yes" if services.config.mail.server else "no",
@@ -158,6 +159,19 @@ def _site_settings(site: Site | None) -> str:
     return msgspec.json.encode(
         {"awayMessage": site.away_message, "contact": site.contact, "language": site.language}
     ).decode()
+
+
+def _routing(config: Config, site: str) -> str:
+    """Return the JSON for ``customer/routing.js``; it names only the teams offered on the site."""
+    if not config.teams:
+        return "null"
+    topics = [
+        {"id": team.id, "name": team.name, "label": team.label}
+        for team in config.teams
+        if config.routing.ask_customer and team.offered and (not team.sites or site in team.sites)
+    ]
+    uses_pages = any(team.pages for team in config.teams)
+    return msgspec.json.encode({"topics": topics, "usesPages": uses_pages}).decode()
 
 
 async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:

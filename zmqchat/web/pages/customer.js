@@ -21,6 +21,8 @@ import { tabStorage } from "./ui/storage.js";
 import { showToast } from "./ui/toasts.js";
 import { downloadTranscript } from "./customer/transcript.js";
 import { RatingForm, resetRatingDismissal } from "./customer/rating.js";
+import { QueuePosition } from "./customer/queue-position.js";
+import { Routing } from "./customer/routing.js";
 import { Unread } from "./customer/unread.js";
 import { SITE_SEPARATOR } from "./customer/site-identity.js";
 import { greeting } from "./customer/site-settings.js";
@@ -136,7 +138,12 @@ function startChat({ user, displayName }, chosenName = "") {
     contactForm.open();
   });
   const visit = new VisitReporter(api, user, (email) => contactForm.setEmail(email));
-  hostPage.changed = () => visit.report();
+  const routing = new Routing(() => api.readState(user));
+  const queue = new QueuePosition();
+  hostPage.changed = () => {
+    routing.updatePage();
+    visit.report();
+  };
   const goneNotices = tabStorage.get(IS_GONE) ? [goneNotice()] : [];
   tabStorage.set(IS_GONE, "");
   const hints = new TypingTracker(user, showTyping);
@@ -155,14 +162,17 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.WELCOME]: ({ data }) => {
         typingReporter.connected();
         rating.connected();
+        routing.connected();
         notices.connected(data.time);
         availability.connected();
         setAvailable(data.deskHere);
         visit.report();
       },
       [KEY.DESK]: ({ data }) => setAvailable(data.here),
+      [KEY.QUEUE]: ({ data }) => queue.show(data.ahead),
       [KEY.RATE]: ({ data }) => rating.update(data),
       [KEY.MESSAGE]: ({ data }) => {
+        routing.finish();
         hints.onMessage(data);
         notices.onMessage(data);
         unread.add(data);
@@ -185,6 +195,8 @@ function startChat({ user, displayName }, chosenName = "") {
     },
     extraRows: () => [greeting(), ...goneNotices, ...availability.extraRows],
     onRead: (_conversation, seq) => markRead(seq),
+    beforeSend: (event) => routing.addRoute(event),
+    onDisconnected: () => queue.show(null),
     onEnded: (kind, cause) => {
       // A site's user gets their conversation back once the site identifies them again.
       const isExpired = kind === "unknown" && cause !== "erased" && user.includes(SITE_SEPARATOR);
@@ -216,6 +228,7 @@ function startChat({ user, displayName }, chosenName = "") {
   function showBlocked() {
     clearLocalData(user);
     for (const id of ["composer", "reach", "reach-open"]) byId(id, HTMLElement).hidden = true;
+    routing.finish();
     byId("blocked", HTMLElement).hidden = false;
   }
 

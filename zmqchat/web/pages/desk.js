@@ -1,6 +1,6 @@
 /** Entry point of the agent desk: wires its components to each other and to server events. */
 
-import { goToSignIn } from "./net/account.js";
+import { currentAccount, goToSignIn } from "./net/account.js";
 import { onDisabled, signedInAgent, staySignedIn } from "./desk/agent.js";
 import { watchTime } from "./desk/relative-time.js";
 import { AwayStatus } from "./desk/away.js";
@@ -26,13 +26,14 @@ import { ReplyPicker } from "./desk/replies.js";
 import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
 import { accounts, api, credentials, desk, names, startSession } from "./chat/session.js";
-import { activateAppHeader } from "./ui/app-header.js";
+import { activateAppHeader, showForRole } from "./ui/app-header.js";
 import { SetupStatus } from "./ui/setup-status.js";
 import { activateShortcuts } from "./desk/shortcuts.js";
 import { recordActivity } from "./ui/visibility.js";
 import { activateTabs } from "./desk/tabs.js";
 import { NoteForm } from "./desk/note-form.js";
 import { Team } from "./desk/team.js";
+import { TeamDirectory } from "./desk/team-directory.js";
 import { TypingTracker, TypingReporter } from "./chat/typing.js";
 import { typingText } from "./chat/typing-text.js";
 import { t, watchLanguage } from "./i18n.js";
@@ -42,19 +43,22 @@ activateTabs(byId("tabs", HTMLElement));
 const render = coalesced(show);
 const account = accounts ? await signedInAgent() : null;
 if (account) credentials.useCookie(account.xsrf);
+const isReadOnly = account?.auditor ?? false;
+byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
 
 const log = byId("log", HTMLElement);
 const roster = new Roster();
 /** @type {Set<string>} accounts whose display names were requested */
 const requestedNames = new Set();
 const presence = new Presence((node) => api.online(node), names, render);
-const inbox = new Inbox(api, roster, names, render);
+const inbox = new Inbox(api, roster, names, render, (removed) => removal.unlist(removed));
 const hints = new TypingTracker(account?.user ?? desk, render);
 const customer = new CustomerPanel(api, { roster, presence, names, hints }, render);
 const details = new CustomerDetails(api, render, onCase);
-const away = account ? new AwayStatus(api, account.user) : null;
+const away = account && !isReadOnly ? new AwayStatus(api, account.user) : null;
 const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
 const team = account ? new Team(account.user, names, () => api.team(), render) : null;
+const directory = account ? new TeamDirectory(account.user, api, renderWithThread) : null;
 const mentions =
   account && team
     ? new Mentions(api, account, {
@@ -63,15 +67,13 @@ const mentions =
         changed: render,
       })
     : null;
-const caseBar = new CaseBar(api, team, onCase);
-const entries = new CaseEntries(
-  api,
-  (user) => team?.nameOf(user) ?? user,
-  () => {
-    chat.extraRowsChanged();
-    render();
-  },
-);
+const caseBar = new CaseBar(api, team, directory, onCase);
+/** @type {import("./desk/entries.js").NameLookup} */
+const nameOf = {
+  agent: (user) => team?.nameOf(user) ?? user,
+  team: (id) => directory?.nameOf(id) || id,
+};
+const entries = new CaseEntries(api, nameOf, renderWithThread, (name) => removal.closeHidden(name));
 new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   put: (text) => chat.composer.replaceText(text),
   names: () => {
@@ -83,9 +85,10 @@ new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
 });
 const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
 const lists = new Lists(
-  { roster, presence, names, hints, team, mentions },
+  { roster, presence, names, hints, team, directory, mentions },
   {
     desk,
+    isReadOnly,
     hasDraft: (name) =>
       (name !== chat.name && chat.hasDraft(name)) || noteForm.hasDraft(name),
     onSelect: (name, byPointer) => navigation.choose(name, byPointer),
@@ -110,7 +113,7 @@ const search = new Search({
   findByName: lists.findByName.bind(lists),
 });
 const notices = new Notices({
-  isOther: ({ sender }) => sender !== desk,
+  isOther: ({ sender }) => sender !== desk && !isReadOnly,
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
   authorOf: ({ sender }) => team?.nameOf(names.get(sender)) ?? names.get(sender),
   onOpen: (name) => navigation.choose(name),
@@ -119,8 +122,8 @@ activateShortcuts({
   next: () => navigation.step(1),
   previous: () => navigation.step(-1),
   waiting: () => navigation.chooseWaiting(),
-  take: () => caseBar.takeOrRelease(),
-  done: () => caseBar.closeOrReopen(),
+  take: () => isReadOnly || caseBar.takeOrRelease(),
+  done: () => isReadOnly || caseBar.closeOrReopen(),
   note: () => {
     if (chat.name === null) return;
     panes.showCustomer();
@@ -156,6 +159,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       away?.connected();
       setup?.refresh();
       mentions?.connected();
+      reportErrors(directory?.reload());
       reportErrors(entries.open(chat.name)); // entries may have been missed
       if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));
     },
@@ -168,7 +172,14 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       catchUp([data.conversation]);
       render();
     },
-    [KEY.CASE]: ({ data }) => onCase(data),
+    [KEY.CASE]: ({ data }) => {
+      roster.unhide(data.conversation);
+      onCase(data);
+    },
+    [KEY.HIDDEN]: ({ data }) => {
+      if (data.conversation === null) reportErrors(onAccessChanged());
+      else removal.onHidden(data.conversation);
+    },
     [KEY.CUSTOMER]: ({ data }) => {
       names.update({ [data.conversation]: data.displayName });
       reportErrors(details.onProfileChanged(data.conversation));
@@ -191,6 +202,8 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
   },
   extraRows: () => entries.extraRows,
   onErased: (conversation) => removal.onErased(conversation),
+  onNotFound: (conversation) => removal.closeHidden(conversation),
+  beforeSend: (event) => (isReadOnly && event.key === KEY.READ ? null : event),
   onRead: readByDesk,
   onDisconnected: () => {
     changes.disconnected();
@@ -241,19 +254,32 @@ function onCase(change) {
     reportErrors(details.onProfileChanged(conversation));
   }
   catchUp([conversation]);
-  if (entry && mentions?.add(conversation, entry)) onMention(conversation, entry);
+  reportErrors(directory?.reloadIfUnknown(change.case.team));
+  const isAutoAssigned = entry?.reason && entry.to === account?.user;
+  if (entry && (isAutoAssigned || mentions?.add(conversation, entry))) {
+    onMention(conversation, entry);
+  }
   render();
 }
 
 /**
  * @param {string} conversation
- * @param {import("./net/protocol.js").CaseEntry} entry an entry that a colleague addressed to this
- *   agent
+ * @param {import("./net/protocol.js").CaseEntry} entry an entry addressed to this agent
  */
 function onMention(conversation, entry) {
-  const msg = entry.msg || entryText(entry, (user) => team?.nameOf(user) ?? user);
+  const msg = entry.msg || entryText(entry, nameOf);
   notices.onMention(conversation, { ...entry, msg });
   showMention(entry, names.get(conversation), () => navigation.goTo(conversation));
+}
+
+/** Reload everything that depends on the agent's teams and role. */
+async function onAccessChanged() {
+  search.close();
+  const loads = [inbox.readAll(), presence.reload(), directory?.reload(), mentions?.reload()];
+  for (const load of [...loads, entries.open(chat.name)]) reportErrors(load);
+  const current = await currentAccount();
+  if (Boolean(current.auditor) === isReadOnly) showForRole(current);
+  else location.reload();
 }
 
 /**
@@ -282,11 +308,12 @@ function select(name, from = 0) {
 function openConversation(name, from) {
   panes.saveConversation(name);
   chat.open(name, from);
-  chat.composer.show(true);
+  chat.composer.show(!isReadOnly);
   typingReporter.open(name);
   noteForm.open(name);
   reportErrors(entries.open(name));
   reportErrors(details.open(name));
+  reportErrors(directory?.reloadIfStale());
   render();
 }
 
@@ -296,6 +323,11 @@ function closeConversation() {
   panes.showLists();
   typingReporter.open(null);
   chat.close();
+}
+
+function renderWithThread() {
+  chat.extraRowsChanged();
+  render();
 }
 
 function show() {
@@ -328,7 +360,7 @@ function showSelected(name) {
   if (name !== null) details.show(shownName, presence.people.has(name), entries.earlier);
 }
 
-/** @param {Promise<void>} request */
+/** @param {Promise<void> | undefined} request */
 async function reportErrors(request) {
   try {
     await request;

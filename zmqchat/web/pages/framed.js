@@ -56,9 +56,12 @@ async function runHosted(host) {
   };
   if (look) {
     // The 0.1 widget would never reply.
+    /** @type {((page: import("./customer/visit.js").PageLocation) => void)[]} */
+    const pending = [];
+    host.on("place", (page) => pending.splice(0).forEach((resolve) => resolve(page)));
     hostPage.location = () => {
       return new Promise((resolve) => {
-        host.on("place", resolve);
+        pending.push(resolve);
         host.post("place");
       });
     };

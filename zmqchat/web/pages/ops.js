@@ -45,6 +45,7 @@ const PROBLEM_KEYS = Object.freeze({
   version: "ops.other_version",
   config: "ops.other_config",
   outdated: "ops.outdated",
+  visibility: "ops.visibility",
   restore: "restore.held",
 });
 /** @type {Readonly<Record<string, Key>>} */

@@ -1,12 +1,13 @@
 /**
- * The statistics page for admins: waiting customers, response times and ratings for a date range,
- * which is stored in the URL.
+ * The statistics page for admins, leads and auditors: waiting customers, response times and ratings
+ * for a date range and a team, which are stored in the URL.
  *
  * @typedef {import("./net/protocol.js").Counts} Counts
  * @typedef {import("./net/protocol.js").Statistics} Statistics
  */
 
 import { signedInAgent } from "./desk/agent.js";
+import { hasLeadAccess, requestOwnNode } from "./net/account.js";
 import { describeError } from "./net/failures.js";
 import { sendRequest } from "./net/rest.js";
 import { byId, make, setText } from "./ui/dom.js";
@@ -28,6 +29,7 @@ const YEAR_FIRST = /^(\d{4})[-/.]?(\d{1,2})[-/.]?(\d{1,2})$/;
 const form = byId("span", HTMLFormElement);
 const from = /** @type {HTMLInputElement} */ (form.elements.namedItem("from"));
 const to = /** @type {HTMLInputElement} */ (form.elements.namedItem("to"));
+const team = byId("team", HTMLSelectElement);
 const problem = byId("problem", HTMLElement);
 const shortDate = dateFormatter({ dateStyle: "medium", timeZone: "UTC" });
 const dayAndMonth = dateFormatter({ day: "numeric", month: "short", timeZone: "UTC" });
@@ -39,7 +41,7 @@ let lastRequestId = 0; // responses to older requests are ignored
 
 const account = await signedInAgent();
 activateAppHeader(account);
-if (account.role === "admin") await start();
+if (hasLeadAccess(account)) await start();
 else watch(() => setText(problem, t("numbers.admins_only")));
 
 async function start() {
@@ -53,8 +55,25 @@ async function start() {
   form.addEventListener("submit", (event) => event.preventDefault());
   form.addEventListener("change", read);
   setInterval(() => document.hidden || read(), READ_EVERY_MS);
+  await loadTeams(address.get("team"));
   await read();
   if (!(first && last)) setText(problem, t("numbers.no_date", { text: wanted[first ? 1 : 0] }));
+}
+
+/** @param {string | null} selectedId */
+async function loadTeams(selectedId) {
+  const seesAll = account.role === "admin" || account.auditor;
+  watch(() => setText(team.options[0], t(seesAll ? "numbers.all_teams" : "numbers.my_teams")));
+  try {
+    for (const { id, name } of (await requestOwnNode({ path: "/api/teams" })).data.teams) {
+      if (seesAll || account.leads?.includes(id)) {
+        team.add(new Option(name, id, false, id === selectedId));
+      }
+    }
+  } catch (error) {
+    setText(problem, describeError(error));
+  }
+  byId("team-filter", HTMLElement).hidden = team.length === 1;
 }
 
 /**
@@ -99,7 +118,7 @@ async function read() {
     setText(problem, t("numbers.backward"));
     return;
   }
-  const span = { from: from.value, to: to.value };
+  const span = { from: from.value, to: to.value, ...(team.value && { team: team.value }) };
   const query = { ...span, zone };
   const address = new URLSearchParams(span);
   history.replaceState(null, "", `?${address}`);

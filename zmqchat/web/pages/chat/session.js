@@ -48,6 +48,10 @@ export const observers = [];
  * @property {Record<number, (event: any) => void>} [handlers] event handlers by event key
  * @property {(conversation: string) => void} [onErased] called when a node reports that the
  *   conversation was erased
+ * @property {(conversation: string) => void} [onNotFound] called when the agent has no access to
+ *   the conversation
+ * @property {(event: {key?: number, data?: object}) => object | null} [beforeSend] returns the event
+ *   that the chat sends instead, or null to send nothing
  * @property {(conversation: string, seq: number) => void} [onRead]
  * @property {() => import("./timeline.js").ExtraRow[]} [extraRows]
  * @property {() => void} [onDisconnected]
@@ -93,7 +97,9 @@ export function startSession(user, options = {}) {
    */
   const onRefused = (refused, conversation) => {
     const onErased = refused.code === "erased" && conversation !== undefined && options.onErased;
+    const onNotFound = refused.code === "not_found" && conversation && options.onNotFound;
     if (onErased) onErased(conversation);
+    else if (onNotFound) onNotFound(conversation);
     else if (CLOSE_KINDS[refused.code]) connection.stop(refused.code, refused.message);
     else status.showError(describeError(refused));
   };
@@ -104,7 +110,10 @@ export function startSession(user, options = {}) {
     desk,
     names,
     api,
-    send: connection.send.bind(connection),
+    send: (event) => {
+      const outgoing = options.beforeSend ? options.beforeSend(event) : event;
+      return outgoing !== null && connection.send(outgoing);
+    },
     onRefused,
     onProblem: status.showError.bind(status),
     onRead: options.onRead,

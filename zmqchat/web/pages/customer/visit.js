@@ -2,7 +2,7 @@
  * Reports the customer's current page, and the details provided by the host, to the desk.
  *
  * A visit consists of the page's title and URL (without the query) and the browser's name, language
- * and time zone. None of this is sent if nodes.yaml has `visits: false`.
+ * and time zone. No visit is reported if nodes.yaml has `visits: false`.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./host.js").HostUser} HostUser
@@ -104,7 +104,7 @@ function userDetails(user) {
 }
 
 /** @param {PageLocation} page */
-function describeVisit({ title, address }) {
+export function describeVisit({ title, address }) {
   return {
     title: truncate(wellFormed(title), MAX_TITLE_LENGTH),
     address: address.startsWith("http") ? truncate(address, MAX_URL_LENGTH) : "",

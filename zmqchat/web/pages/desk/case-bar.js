@@ -1,5 +1,5 @@
 /**
- * The bar above the open conversation: its assignee and the case actions.
+ * The bar above the open conversation: its team, its assignee and the case actions.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Case} Case
@@ -13,9 +13,12 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 
+const TEAM_PREFIX = " "; // marks team options; an account name cannot begin with a space
+
 export class CaseBar {
   #api;
   #team;
+  #directory;
   #changed;
   #assignee = byId("case-whose", HTMLElement);
   #take = byId("case-take", HTMLButtonElement);
@@ -27,16 +30,18 @@ export class CaseBar {
   /** @type {Case | null} */
   #case = null;
   #seq = 0; // seq of the newest known message
-  #colleagues = ""; // the rendered options, to detect changes
+  #options = ""; // the rendered options, to detect changes
 
   /**
    * @param {Api} api
    * @param {Team | null} team null if all agents share one account
+   * @param {import("./team-directory.js").TeamDirectory | null} directory
    * @param {(change: CaseChange) => void} changed
    */
-  constructor(api, team, changed) {
+  constructor(api, team, directory, changed) {
     this.#api = api;
     this.#team = team;
+    this.#directory = directory;
     this.#changed = changed;
     this.#urgent.addEventListener("click", () =>
       this.#act(this.#case?.urgent ? "not_urgent" : "urgent"),
@@ -73,20 +78,22 @@ export class CaseBar {
     const isDone = current.status === "done";
     this.#urgent.setAttribute("aria-pressed", String(current.urgent));
     setText(this.#urgent, t(current.urgent ? "case.urgent" : "case.mark_urgent"));
-    setText(this.#assignee, this.#assigneeText(current));
+    const labels = [this.#directory?.nameOf(current.team), this.#assigneeText(current)];
+    setText(this.#assignee, labels.filter(Boolean).join(" · "));
     setText(this.#done, t(isDone ? "case.reopen" : "case.done"));
     setText(this.#wait, t("case.wait"));
     this.#wait.hidden = isDone || current.waitingSince !== null;
     this.#take.hidden = this.#give.hidden = this.#team === null;
     if (this.#team === null) return;
     setText(this.#take, t(this.#team.isMine(current) ? "case.give_back" : "case.take"));
-    this.#showColleagues(this.#team);
+    this.#showOptions(this.#team);
   }
 
   #assign() {
     const to = this.#give.value;
     this.#give.value = "";
-    if (to) this.#act("give", to);
+    if (to.startsWith(TEAM_PREFIX)) this.#act("give", { team: to.slice(TEAM_PREFIX.length) });
+    else if (to) this.#act("give", { to });
   }
 
   takeOrRelease() {
@@ -106,31 +113,35 @@ export class CaseBar {
   }
 
   /** @param {Team} team */
-  #showColleagues(team) {
+  #showOptions(team) {
     const rows = team.others.map(({ user, displayName, here }) => {
       return [user, here ? displayName : t("case.away", { name: displayName })];
     });
-    this.#give.disabled = rows.length === 0;
-    const wanted = JSON.stringify([t("case.give"), ...rows]);
-    if (wanted === this.#colleagues || document.activeElement === this.#give) return;
-    this.#colleagues = wanted;
-    this.#give.replaceChildren(
-      ...[["", t("case.give")], ...rows].map(([user, label]) => {
-        const option = make("option", "", label);
-        option.value = user;
-        return option;
-      }),
-    );
+    const teams = this.#teamRows();
+    this.#give.disabled = rows.length + teams.length === 0;
+    const wanted = JSON.stringify([t("case.give"), rows, teams]);
+    if (wanted === this.#options || document.activeElement === this.#give) return;
+    this.#options = wanted;
+    const options = teams.length
+      ? [...makeGroup(t("case.teams"), teams), ...makeGroup(t("case.colleagues"), rows)]
+      : rows.map(makeOption);
+    this.#give.replaceChildren(makeOption(["", t("case.give")]), ...options);
+  }
+
+  /** @returns {string[][]} the value and label of each team option */
+  #teamRows() {
+    const rows = (this.#directory?.all ?? []).map(({ id, name }) => [TEAM_PREFIX + id, name]);
+    return rows.length > 0 ? [...rows, [TEAM_PREFIX, t("case.no_team")]] : [];
   }
 
   /**
    * @param {string} act
-   * @param {string} [to]
+   * @param {{to?: string, team?: string}} [recipient]
    */
-  async #act(act, to) {
+  async #act(act, recipient) {
     if (this.#case === null) return;
     const [conversation, seq] = [this.#name, this.#seq];
-    const body = { act, to, seen: this.#case.assignee, seq };
+    const body = { act, ...recipient, seen: this.#case.assignee, seq };
     try {
       this.#changed({ conversation, ...(await this.#api.act(conversation, body)) });
     } catch (error) {
@@ -138,4 +149,20 @@ export class CaseBar {
       showError(describeError(error));
     }
   }
+}
+
+/** @param {string[]} row */
+function makeOption([value, label]) {
+  return new Option(label, value);
+}
+
+/**
+ * @param {string} label
+ * @param {string[][]} rows
+ * @returns {HTMLElement[]} an option group, or nothing if there are no rows
+ */
+function makeGroup(label, rows) {
+  const group = make("optgroup", "", ...rows.map(makeOption));
+  group.label = label;
+  return rows.length > 0 ? [group] : [];
 }

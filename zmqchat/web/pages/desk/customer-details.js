@@ -15,7 +15,7 @@ import { byId, make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { CoalescedLoad } from "../net/coalesced-load.js";
-import { Refused, Unreachable } from "../net/rest.js";
+import { Refused, Unreachable, nullIfNotFound } from "../net/rest.js";
 import { languageName } from "../ui/languages.js";
 import { showError } from "../ui/toasts.js";
 import { currentLocale, t } from "../i18n.js";
@@ -95,7 +95,7 @@ export class CustomerDetails {
 
   async #read() {
     const name = this.#name;
-    const details = await this.#api.customer(name);
+    const details = await nullIfNotFound(this.#api.customer(name));
     if (name !== this.#name) return;
     this.#details = details;
     this.#changed();

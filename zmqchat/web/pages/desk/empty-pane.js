@@ -12,6 +12,7 @@ import { t } from "../i18n.js";
 export function showEmptyPane({ isOpen, isNew, waiting }) {
   const pane = byId("empty-pane", HTMLElement);
   pane.hidden = isOpen;
+  if (isOpen) setText(byId("hidden-notice", HTMLElement), "");
   pane.classList.toggle("has-waiting", waiting > 0);
   byId("first-steps", HTMLElement).hidden = !isNew;
   const other = t(isNew ? "first.title" : "desk.choose");

@@ -6,10 +6,14 @@
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
  * @typedef {import("../chat/timeline.js").ExtraRow} ExtraRow
- * @typedef {import("./team.js").Team} Team
+ *
+ * @typedef {object} NameLookup
+ * @property {(user: string) => string} agent returns a colleague's display name
+ * @property {(id: string) => string} team returns a team's name
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
+import { nullIfNotFound } from "../net/rest.js";
 import { t } from "../i18n.js";
 
 /** @type {Readonly<Record<CaseEntry["kind"], (names: {agent: string, name: string}) => string>>} */
@@ -29,18 +33,30 @@ const LABELS = Object.freeze({
   bad: (names) => t("entry.bad", names),
 });
 
+/** @type {Readonly<Record<string, import("../i18n.js").Key>>} */
+const REASONS = Object.freeze({
+  known_agent: "entry.auto_known_agent",
+  agent_left: "entry.auto_agent_left",
+  no_response: "entry.auto_no_response",
+});
+
 /**
  * @param {CaseEntry} entry
- * @param {(user: string) => string} nameOf returns a colleague's display name
+ * @param {NameLookup} nameOf
  */
-export function entryText({ kind, agent, to }, nameOf) {
-  return LABELS[kind]({ agent, name: nameOf(to ?? "") });
+export function entryText({ kind, agent, to, team, reason }, nameOf) {
+  const names = { agent, name: nameOf.agent(to ?? ""), team: team ? nameOf.team(team) : "" };
+  if (reason) return t(to ? (REASONS[reason] ?? "entry.auto") : "entry.auto_released", names);
+  if (team) return t(to ? "entry.give_both" : "entry.give_team", names);
+  if (team === "" && !to) return t("entry.no_team", names);
+  return LABELS[kind](names);
 }
 
 export class CaseEntries {
   #api;
   #nameOf;
   #changed;
+  #onNotFound;
   #name = "";
   #count = 0; // total according to the case, including purged entries
   /** @type {import("../net/protocol.js").Case | null} loaded with the entries */
@@ -51,13 +67,15 @@ export class CaseEntries {
 
   /**
    * @param {Api} api
-   * @param {(user: string) => string} nameOf returns a colleague's display name
+   * @param {NameLookup} nameOf
    * @param {() => void} changed
+   * @param {(conversation: string) => void} onNotFound called if the agent has no access
    */
-  constructor(api, nameOf, changed) {
+  constructor(api, nameOf, changed, onNotFound) {
     this.#api = api;
     this.#nameOf = nameOf;
     this.#changed = changed;
+    this.#onNotFound = onNotFound;
   }
 
   /** @param {string | null} name the open conversation's name */
@@ -108,8 +126,10 @@ export class CaseEntries {
 
   async #read() {
     const name = this.#name;
-    const found = name === "" ? { entries: [], case: null } : await this.#api.entries(name);
+    if (name === "") return;
+    const found = await nullIfNotFound(this.#api.entries(name));
     if (name !== this.#name) return;
+    if (found === null) return this.#onNotFound(name);
     this.#entries = found.entries;
     this.case = found.case;
     this.#count = found.case?.entries ?? 0;

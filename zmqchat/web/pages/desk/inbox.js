@@ -21,6 +21,7 @@ export class Inbox {
   #roster;
   #names;
   #changed;
+  #onRemoved;
   #depth = BATCH_SIZE; // number of conversations to load
   #count = 0;
   /** @type {string | undefined} where the next page begins */
@@ -39,12 +40,14 @@ export class Inbox {
    * @param {Roster} roster
    * @param {DisplayNames} names
    * @param {() => void} changed
+   * @param {(conversations: string[]) => void} [onRemoved] called if a full load removes rows
    */
-  constructor(api, roster, names, changed) {
+  constructor(api, roster, names, changed, onRemoved) {
     this.#api = api;
     this.#roster = roster;
     this.#names = names;
     this.#changed = changed;
+    this.#onRemoved = onRemoved;
   }
 
   /**
@@ -125,6 +128,7 @@ export class Inbox {
   #finishFullLoad() {
     const removed = this.#roster.finishFullLoad();
     if (this.#discardOld) for (const name of removed) this.#names.forget(name);
+    if (removed.length > 0) this.#onRemoved?.(removed);
     this.#isFullLoad = this.#discardOld = false;
   }
 

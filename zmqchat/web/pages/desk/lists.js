@@ -50,15 +50,17 @@ export class Lists {
    * @param {DisplayNames} sources.names
    * @param {TypingTracker} sources.hints
    * @param {Team | null} sources.team null if all agents share one account
+   * @param {import("./team-directory.js").TeamDirectory | null} sources.directory
    * @param {Mentions | null} sources.mentions null if all agents share one account
    * @param {object} parts
    * @param {string} parts.desk the desk's account
+   * @param {boolean} parts.isReadOnly whether the agent is an auditor
    * @param {(name: string) => boolean} parts.hasDraft whether a reply is drafted
    * @param {(name: string, byPointer?: boolean) => void} parts.onSelect
    * @param {() => void} parts.onMore loads older conversations
    * @param {() => void} parts.changed requests a render
    */
-  constructor(sources, { desk, hasDraft, onSelect, onMore, changed }) {
+  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onMore, changed }) {
     this.#sources = sources;
     this.#desk = desk;
     this.#hasDraft = hasDraft;
@@ -74,7 +76,7 @@ export class Lists {
       online: list("online"),
       all: list("all"),
     };
-    byId("mine-tab", HTMLElement).hidden = sources.team === null;
+    byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
     this.#filter = new Filter(byId("filter", HTMLInputElement), {
       changed: () => {
         this.reset();
@@ -109,7 +111,8 @@ export class Lists {
       all: t("desk.nobody_wrote"),
     };
     const unfiltered = this.#buildLists(waiting);
-    const accepts = (/** @type {string} */ name) => this.#filter.accepts(names.get(name), name);
+    const accepts = (/** @type {string} */ name) =>
+      this.#filter.accepts(names.get(name), name, this.#teamName(name));
     for (const name of LISTS) {
       this.#shown[name] = unfiltered[name].filter(accepts);
       const more = hasMore && name === "all";
@@ -174,7 +177,7 @@ export class Lists {
   /**
    * @param {string | null} current the open conversation
    * @returns {string | null} the next waiting conversation that is assigned to this agent or that
-   *   no colleague is viewing
+   *   no colleague is viewing; conversations of other teams come last
    */
   nextWaiting(current) {
     const { waiting } = this;
@@ -182,7 +185,17 @@ export class Lists {
     const others = [...waiting.slice(after), ...waiting.slice(0, after)];
     const isFree = (/** @type {string} */ name) =>
       name !== current && (this.#isMine(name) || this.#colleaguesAt(name).length === 0);
-    return others.find(isFree) ?? null;
+    const { roster, directory } = this.#sources;
+    const isOwn = (/** @type {string} */ name) =>
+      this.#isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
+    const free = others.filter(isFree);
+    return free.find(isOwn) ?? free[0] ?? null;
+  }
+
+  /** @param {string} name */
+  #teamName(name) {
+    const { roster, directory } = this.#sources;
+    return directory?.nameOf(roster.summary(name).case?.team) ?? "";
   }
 
   /**
@@ -290,6 +303,7 @@ export class Lists {
       isDone: known?.status === "done",
       isUrgent: known?.urgent ?? false,
       assignee: assignee || typingText(viewing, name),
+      teamName: this.#teamName(name),
       from: mentions?.authorOf(name) ?? "",
       hasDraft: this.#hasDraft(name),
       typingLabel: typingText(typing, name),

@@ -12,7 +12,7 @@
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
-import { Refused } from "../net/rest.js";
+import { nullIfNotFound } from "../net/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { browserStorage } from "../ui/storage.js";
 import { isUserActive, isPageVisible, watchUserInput } from "../ui/visibility.js";
@@ -129,14 +129,14 @@ export class Mentions {
     setText(label, t("desk.mentions", { count }));
   }
 
-  /** @param {string} conversation the erased customer's account */
+  /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
     this.#unopened.delete(conversation);
   }
 
   async #read() {
     this.#isCurrent = true;
-    const found = await this.#fetch();
+    const found = (await nullIfNotFound(this.#api.mentions())) ?? []; // older nodes lack the route
     const oldest = found[0]?.entry.id ?? 0; // older entries are never listed again
     const opened = this.#opened();
     const kept = opened.filter((id) => id >= oldest);
@@ -147,17 +147,9 @@ export class Mentions {
     this.#changed();
   }
 
-  async #fetch() {
-    try {
-      return await this.#api.mentions();
-    } catch (error) {
-      if (error instanceof Refused && error.code === "not_found") return []; // an older node
-      throw error;
-    }
-  }
-
   /** @param {CaseEntry} entry */
-  #isForAgent({ kind, author, to, msg }) {
+  #isForAgent({ kind, author, to, msg, reason }) {
+    if (reason) return false; // automatic assignments may move on before they are opened
     if (author === this.#account.user) return false;
     if (kind === "give") return to === this.#account.user;
     if (kind !== "note") return false;
@@ -191,7 +183,8 @@ export class Mentions {
  * @param {string} name the customer's display name
  * @param {() => void} onOpen
  */
-export function showMention({ kind, agent }, name, onOpen) {
-  const text = t(kind === "give" ? "desk.assigned" : "desk.mentioned", { agent, name });
+export function showMention({ kind, agent, reason }, name, onOpen) {
+  const assigned = reason ? "desk.auto_assigned" : "desk.assigned";
+  const text = t(kind === "give" ? assigned : "desk.mentioned", { agent, name });
   showToast(text, "good", onOpen);
 }

@@ -15,6 +15,7 @@
  * @property {boolean} isDone
  * @property {boolean} isUrgent
  * @property {string} assignee label for the assignee or the viewing colleagues, "" for none
+ * @property {string} teamName "" if the conversation has no team
  * @property {string} from name of the colleague who assigned it to this agent or mentioned them
  *   there, "" once the agent has opened it
  * @property {boolean} hasDraft whether a reply is drafted
@@ -95,6 +96,7 @@ export class PeopleList {
 
 function makeRow() {
   const who = make("span", "who", make("bdi", "name"), make("bdi", "account"));
+  who.append(make("bdi", "team-name"));
   const unread = make("span", "unread", make("span", "number"), make("span", "unseen"));
   const row = make(
     "button",
@@ -145,11 +147,13 @@ function updatePresence(portrait, { name, shownName, presence }) {
  * @param {HTMLElement} line
  * @param {Person} person
  */
-function updateFirstLine(line, { name, shownName, hasDuplicateName, time, waitingSince }) {
+function updateFirstLine(line, person) {
+  const { name, shownName, hasDuplicateName, teamName, time, waitingSince } = person;
   const [who, when] = /** @type {HTMLElement[]} */ ([...line.children]);
-  const [shown, account] = /** @type {HTMLElement[]} */ ([...who.children]);
+  const [shown, account, team] = /** @type {HTMLElement[]} */ ([...who.children]);
   setText(shown, shownName);
   setText(account, hasDuplicateName ? name : "");
+  setText(team, teamName);
   const waitsMs = waitingSince === "" ? 0 : Date.now() - new Date(waitingSince).getTime();
   when.dataset.waits = waitsMs > LONG_WAIT_MS ? "long" : waitingSince === "" ? "" : "yes";
   const shownTime = /** @type {HTMLTimeElement} */ (when);

@@ -1,4 +1,11 @@
-/** Removes erased conversations from the desk. */
+/**
+ * Removes conversations from the desk when they are erased, or hidden from this agent. A hidden
+ * conversation keeps its drafts and unsent messages, since it may become visible again.
+ */
+
+import { byId, setText } from "../ui/dom.js";
+import { showError } from "../ui/toasts.js";
+import { t } from "../i18n.js";
 
 export class Removal {
   #parts;
@@ -41,6 +48,29 @@ export class Removal {
     await inbox.readAll(true);
     await presence.reload();
     lists.reset();
+  }
+
+  /** @param {string} conversation */
+  onHidden(conversation) {
+    this.closeHidden(conversation);
+    this.#parts.roster.hide(conversation);
+    this.unlist([conversation]);
+  }
+
+  /**
+   * Close a hidden conversation if it is open, and explain why.
+   * @param {string} conversation
+   */
+  closeHidden(conversation) {
+    const { chat, noteForm } = this.#parts;
+    if (chat.name !== conversation) return;
+    const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation);
+    const text = t(hasDraft ? "desk.hidden_with_draft" : "desk.hidden");
+    const notice = byId("hidden-notice", HTMLElement);
+    this.#close();
+    setText(notice, text);
+    if (notice.offsetParent === null) showError(text); // a phone now shows only the lists
+    this.#changed();
   }
 
   /** @param {string[]} conversations the conversations that were removed from the roster */

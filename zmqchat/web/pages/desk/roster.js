@@ -37,6 +37,8 @@ export class Roster {
   #discardOld = false;
   /** @type {string[] | null} */
   #sorted = null;
+  /** @type {Set<string>} hidden conversations, which a late response must not restore */
+  #hidden = new Set();
 
   /**
    * Start a full load.
@@ -44,6 +46,7 @@ export class Roster {
    */
   startFullLoad(discardOld = false) {
     this.#received = new Map();
+    this.#hidden.clear();
     this.#discardOld = discardOld;
   }
 
@@ -63,11 +66,25 @@ export class Roster {
     return removed;
   }
 
-  /** @param {string} name the erased customer's account */
+  /** @param {string} name an erased or hidden conversation */
   forget(name) {
     this.#summaries.delete(name);
     this.#received?.delete(name);
     this.#sorted = null;
+  }
+
+  /**
+   * Remove a conversation, and ignore its updates until `unhide` or the next full load.
+   * @param {string} name
+   */
+  hide(name) {
+    this.forget(name);
+    this.#hidden.add(name);
+  }
+
+  /** @param {string} name a conversation named in an event, and therefore visible */
+  unhide(name) {
+    this.#hidden.delete(name);
   }
 
   /** @param {Head} head */
@@ -97,6 +114,7 @@ export class Roster {
   /** @param {Message} message */
   onMessage(message) {
     const { conversation, seq, createTime } = message;
+    this.unhide(conversation);
     const before = seq === 1 ? 0 : null; // nothing precedes the first message
     const deskReadSeq = isByDesk(message) ? seq : before;
     const newest = { newest: message, newestOf: seq };
@@ -155,6 +173,7 @@ export class Roster {
    * @param {Partial<Summary>} summary
    */
   #update(name, summary) {
+    if (this.#hidden.has(name)) return;
     this.#summaries.set(name, merged(this.summary(name), summary));
     if (this.#received) {
       this.#received.set(name, merged(this.#received.get(name) ?? EMPTY, summary));

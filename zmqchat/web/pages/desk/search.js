@@ -77,7 +77,7 @@ export class Search {
     this.#field.select();
   }
 
-  /** @param {string} conversation the erased customer's account */
+  /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
     for (const item of this.#list.querySelectorAll("li")) {
       const button = item.querySelector("button");

@@ -20,7 +20,15 @@
  */
 
 import { download, upload } from "./files.js";
-import { RateLimited, NO_AUTH, Refused, QueryTimeout, Unreachable, sendRequest } from "./rest.js";
+import {
+  NO_AUTH,
+  QueryTimeout,
+  RateLimited,
+  Refused,
+  Unreachable,
+  nullIfNotFound,
+  sendRequest,
+} from "./rest.js";
 
 const HISTORY_PAGE = 100;
 const LIST_PAGE = 500;
@@ -174,8 +182,8 @@ export class Api {
   /**
    * Take, assign, close or reopen a case.
    * @param {string} conversation
-   * @param {{act: string, to?: string, seen: string | null, seq?: number}} body `seen` is the
-   *   assignee and `seq` the newest message, as known to this page
+   * @param {{act: string, to?: string, team?: string, seen: string | null, seq?: number}} body
+   *   `seen` is the assignee and `seq` the newest message, as known to this page
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async act(conversation, body) {
@@ -227,6 +235,11 @@ export class Api {
   /** @returns {Promise<Colleague[]>} all team members */
   async team() {
     return (await this.#request({ path: "/api/team" })).data;
+  }
+
+  /** @returns {Promise<import("./protocol.js").TeamInfo[]>} empty if the node is an older release */
+  async teams() {
+    return (await nullIfNotFound(this.#request({ path: "/api/teams" })))?.data.teams ?? [];
   }
 
   /**

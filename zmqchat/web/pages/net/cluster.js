@@ -26,7 +26,7 @@
  *
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
  *   | "busy" | "commits" | "deliveries" | "version" | "config"
- *   | "outdated" | "restore"} ProblemKind
+ *   | "outdated" | "restore" | "visibility"} ProblemKind
  *
  * @typedef {object} ClusterProblem
  * @property {ProblemKind} kind

@@ -116,3 +116,17 @@ async function fetchJson(url, request, { credentials, headers }) {
     clearTimeout(timer);
   }
 }
+
+/**
+ * @template T
+ * @param {Promise<T>} request
+ * @returns {Promise<T | null>}
+ */
+export async function nullIfNotFound(request) {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof Refused && error.code === "not_found") return null;
+    throw error;
+  }
+}
