@@ -271,7 +271,7 @@ def test_file_types_match_the_server(windows: Windows, urls: list[str]) -> None:
     classify = """async (names) => {
         const m = await import("/pages/compose/file-kinds.js");
         return Object.fromEntries(names.map((name) => {
-            const type = m.typeOf(new File(["x"], name));
+            const type = m.getMediaType(new File(["x"], name));
             return [name, [type, m.isPicture(type), m.acceptedFiles().includes(type)]];
         }));
     }"""

@@ -78,7 +78,7 @@ def test_resume_closes_gaps_or_reloads(page: Page) -> None:
         + """const c = new m.Conversation("ann");
         c.addNewest(some(1, 2), false, 0);
         for (const message of some(4, 6)) c.add(message);
-        c.resumed(5);
+        c.markResumed(5);
         const states = [[c.upTo, c.incomplete]];
         c.invalidate();
         c.add(some(900)[0]);
@@ -97,7 +97,7 @@ def test_credentials_depend_on_the_node(page: Page) -> None:
         "net/credentials.js",
         """const here = location.origin, there = "http://127.0.0.1:1";
         const both = (c) => [here, there].map((node) => {
-            const proof = c.for(node);
+            const proof = c.authFor(node);
             return proof && [proof.credentials, ...Object.keys(proof.headers)].join(" ");
         });
         const open = new m.Credentials(false), visitor = new m.Credentials(true);
@@ -140,8 +140,8 @@ def test_failed_nodes_are_tried_last(page: Page) -> None:
         "net/nodes.js",
         """const n = new m.NodeList(["http://a:1", "http://b:2/", "http://a:1/x"]);
         const states = [n.inOrder()];
-        n.failed("http://a:1"); states.push(n.inOrder());
-        n.learn(["http://c:3"]); states.push(n.inOrder());
+        n.markFailed("http://a:1"); states.push(n.inOrder());
+        n.promote(["http://c:3"]); states.push(n.inOrder());
         return states.map((urls) => urls.map((url) => new URL(url).hostname).join(""));""",
     )
     assert shown == ["ab", "ba", "cba"]
@@ -193,7 +193,7 @@ def test_retries_preserve_message_order(page: Page) -> None:
         write("two");
         const ids = sent.map(({ clientId }) => clientId);
         for (const clientId of ids.toReversed()) {
-          unsent.failed({ clientId, retryable: true, msg: "busy" });
+          unsent.handleError({ clientId, retryable: true, msg: "busy" });
         }
         write("three");
         const before = sent.length;

@@ -19,10 +19,10 @@ def test_desk_requests_only_changes_after_reconnect(page: Page) -> None:
         page,
         "desk/changes.js",
         """const log = [];
-        const changes = new m.Changes({
+        const changes = new m.ChangeSync({
             send: ({ data }) => { log.push(["asked", data.since]); return true; },
             onHeads: (heads) => log.push(["changed", heads.length]),
-            onReadAll: () => log.push(["read all"]),
+            onReload: () => log.push(["read all"]),
         });
         changes.connected(10);
         changes.disconnected();
@@ -88,9 +88,9 @@ def test_unread_state_ignores_stale_and_duplicate_updates(page: Page) -> None:
         r.merge(head(3, 3)); note();
         r.onMessage({ conversation: "ann", seq: 4, createTime: "2026" }); note();
         r.merge(head(3, 3)); note();
-        r.readByDesk("ann", 4); note();
+        r.markReadByDesk("ann", 4); note();
         r.onMessage({ conversation: "ann", seq: 4, createTime: "2026" }); note();
-        r.readByDesk("ann", 2); note();
+        r.markReadByDesk("ann", 2); note();
         return [states, r.names];""",
     )
     assert shown == [[False, False, True, True, False, False, False], ["ann"]]
@@ -108,11 +108,11 @@ def test_desk_replies_do_not_count_as_unread(page: Page) -> None:
         const counts = [];
         for (const [at, names] of [asks, answers, answers, asks, asks].entries()) {
             r.onMessage(message(at + 1, ...names));
-            counts.push(r.unread("ann"));
+            counts.push(r.unreadCount("ann"));
         }
         r.merge({ conversation: "ann", lastSeq: 7, deskReadSeq: 3, updatedAt: "2027",
             lastMessage: message(7, ...answers) });
-        return [...counts, r.unread("ann")];""",
+        return [...counts, r.unreadCount("ann")];""",
     )
     assert shown == [1, 0, 0, 1, 2, 0]
 
@@ -200,7 +200,7 @@ def test_mentions_match_complete_names(page: Page) -> None:
         "desk/note-form.js",
         f"""const colleagues = [["u1", "小王"], ["u2", "Anna"], ["u3", "小王子"]];
         const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
-        return {notes}.map((note) => m.mentionsIn(note, people).mentioned
+        return {notes}.map((note) => m.parseMentions(note, people).mentioned
             .map(({{ user }}) => user).join());""",
     )
     assert shown == ["u1", "u1", "u2", "u2", "", "", "u3", "u2"]
@@ -222,7 +222,7 @@ def test_mentions_match_unique_first_names(page: Page) -> None:
         f"""const colleagues = [["u1", "Ben Müller"], ["u2", "Li Wei"], ["u3", "Li Na"]];
         const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
         return {list(notes)}.map((note) => {{
-            const {{ mentioned, unresolved }} = m.mentionsIn(note, people);
+            const {{ mentioned, unresolved }} = m.parseMentions(note, people);
             return [mentioned.map(({{ user }}) => user),
                 unresolved.map(({{ name, candidates }}) => [name, ...candidates])];
         }});""",
@@ -256,7 +256,7 @@ def test_search_terms_are_highlighted(page: Page) -> None:
     hits = run(
         page,
         "desk/highlight.js",
-        """const marked = (text, asked) => m.hitsIn(text, asked).map(([a, b]) => text.slice(a, b));
+        """const marked = (text, q) => m.findHits(text, q).map(([a, b]) => text.slice(a, b));
         return [
           marked("Frau Mu\u0308ller, MÜLLER", "muller"),
           marked("ring 044 123 45 67 now", "0441234567"),

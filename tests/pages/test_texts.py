@@ -54,10 +54,10 @@ def test_a_text_of_nothing_but_brackets_is_quick(windows: Windows, urls: list[st
     customer = windows.customer(urls[0])
     took_ms = customer.page.evaluate(
         """async () => {
-            const { withLinks } = await import("/pages/chat/links.js");
+            const { linkify } = await import("/pages/chat/links.js");
             const begin = performance.now();
             for (const letter of [")", "(", ".", "]", "%", "http://"]) {
-                withLinks("http://x/" + letter.repeat(300_000 / letter.length));
+                linkify("http://x/" + letter.repeat(300_000 / letter.length));
             }
             return performance.now() - begin;
         }"""

@@ -85,12 +85,12 @@ def test_custom_appearance(windows: Windows, shop: Shop) -> None:
 
 # The minimum contrast of each colour, both as a background and as text.
 MIN_CONTRAST = """async (colours) => {
-    const { contrast, palette, rgbOf } = await import("/pages/customer/appearance.js");
+    const { contrast, palette, parseHex } = await import("/pages/customer/appearance.js");
     const grounds = [[241, 242, 245], [27, 29, 35]];
     const read = (text, name) =>
         text.match(`--${name}:rgb\\\\((.*?)\\\\)`)[1].split(" ").map(Number);
     return Math.min(...colours.flatMap((colour) => grounds.flatMap((ground) => {
-        const made = palette(rgbOf(colour), ground);
+        const made = palette(parseHex(colour), ground);
         const between = (left, right) => contrast(read(made, left), read(made, right));
         return [
             between("head", "on-head"), between("own-waiting", "on-own"),

@@ -93,14 +93,14 @@ def test_unread_is_counted_by_watermarks(windows: Windows, nodes: list[str]) -> 
     page = windows.page(f"{nodes[0]}/chat?site=shop")
     counts = page.evaluate(
         """async () => {
-            const { Unread } = await import("/pages/customer/unread.js");
-            const unread = new Unread("desk");
+            const { UnreadCounter } = await import("/pages/customer/unread.js");
+            const unread = new UnreadCounter("desk");
             const counts = [];
             for (const [sender, ...seqs] of [["desk", 3, 1, 3], ["ann", 2], ["desk", 5]]) {
                 for (const seq of seqs) unread.add({ sender, seq });
                 counts.push(unread.count);
             }
-            for (const seq of [3, 1, 9]) { unread.read(seq); counts.push(unread.count); }
+            for (const seq of [3, 1, 9]) { unread.markRead(seq); counts.push(unread.count); }
             unread.add({ sender: "desk", seq: 5 });
             unread.add({ sender: "desk", seq: 10 });
             return [...counts, unread.count];

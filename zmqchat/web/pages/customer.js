@@ -11,7 +11,7 @@ import { describeError } from "./net/failures.js";
 import { clearLocalData } from "./compose/clear-local-data.js";
 import { ContactForm, resetContactForm } from "./customer/contact-form.js";
 import { OpenModeSignIn } from "./customer/open-mode.js";
-import { Notices } from "./ui/notices.js";
+import { MessageAlerts } from "./ui/notices.js";
 import { KEY } from "./net/protocol.js";
 import { confirmDialog } from "./ui/confirm.js";
 import { Refused } from "./net/rest.js";
@@ -23,7 +23,7 @@ import { downloadTranscript } from "./customer/transcript.js";
 import { RatingForm, resetRatingDismissal } from "./customer/rating.js";
 import { QueuePosition } from "./customer/queue-position.js";
 import { Routing } from "./customer/routing.js";
-import { Unread } from "./customer/unread.js";
+import { UnreadCounter } from "./customer/unread.js";
 import { SITE_SEPARATOR } from "./customer/site-identity.js";
 import { greeting } from "./customer/site-settings.js";
 import { VisitReporter, hostPage } from "./customer/visit.js";
@@ -32,9 +32,9 @@ import { TypingTracker, TypingReporter } from "./chat/typing.js";
 import { deskTypingText } from "./chat/typing-text.js";
 import { t, watchLanguage } from "./i18n.js";
 
-const IS_GONE = "zmqchat-gone"; // set to report a deleted conversation after a reload
+const DELETED_KEY = "zmqchat-gone"; // set to report a deleted conversation after a reload
 
-const goneNotice = () => ({
+const makeDeletedNotice = () => ({
   ...greeting(),
   key: "gone",
   kind: /** @type {const} */ ("act"),
@@ -44,7 +44,7 @@ const goneNotice = () => ({
 
 const form = byId("sign-in", HTMLFormElement);
 const field = byId("name", HTMLInputElement);
-const problem = byId("name-problem", HTMLElement);
+const errorLabel = byId("name-problem", HTMLElement);
 const signIn = accounts
   ? new VisitorSignIn(api, credentials, (user) => {
       if (user) clearLocalData(user);
@@ -87,16 +87,16 @@ function askForName() {
  * @returns {Promise<Person | null>} null on failure, after showing the error
  */
 async function tryRegister(name) {
-  problem.textContent = "";
+  errorLabel.textContent = "";
   if (name === "") {
-    problem.textContent = t("name.missing");
+    errorLabel.textContent = t("name.missing");
     return null;
   }
   form.toggleAttribute("aria-busy", true);
   try {
     return await signIn.register(name);
   } catch (error) {
-    problem.textContent = describeError(error);
+    errorLabel.textContent = describeError(error);
     return null;
   } finally {
     form.toggleAttribute("aria-busy", false);
@@ -119,8 +119,8 @@ async function resumeChat(person) {
  */
 function startChat({ user, displayName }, chosenName = "") {
   form.hidden = true;
-  const shown = ["you", "download", "forget", "chat", "reach-open"];
-  for (const id of shown) byId(id, HTMLElement).hidden = false;
+  const visibleIds = ["you", "download", "forget", "chat", "reach-open"];
+  for (const id of visibleIds) byId(id, HTMLElement).hidden = false;
   showName(displayName);
   const contactForm = new ContactForm({
     name: chosenName,
@@ -140,20 +140,20 @@ function startChat({ user, displayName }, chosenName = "") {
   const visit = new VisitReporter(api, user, (email) => contactForm.setEmail(email));
   const routing = new Routing(() => api.readState(user));
   const queue = new QueuePosition();
-  hostPage.changed = () => {
+  hostPage.onChanged = () => {
     routing.updatePage();
     visit.report();
   };
-  const goneNotices = tabStorage.get(IS_GONE) ? [goneNotice()] : [];
-  tabStorage.set(IS_GONE, "");
-  const hints = new TypingTracker(user, showTyping);
+  const deletedNotices = tabStorage.get(DELETED_KEY) ? [makeDeletedNotice()] : [];
+  tabStorage.set(DELETED_KEY, "");
+  const typingTracker = new TypingTracker(user, showTyping);
   watchLanguage(showTyping);
-  const unread = new Unread(desk);
+  const unread = new UnreadCounter(desk);
   watchLanguage(showTitle);
-  const notices = new Notices({
-    isOther: ({ sender }) => sender === desk,
+  const alerts = new MessageAlerts({
+    isIncoming: ({ sender }) => sender === desk,
     isOpen: () => true,
-    authorOf: ({ agent }) => agent ?? t("service.name"),
+    getAuthor: ({ agent }) => agent ?? t("service.name"),
     onOpen: () => chat.composer.focus(),
   });
   const availability = new Availability(() => chat.extraRowsChanged());
@@ -163,7 +163,7 @@ function startChat({ user, displayName }, chosenName = "") {
         typingReporter.connected();
         rating.connected();
         routing.connected();
-        notices.connected(data.time);
+        alerts.connected(data.time);
         availability.connected();
         setAvailable(data.deskHere);
         visit.report();
@@ -173,8 +173,8 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.RATE]: ({ data }) => rating.update(data),
       [KEY.MESSAGE]: ({ data }) => {
         routing.finish();
-        hints.onMessage(data);
-        notices.onMessage(data);
+        typingTracker.onMessage(data);
+        alerts.onMessage(data);
         unread.add(data);
         showTitle();
         if (data.sender === desk) availability.onDeskMessage();
@@ -187,13 +187,13 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.READ]: ({ data }) => {
         if (data.reader === user) markRead(data.seq);
       },
-      [KEY.TYPING]: ({ data }) => hints.onTyping(data),
+      [KEY.TYPING]: ({ data }) => typingTracker.onTyping(data),
       [KEY.ERASED]: ({ data }) => {
         if (data.conversation === user) connection.stop("erased");
         else chat.reopen(); // reloading reveals whether this customer was erased
       },
     },
-    extraRows: () => [greeting(), ...goneNotices, ...availability.extraRows],
+    extraRows: () => [greeting(), ...deletedNotices, ...availability.extraRows],
     onRead: (_conversation, seq) => markRead(seq),
     beforeSend: (event) => routing.addRoute(event),
     onDisconnected: () => queue.show(null),
@@ -233,12 +233,12 @@ function startChat({ user, displayName }, chosenName = "") {
   }
 
   function showTyping() {
-    setText(byId("typing", HTMLElement), deskTypingText(hints.get(user)));
+    setText(byId("typing", HTMLElement), deskTypingText(typingTracker.get(user)));
   }
 
   /** @param {number} seq the read mark, from this tab or another */
   function markRead(seq) {
-    unread.read(seq);
+    unread.markRead(seq);
     showTitle();
   }
 
@@ -273,16 +273,16 @@ function confirmForget(hasUnsent) {
 /**
  * Remove the user's data from this browser and reload the page.
  * @param {string} user
- * @param {boolean} isGone whether the conversation was deleted too
+ * @param {boolean} wasDeleted whether the conversation was deleted too
  */
-async function startOver(user, isGone) {
-  await forget(user);
-  if (isGone) tabStorage.set(IS_GONE, "yes");
+async function startOver(user, wasDeleted) {
+  await clearUserData(user);
+  if (wasDeleted) tabStorage.set(DELETED_KEY, "yes");
   location.reload();
 }
 
 /** @param {string} user */
-async function forget(user) {
+async function clearUserData(user) {
   resetContactForm();
   resetRatingDismissal();
   clearLocalData(user);

@@ -1,14 +1,14 @@
 /** Entry point of the agent desk: wires its components to each other and to server events. */
 
 import { currentAccount, goToSignIn } from "./net/account.js";
-import { onDisabled, signedInAgent, staySignedIn } from "./desk/agent.js";
+import { onDisabled, requireSignIn, staySignedIn } from "./desk/agent.js";
 import { watchTime } from "./desk/relative-time.js";
 import { AwayStatus } from "./desk/away.js";
-import { Changes } from "./desk/changes.js";
+import { ChangeSync } from "./desk/changes.js";
 import { Checklist } from "./desk/checklist.js";
 import { CustomerDetails } from "./desk/customer-details.js";
 import { CustomerPanel } from "./desk/customer-panel.js";
-import { byId, coalesced, setText } from "./ui/dom.js";
+import { byId, coalesce, setText } from "./ui/dom.js";
 import { CaseBar } from "./desk/case-bar.js";
 import { showEmptyPane } from "./desk/empty-pane.js";
 import { CaseEntries, entryText } from "./desk/entries.js";
@@ -16,12 +16,12 @@ import { Inbox } from "./desk/inbox.js";
 import { Lists } from "./desk/lists.js";
 import { Mentions, showMention } from "./desk/mentions.js";
 import { Navigation } from "./desk/navigation.js";
-import { Notices } from "./ui/notices.js";
+import { MessageAlerts } from "./ui/notices.js";
 import { Panes } from "./desk/panes.js";
 import { Presence } from "./desk/presence.js";
 import { KEY } from "./net/protocol.js";
 import { Refused, Unreachable } from "./net/rest.js";
-import { Removal } from "./desk/removal.js";
+import { ErasureHandler } from "./desk/removal.js";
 import { ReplyPicker } from "./desk/replies.js";
 import { Roster } from "./desk/roster.js";
 import { Search } from "./desk/search.js";
@@ -40,8 +40,8 @@ import { t, watchLanguage } from "./i18n.js";
 
 activateTabs(byId("tabs", HTMLElement));
 
-const render = coalesced(show);
-const account = accounts ? await signedInAgent() : null;
+const render = coalesce(renderNow);
+const account = accounts ? await requireSignIn() : null;
 if (account) credentials.useCookie(account.xsrf);
 const isReadOnly = account?.auditor ?? false;
 byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
@@ -50,30 +50,35 @@ const log = byId("log", HTMLElement);
 const roster = new Roster();
 /** @type {Set<string>} accounts whose display names were requested */
 const requestedNames = new Set();
-const presence = new Presence((node) => api.online(node), names, render);
-const inbox = new Inbox(api, roster, names, render, (removed) => removal.unlist(removed));
-const hints = new TypingTracker(account?.user ?? desk, render);
-const customer = new CustomerPanel(api, { roster, presence, names, hints }, render);
+const presence = new Presence((node) => api.listOnline(node), names, render);
+const inbox = new Inbox(api, roster, names, render, (removed) => removal.removeFromLists(removed));
+const typingTracker = new TypingTracker(account?.user ?? desk, render);
+const customer = new CustomerPanel(api, { roster, presence, names, typingTracker }, render);
 const details = new CustomerDetails(api, render, onCase);
 const away = account && !isReadOnly ? new AwayStatus(api, account.user) : null;
 const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
-const team = account ? new Team(account.user, names, () => api.team(), render) : null;
+const team = account ? new Team(account.user, names, () => api.listTeam(), render) : null;
 const directory = account ? new TeamDirectory(account.user, api, renderWithThread) : null;
 const mentions =
   account && team
     ? new Mentions(api, account, {
         colleagues: () => team.others,
         shown: () => (log.clientHeight > 0 ? chat.name : null),
-        changed: render,
+        onChanged: render,
       })
     : null;
 const caseBar = new CaseBar(api, team, directory, onCase);
 /** @type {import("./desk/entries.js").NameLookup} */
-const nameOf = {
-  agent: (user) => team?.nameOf(user) ?? user,
-  team: (id) => directory?.nameOf(id) || id,
+const getName = {
+  agent: (user) => team?.getName(user) ?? user,
+  team: (id) => directory?.getName(id) || id,
 };
-const entries = new CaseEntries(api, nameOf, renderWithThread, (name) => removal.closeHidden(name));
+const entries = new CaseEntries(
+  api,
+  getName,
+  renderWithThread,
+  (name) => removal.closeHidden(name),
+);
 new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   put: (text) => chat.composer.replaceText(text),
   names: () => {
@@ -85,15 +90,15 @@ new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
 });
 const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
 const lists = new Lists(
-  { roster, presence, names, hints, team, directory, mentions },
+  { roster, presence, names, typingTracker, team, directory, mentions },
   {
     desk,
     isReadOnly,
     hasDraft: (name) =>
       (name !== chat.name && chat.hasDraft(name)) || noteForm.hasDraft(name),
-    onSelect: (name, byPointer) => navigation.choose(name, byPointer),
-    onMore: () => reportErrors(inbox.readMore()),
-    changed: render,
+    onSelect: (name, byPointer) => navigation.open(name, byPointer),
+    onMore: () => reportErrors(inbox.loadMore()),
+    onChanged: render,
   },
 );
 const buttons = {
@@ -104,7 +109,7 @@ const buttons = {
 };
 const panes = new Panes(byId("desk", HTMLElement), buttons, {
   focusList: () => lists.focus(),
-  changed: () => typingReporter.report(),
+  onChanged: () => typingReporter.report(),
 });
 const search = new Search({
   api,
@@ -112,16 +117,16 @@ const search = new Search({
   onJump: (name, seq) => navigation.jump(name, seq),
   findByName: lists.findByName.bind(lists),
 });
-const notices = new Notices({
-  isOther: ({ sender }) => sender !== desk && !isReadOnly,
+const alerts = new MessageAlerts({
+  isIncoming: ({ sender }) => sender !== desk && !isReadOnly,
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
-  authorOf: ({ sender }) => team?.nameOf(names.get(sender)) ?? names.get(sender),
-  onOpen: (name) => navigation.choose(name),
+  getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
+  onOpen: (name) => navigation.open(name),
 });
 activateShortcuts({
-  next: () => navigation.step(1),
-  previous: () => navigation.step(-1),
-  waiting: () => navigation.chooseWaiting(),
+  next: () => navigation.moveSelection(1),
+  previous: () => navigation.moveSelection(-1),
+  waiting: () => navigation.openNextWaiting(),
   take: () => isReadOnly || caseBar.takeOrRelease(),
   done: () => isReadOnly || caseBar.closeOrReopen(),
   note: () => {
@@ -134,14 +139,14 @@ activateShortcuts({
     search.focus();
   },
 });
-const changes = new Changes({
+const changes = new ChangeSync({
   send: (event) => connection.send(event),
   onHeads: (heads) => {
     for (const head of heads) roster.onHeadChange(head);
     catchUp(heads.map(({ conversation }) => conversation));
     render();
   },
-  onReadAll: () => reportErrors(inbox.readAll()),
+  onReload: () => reportErrors(inbox.reload()),
 });
 
 names.watch(render);
@@ -152,7 +157,7 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
   agent: account?.displayName ?? desk,
   handlers: {
     [KEY.WELCOME]: ({ data }) => {
-      notices.connected(data.time);
+      alerts.connected(data.time);
       reportErrors(presence.follow(data.nodes[0]));
       changes.connected(data.time);
       typingReporter.connected();
@@ -167,8 +172,8 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
     [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
     [KEY.MESSAGE]: ({ data }) => {
       roster.onMessage(data);
-      hints.onMessage(data);
-      notices.onMessage(data);
+      typingTracker.onMessage(data);
+      alerts.onMessage(data);
       catchUp([data.conversation]);
       render();
     },
@@ -188,9 +193,9 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
       away?.onTeamEvent(data.here);
       if (team) reportErrors(team.onTeamEvent(data.here, data.gone).then(() => mentions?.update()));
     },
-    [KEY.TYPING]: ({ data }) => hints.onTyping(data),
+    [KEY.TYPING]: ({ data }) => typingTracker.onTyping(data),
     [KEY.READ]: ({ data }) => {
-      if (data.reader === desk) readByDesk(data.conversation, data.seq);
+      if (data.reader === desk) markReadByDesk(data.conversation, data.seq);
     },
     [KEY.RESUME]: ({ data }) => {
       if (data.heads) changes.onResponse(data);
@@ -204,13 +209,13 @@ const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
   onErased: (conversation) => removal.onErased(conversation),
   onNotFound: (conversation) => removal.closeHidden(conversation),
   beforeSend: (event) => (isReadOnly && event.key === KEY.READ ? null : event),
-  onRead: readByDesk,
+  onRead: markReadByDesk,
   onDisconnected: () => {
     changes.disconnected();
     away?.disconnected();
   },
-  onEnded: (ending) => {
-    if (account && ending === "banned") onDisabled(account.user);
+  onEnded: (closeKind) => {
+    if (account && closeKind === "banned") onDisabled(account.user);
   },
   onSignIn: account ? () => goToSignIn() : undefined,
 });
@@ -222,13 +227,13 @@ const typingReporter = new TypingReporter({
 });
 /** @type {Navigation} */
 const navigation = new Navigation({ chat, lists, panes, search, select });
-/** @type {Removal} */
-const removal = new Removal(
+/** @type {ErasureHandler} */
+const removal = new ErasureHandler(
   { chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
-  { close: closeConversation, changed: render },
+  { close: closeConversation, onChanged: render },
 );
 
-activateAppHeader(account, { chat, connection, waiting: () => lists.mineWaiting });
+activateAppHeader(account, { chat, connection, waiting: () => lists.myWaitingCount });
 if (account) staySignedIn(account, credentials);
 if (panes.savedConversation !== null) openConversation(panes.savedConversation);
 
@@ -238,7 +243,7 @@ if (panes.savedConversation !== null) openConversation(panes.savedConversation);
  */
 function catchUp(conversations) {
   const nameless = accounts ? conversations.filter((name) => !names.has(name)) : [];
-  const missing = nameless.filter((name) => !requestedNames.has(name)); // an account may have none
+  const missing = nameless.filter((name) => !requestedNames.has(name)); // request only once
   for (const name of missing) requestedNames.add(name);
   if (missing.length > 0 || roster.hasGaps) reportErrors(inbox.catchUp());
 }
@@ -246,8 +251,8 @@ function catchUp(conversations) {
 /** @param {import("./net/protocol.js").CaseChange} change */
 function onCase(change) {
   const { conversation, entry } = change;
-  const known = roster.summary(conversation).case?.entries ?? Infinity;
-  if (mentions && change.case.entries > known + (entry ? 1 : 0)) reportErrors(mentions.reload());
+  const count = roster.summary(conversation).case?.entries ?? Infinity;
+  if (mentions && change.case.entries > count + (entry ? 1 : 0)) reportErrors(mentions.reload());
   roster.onCaseChange(change);
   reportErrors(entries.onCaseChange(change));
   if (entry?.kind === "block" || entry?.kind === "unblock") {
@@ -267,15 +272,15 @@ function onCase(change) {
  * @param {import("./net/protocol.js").CaseEntry} entry an entry addressed to this agent
  */
 function onMention(conversation, entry) {
-  const msg = entry.msg || entryText(entry, nameOf);
-  notices.onMention(conversation, { ...entry, msg });
+  const msg = entry.msg || entryText(entry, getName);
+  alerts.onMention(conversation, { ...entry, msg });
   showMention(entry, names.get(conversation), () => navigation.goTo(conversation));
 }
 
 /** Reload everything that depends on the agent's teams and role. */
 async function onAccessChanged() {
   search.close();
-  const loads = [inbox.readAll(), presence.reload(), directory?.reload(), mentions?.reload()];
+  const loads = [inbox.reload(), presence.reload(), directory?.reload(), mentions?.reload()];
   for (const load of [...loads, entries.open(chat.name)]) reportErrors(load);
   const current = await currentAccount();
   if (Boolean(current.auditor) === isReadOnly) showForRole(current);
@@ -286,8 +291,8 @@ async function onAccessChanged() {
  * @param {string} conversation
  * @param {number} seq
  */
-function readByDesk(conversation, seq) {
-  roster.readByDesk(conversation, seq);
+function markReadByDesk(conversation, seq) {
+  roster.markReadByDesk(conversation, seq);
   render();
 }
 
@@ -308,7 +313,7 @@ function select(name, from = 0) {
 function openConversation(name, from) {
   panes.saveConversation(name);
   chat.open(name, from);
-  chat.composer.show(!isReadOnly);
+  chat.composer.setVisible(!isReadOnly);
   typingReporter.open(name);
   noteForm.open(name);
   reportErrors(entries.open(name));
@@ -319,7 +324,7 @@ function openConversation(name, from) {
 
 function closeConversation() {
   panes.saveConversation(null);
-  chat.composer.show(false);
+  chat.composer.setVisible(false);
   panes.showLists();
   typingReporter.open(null);
   chat.close();
@@ -330,11 +335,11 @@ function renderWithThread() {
   render();
 }
 
-function show() {
+function renderNow() {
   lists.show(chat.name, inbox.hasMore);
   showSelected(chat.name);
-  const { known, people } = presence;
-  const total = known ? t("desk.total", { count: people.size }) : "";
+  const { isLoaded, people } = presence;
+  const total = isLoaded ? t("desk.total", { count: people.size }) : "";
   setText(byId("online-total", HTMLElement), total);
   mentions?.showCount();
   const waiting = lists.waiting.length;
@@ -347,17 +352,17 @@ function show() {
 
 /** @param {string | null} name */
 function showSelected(name) {
-  const shownName = name === null ? t("desk.nobody") : names.get(name);
-  const activity = name === null ? "" : typingText(hints.get(name), name);
-  setText(byId("selected", HTMLElement), shownName);
-  const namesake = name !== null && lists.hasDuplicateName(name) && shownName !== name ? name : "";
-  setText(byId("selected-account", HTMLElement), namesake);
+  const displayName = name === null ? t("desk.nobody") : names.get(name);
+  const activity = name === null ? "" : typingText(typingTracker.get(name), name);
+  setText(byId("selected", HTMLElement), displayName);
+  const suffix = name !== null && lists.hasDuplicateName(name) && displayName !== name ? name : "";
+  setText(byId("selected-account", HTMLElement), suffix);
   setText(byId("typing", HTMLElement), activity);
   buttons.details.hidden = name === null;
   const summary = roster.summary(name ?? "");
   caseBar.show(name, name === null ? null : (summary.case ?? entries.case), summary.lastSeq);
   customer.show(name);
-  if (name !== null) details.show(shownName, presence.people.has(name), entries.earlier);
+  if (name !== null) details.show(displayName, presence.people.has(name), entries.earlierClosures);
 }
 
 /** @param {Promise<void> | undefined} request */

@@ -14,7 +14,7 @@ import { watchComposition } from "./ui/ime.js";
 import { setFrameVisible } from "./ui/visibility.js";
 import { browserStorage, tabStorage } from "./ui/storage.js";
 
-const LANGUAGE = "zmqchat-language"; // storage key of the chosen language
+const LANGUAGE_KEY = "zmqchat-language"; // storage key of the chosen language
 const TOUCH = "(pointer: coarse)"; // an on-screen keyboard would cover the chat
 const OVERLAYS = "dialog[open], [aria-expanded='true']"; // Escape closes these before the chat
 
@@ -29,7 +29,7 @@ if (isHosted()) {
 async function runHosted(host) {
   // The 0.1 widget, which browsers may have cached, sends neither "look" nor "hasFocus".
   const { lang, languages, kept, who, isOpen, hasFocus = true, look } = await host.start();
-  useHostStorage(host, { ...kept, browser: { [LANGUAGE]: lang, ...kept.browser } });
+  useHostStorage(host, { ...kept, browser: { [LANGUAGE_KEY]: lang, ...kept.browser } });
   const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
@@ -40,7 +40,7 @@ async function runHosted(host) {
     shouldFocus = true;
     document.body.inert = false;
     requestAnimationFrame(() => focusInput(closeButton));
-    hostPage.changed();
+    hostPage.onChanged();
   });
   host.on("close", () => setFrameVisible(false));
   await applySiteSettings(look ?? {}, languages ?? [lang]);
@@ -78,7 +78,7 @@ async function runHosted(host) {
   host.on("identify", async ({ who: user }) => {
     if ((isExpired || !hasSiteIdentity()) && (await identify(user))) return location.reload();
     hostPage.user = user;
-    hostPage.changed();
+    hostPage.onChanged();
   });
   if (who && !hasSiteIdentity()) await identify(who);
   classList.toggle("vouched", Boolean(who?.token));
@@ -104,7 +104,7 @@ async function applySiteSettings(look, visitorLanguages) {
 
 /**
  * @param {Host} host
- * @param {import("./customer/host.js").Start["kept"]} kept
+ * @param {import("./customer/host.js").StartMessage["kept"]} kept
  */
 function useHostStorage(host, kept) {
   const areas = { browser: browserStorage, tab: tabStorage };
@@ -130,11 +130,11 @@ function addCloseButton(host) {
   button.addEventListener("click", close);
   const isComposing = watchComposition(document.documentElement);
   /** @param {KeyboardEvent} event */
-  const escape = (event) => {
+  const onEscape = (event) => {
     if (event.key !== "Escape" || isComposing(event) || document.querySelector(OVERLAYS)) return;
     close();
   };
-  addEventListener("keydown", escape, { capture: true }); // before an overlay closes
+  addEventListener("keydown", onEscape, { capture: true }); // before an overlay closes
   return button;
 }
 

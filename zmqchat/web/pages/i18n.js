@@ -27,18 +27,18 @@ const SETTINGS_DICTIONARIES = Object.freeze({
   zh: () => import("./i18n/settings-zh.js"),
   en: () => import("./i18n/settings-en.js"),
 });
-const DEFAULT = "en";
+const DEFAULT_LANGUAGE = "en";
 const UNTRANSLATED_CLASS = "unfilled"; // hides the page until it is translated
 
 /** @type {(() => void)[]} */
 const watchers = [];
-let language = DEFAULT;
-let locale = DEFAULT;
-let plurals = new Intl.PluralRules(DEFAULT);
-let numberFormat = new Intl.NumberFormat(DEFAULT);
+let language = DEFAULT_LANGUAGE;
+let locale = DEFAULT_LANGUAGE;
+let pluralRules = new Intl.PluralRules(DEFAULT_LANGUAGE);
+let numberFormat = new Intl.NumberFormat(DEFAULT_LANGUAGE);
 /** @type {Phrases} */
 let phrases;
-let requested = DEFAULT; // the language being loaded
+let requested = DEFAULT_LANGUAGE; // the language being loaded
 /** @type {Partial<Record<Key, Record<string, string>>>} a site's custom texts, by language */
 let overrides = {};
 
@@ -46,10 +46,10 @@ await loadLanguage(initialLanguage());
 
 /** @returns {Record<string, string>} the native name of each language */
 export function languages() {
-  const named = Object.keys(DICTIONARIES).map((code) => {
+  const entries = Object.keys(DICTIONARIES).map((code) => {
     return [code, new Intl.DisplayNames(code, { type: "language" }).of(code)];
   });
-  return Object.fromEntries(named);
+  return Object.fromEntries(entries);
 }
 
 /** Return the code of the current language. */
@@ -104,9 +104,9 @@ export function dateFormatter(options) {
   return (date) => format.format(date);
 }
 
-/** @param {() => void} changed called after each language change */
-export function watchLanguage(changed) {
-  watchers.push(changed);
+/** @param {() => void} onChanged called after each language change */
+export function watchLanguage(onChanged) {
+  watchers.push(onChanged);
 }
 
 /**
@@ -122,7 +122,7 @@ export async function chooseLanguage(code) {
     throw error;
   }
   browserStorage.set(STORAGE_KEY, language);
-  for (const changed of watchers) changed();
+  for (const onChanged of watchers) onChanged();
   return true;
 }
 
@@ -136,8 +136,8 @@ async function loadLanguage(code) {
   if (requested !== code) return; // another language was chosen in the meantime
   phrases = { ...common.phrases, ...settings?.phrases };
   language = code;
-  locale = navigator.languages.find((tag) => languageOf(tag) === code) ?? fallbackLocale(code);
-  plurals = new Intl.PluralRules(code);
+  locale = navigator.languages.find((tag) => baseLanguage(tag) === code) ?? fallbackLocale(code);
+  pluralRules = new Intl.PluralRules(code);
   numberFormat = new Intl.NumberFormat(locale, { useGrouping: false });
   document.documentElement.lang = code === "zh" ? "zh-CN" : code;
   translateDocument();
@@ -155,25 +155,25 @@ function fallbackLocale(code) {
 }
 
 function initialLanguage() {
-  const codes = [browserStorage.get(STORAGE_KEY), ...navigator.languages.map(languageOf)];
-  return codes.find((code) => code in DICTIONARIES) ?? DEFAULT;
+  const codes = [browserStorage.get(STORAGE_KEY), ...navigator.languages.map(baseLanguage)];
+  return codes.find((code) => code in DICTIONARIES) ?? DEFAULT_LANGUAGE;
 }
 
 /** @param {string} tag */
-function languageOf(tag) {
+function baseLanguage(tag) {
   return tag.split("-")[0].toLowerCase();
 }
 
 /** Translate all marked elements of the document. */
 function translateDocument() {
   for (const element of document.querySelectorAll("[data-i18n]")) {
-    element.textContent = t(keyIn(element, "data-i18n"));
+    element.textContent = t(getKey(element, "data-i18n"));
   }
   for (const element of document.querySelectorAll("[data-i18n-label]")) {
-    element.setAttribute("aria-label", t(keyIn(element, "data-i18n-label")));
+    element.setAttribute("aria-label", t(getKey(element, "data-i18n-label")));
   }
   for (const element of document.querySelectorAll("[data-i18n-placeholder]")) {
-    element.setAttribute("placeholder", t(keyIn(element, "data-i18n-placeholder")));
+    element.setAttribute("placeholder", t(getKey(element, "data-i18n-placeholder")));
   }
   document.documentElement.classList.remove(UNTRANSLATED_CLASS);
 }
@@ -182,7 +182,7 @@ function translateDocument() {
  * @param {Element} element
  * @param {string} attribute
  */
-function keyIn(element, attribute) {
+function getKey(element, attribute) {
   return /** @type {Key} */ (element.getAttribute(attribute));
 }
 
@@ -191,7 +191,7 @@ function keyIn(element, attribute) {
  * @param {string | number} count
  */
 function pluralForm(phrase, count) {
-  return (plurals.select(Number(count)) === "one" && phrase.one) || phrase.other;
+  return (pluralRules.select(Number(count)) === "one" && phrase.one) || phrase.other;
 }
 
 /** @param {string | number} value */

@@ -4,7 +4,7 @@ import { byId, setText } from "./ui/dom.js";
 import "./ui/theme.js";
 import { t, currentLanguage } from "./i18n.js";
 
-const PAUSE_MS = 400; // debounce delay for preview updates
+const DEBOUNCE_MS = 400; // debounce delay for preview updates
 const DEFAULTS = { name: "", colour: "#5b3cc4", greeting: "", position: "right", theme: "" };
 
 const form = byId("look", HTMLFormElement);
@@ -15,20 +15,20 @@ const widget = /** @type {any} */ (window).zmqchat;
 let timer;
 form.addEventListener("input", () => {
   clearTimeout(timer);
-  timer = setTimeout(show, PAUSE_MS);
+  timer = setTimeout(updatePreview, DEBOUNCE_MS);
 });
-form.querySelector("select[name=site]")?.addEventListener("change", fill);
+form.querySelector("select[name=site]")?.addEventListener("change", fillForm);
 form.addEventListener("submit", (event) => event.preventDefault());
 byId("copy", HTMLButtonElement).addEventListener("click", async () => {
   getSelection()?.selectAllChildren(tag); // allows manual copying on plain HTTP
   await navigator.clipboard?.writeText(tag.textContent ?? "");
   setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
 });
-fill();
-show();
+fillForm();
+updatePreview();
 
 /** Fill the form with the site's appearance from nodes.yaml. */
-function fill() {
+function fillForm() {
   for (const [name, value] of Object.entries({ ...DEFAULTS, ...siteAppearance() })) {
     const field = form.elements.namedItem(name);
     if (field instanceof HTMLInputElement || field instanceof HTMLSelectElement) {
@@ -40,34 +40,38 @@ function fill() {
 /** @returns {Record<string, string>} */
 function siteAppearance() {
   const [option] = form.querySelector("select")?.selectedOptions ?? [];
-  const { greeting = {}, ...look } = JSON.parse(option?.dataset["look"] ?? "{}");
-  return { ...look, greeting: greeting[currentLanguage()] ?? "" };
+  const { greeting = {}, ...appearance } = JSON.parse(option?.dataset["look"] ?? "{}");
+  return { ...appearance, greeting: greeting[currentLanguage()] ?? "" };
 }
 
-function show() {
-  const chosen = [...new FormData(form)].map(([name, value]) => [name, `${value}`.trim()]);
-  const { site, ...look } = Object.fromEntries(chosen);
-  setText(tag, scriptTag({ site, ...look }));
+function updatePreview() {
+  const formValues = [...new FormData(form)].map(([name, value]) => [name, `${value}`.trim()]);
+  const { site, ...appearance } = Object.fromEntries(formValues);
+  setText(tag, scriptTag({ site, ...appearance }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
-  widget("boot", { ...look, site: "" });
+  widget("boot", { ...appearance, site: "" });
   if (matchMedia("(min-width: 801px)").matches) widget("open"); // else it would hide the form
   /** @type {HTMLElement} */ (document.activeElement).blur();
   focused.focus({ preventScroll: true }); // keep the focus in the form
 }
 
 /** @param {Record<string, string>} look values that match nodes.yaml are omitted */
-function scriptTag({ site, ...look }) {
-  const known = { ...DEFAULTS, ...siteAppearance() };
-  const custom = Object.entries(look).filter(([name, value]) => value !== Reflect.get(known, name));
+function scriptTag({ site, ...appearance }) {
+  const defaults = { ...DEFAULTS, ...siteAppearance() };
+  const custom = Object.entries(appearance).filter(
+    ([name, value]) => value !== Reflect.get(defaults, name),
+  );
   const entries = [["site", site || "shop"], ...custom];
   const attributes = [["src", `${location.origin}/widget.js`]].concat(
     entries.map(([name, value]) => [`data-${name}`, value]),
   );
-  const written = attributes.map(([name, value]) => `${name}="${escaped(value)}"`).join("\n  ");
+  const written = attributes.map(([name, value]) => `${name}="${escapeAttribute(value)}"`).join(
+    "\n  ",
+  );
   return `<script async ${written}></script>`;
 }
 
 /** @param {string} value an attribute value */
-function escaped(value) {
+function escapeAttribute(value) {
   return value.replaceAll("&", "&amp;").replaceAll('"', "&quot;").replaceAll("<", "&lt;");
 }

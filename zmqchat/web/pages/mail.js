@@ -3,7 +3,7 @@
  * scanners open every link.
  */
 
-import { storeIdentity, storedIdentity } from "./customer/visitor.js";
+import { storeIdentity, loadIdentity } from "./customer/visitor.js";
 import { clearLocalData } from "./compose/clear-local-data.js";
 import { describeError } from "./net/failures.js";
 import { NO_AUTH, Refused, sendRequest } from "./net/rest.js";
@@ -13,28 +13,28 @@ import "./ui/theme.js";
 import { t } from "./i18n.js";
 
 const LINK = /^#(open|stop)=(.+)$/;
-const CHAT = "/";
+const CHAT_PATH = "/";
 
-const [, act, token] = LINK.exec(location.hash) ?? [];
-if (act === "open") showForm("open", open);
-else if (act === "stop") showForm("stop", stop);
+const [, linkType, token] = LINK.exec(location.hash) ?? [];
+if (linkType === "open") showForm("open", openConversation);
+else if (linkType === "stop") showForm("stop", unsubscribe);
 else byId("unusable", HTMLElement).hidden = false;
 
 /** Continue the conversation in this browser. */
-async function open() {
+async function openConversation() {
   const { data } = await callOwnNode({ path: "/api/identity", body: { mail: token } });
-  const user = storedIdentity()?.user;
+  const user = loadIdentity()?.user;
   if (user && user !== data.user) {
     const answers = { yes: t("mail.replace_yes"), no: t("mail.replace_no") };
     if (!(await confirmDialog(t("mail.replace_question"), answers))) return;
     clearLocalData(user);
   }
   storeIdentity(data);
-  location.replace(CHAT);
+  location.replace(CHAT_PATH);
 }
 
 /** Unsubscribe from e-mails. */
-async function stop() {
+async function unsubscribe() {
   await callOwnNode({ path: "/api/mail/stop", query: { token }, body: {} });
   byId("stop", HTMLElement).hidden = true;
   byId("stopped", HTMLElement).hidden = false;
@@ -64,7 +64,7 @@ function showForm(id, action) {
   });
 }
 
-/** @param {import("./net/rest.js").RestRequest} question */
-function callOwnNode(question) {
-  return sendRequest(location.origin, question, NO_AUTH);
+/** @param {import("./net/rest.js").RestRequest} request */
+function callOwnNode(request) {
+  return sendRequest(location.origin, request, NO_AUTH);
 }

@@ -10,13 +10,13 @@
  * @typedef {import("./i18n.js").Key} Key
  */
 
-import { signedInAgent, staySignedIn } from "./desk/agent.js";
+import { requireSignIn, staySignedIn } from "./desk/agent.js";
 import { relativeTime } from "./desk/relative-time.js";
-import { Cluster } from "./net/cluster.js";
+import { ClusterApi } from "./net/cluster.js";
 import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { byId, make, setText } from "./ui/dom.js";
-import { milliseconds, recordSamples, showCharts } from "./ops/cluster-charts.js";
+import { formatAsMs, recordSamples, showCharts } from "./ops/cluster-charts.js";
 import { KeyedList } from "./ui/keyed-list.js";
 import { confirmDialog } from "./ui/confirm.js";
 import { matcher } from "./ui/search-text.js";
@@ -58,77 +58,77 @@ const ROLES = Object.freeze({
   bot: "team.bot",
 });
 
-const problem = byId("problem", HTMLElement);
-const done = byId("done", HTMLElement);
+const errorLabel = byId("problem", HTMLElement);
+const resultLabel = byId("done", HTMLElement);
 const filter = byId("find", HTMLInputElement);
 const problems = new KeyedList(byId("troubles", HTMLElement), {
-  keyOf: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
+  getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
   make: () => make("li"),
   update: (row, trouble) => setText(row, t(PROBLEM_KEYS[trouble.kind], { ...trouble })),
 });
 const nodes = new KeyedList(byId("nodes", HTMLElement), {
-  keyOf: (/** @type {NodeReport} */ { name }) => name,
+  getKey: (/** @type {NodeReport} */ { name }) => name,
   make: ({ name }) => makeRow(name, 9, () => drain(name)),
   update: updateNode,
 });
 const sessions = new KeyedList(byId("sessions", HTMLElement), {
-  keyOf: (/** @type {OpenSession & {key: string}} */ { key }) => key,
+  getKey: (/** @type {OpenSession & {key: string}} */ { key }) => key,
   make: ({ user }) => makeRow(user, 4, () => kick(user)),
   update: updateSession,
 });
 /** @type {ClusterStatus | null} */
 let status = null;
 /** @type {OpenSession[]} */
-let connected = [];
-/** @type {import("./net/cluster.js").Waiting} */
+let openSessions = [];
+/** @type {import("./net/cluster.js").QueueStats} */
 let waiting = { waiting: 0, longestMs: null };
 
-const account = await signedInAgent();
+const account = await requireSignIn();
 activateAppHeader(account);
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
-const cluster = new Cluster(credentials);
+const cluster = new ClusterApi(credentials);
 if (account.role === "admin") await start();
-else watch(() => setText(problem, t("ops.admins_only")));
+else renderLocalized(() => setText(errorLabel, t("ops.admins_only")));
 
 async function start() {
   staySignedIn(account, credentials);
-  watch(show);
+  renderLocalized(show);
   filter.addEventListener("input", showSessions);
-  for (let reads = 0; ; reads += 1) {
-    if (!document.hidden) await read(reads % FULL_POLL_EVERY === 0);
+  for (let polls = 0; ; polls += 1) {
+    if (!document.hidden) await refresh(polls % FULL_POLL_EVERY === 0);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
 /** @param {() => void} action runs now and after each language change */
-function watch(action) {
+function renderLocalized(action) {
   watchLanguage(action);
   action();
 }
 
-/** @param {boolean} everything */
-async function read(everything) {
+/** @param {boolean} isFullPoll */
+async function refresh(isFullPoll) {
   try {
     status = await cluster.status();
     recordSamples(status);
     show();
-    if (everything) {
-      [connected, waiting] = await Promise.all([cluster.sessions(), cluster.waiting()]);
+    if (isFullPoll) {
+      [openSessions, waiting] = await Promise.all([cluster.sessions(), cluster.queueStats()]);
       show();
     }
-    setText(problem, "");
+    setText(errorLabel, "");
     byId("elsewhere", HTMLElement).hidden = true;
   } catch (error) {
-    setText(problem, describeError(error));
+    setText(errorLabel, describeError(error));
     showOtherNodes();
   }
 }
 
 /** Link to this page on the other nodes, since this node may be down. */
 function showOtherNodes() {
-  const answering = (status?.nodes ?? []).filter((node) => node.status !== null);
-  const others = answering.filter(({ url }) => new URL(url).origin !== location.origin);
+  const reachable = (status?.nodes ?? []).filter((node) => node.status !== null);
+  const others = reachable.filter(({ url }) => new URL(url).origin !== location.origin);
   const links = others.map(({ name, url }) => {
     const link = make("a", "", name);
     link.href = new URL(location.pathname, url).href;
@@ -146,14 +146,14 @@ function show() {
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
   problems.show(status.troubles);
   byId("well", HTMLElement).hidden = status.troubles.length > 0;
-  const sum = (/** @type {"customers" | "agents"} */ of) => {
-    return String(statuses.reduce((total, status) => total + status[of], 0));
+  const sum = (/** @type {"customers" | "agents"} */ field) => {
+    return String(statuses.reduce((total, status) => total + status[field], 0));
   };
   byId("totals", HTMLElement).replaceChildren(
-    card("ops.nodes", `${statuses.length}/${reports.length}`),
-    card("ops.customers", sum("customers")),
-    card("ops.agents", sum("agents")),
-    card("numbers.waiting", String(waiting.waiting), longestWait()),
+    makeCard("ops.nodes", `${statuses.length}/${reports.length}`),
+    makeCard("ops.customers", sum("customers")),
+    makeCard("ops.agents", sum("agents")),
+    makeCard("numbers.waiting", String(waiting.waiting), longestWait()),
   );
   showCharts(reports);
   showTableHeaders();
@@ -164,10 +164,10 @@ function show() {
 /**
  * @param {Key} name
  * @param {string} value
- * @param {string} [more]
+ * @param {string} [detail]
  */
-function card(name, value, more = "") {
-  const values = [make("dd", "value", value), make("dd", "", more)];
+function makeCard(name, value, detail = "") {
+  const values = [make("dd", "value", value), make("dd", "", detail)];
   return make("div", "", make("dt", "", t(name)), ...values);
 }
 
@@ -199,41 +199,41 @@ function showTableHeaders() {
     ["node-heads", nodeColumns],
     ["session-heads", sessionColumns],
   ])) {
-    const heads = keys.map((key) => {
-      const head = make("th", "", t(key));
-      head.scope = "col";
-      return head;
+    const headers = keys.map((key) => {
+      const header = make("th", "", t(key));
+      header.scope = "col";
+      return header;
     });
-    byId(id, HTMLElement).replaceChildren(...heads, make("td"));
+    byId(id, HTMLElement).replaceChildren(...headers, make("td"));
   }
 }
 
 /**
  * @param {string} name
  * @param {number} cells the cells between the name and the button
- * @param {() => void} act
+ * @param {() => void} onClick
  */
-function makeRow(name, cells, act) {
-  const head = make("th", "", make("bdi", "", name));
-  head.scope = "row";
+function makeRow(name, cells, onClick) {
+  const header = make("th", "", make("bdi", "", name));
+  header.scope = "row";
   const button = make("button", "light");
   button.type = "button";
-  button.addEventListener("click", act);
+  button.addEventListener("click", onClick);
   const between = Array.from({ length: cells }, () => make("td"));
-  return make("tr", "", head, ...between, make("td", "", button));
+  return make("tr", "", header, ...between, make("td", "", button));
 }
 
 /**
  * @param {HTMLElement} row
  * @param {string[]} texts
- * @param {string} act the button's text
+ * @param {string} buttonText the button's text
  * @param {string} label its accessible name, including the target
  */
-function fill(row, texts, act, label) {
+function fillRow(row, texts, buttonText, label) {
   const cells = row.querySelectorAll("td");
   for (const [index, text] of texts.entries()) setText(cells[index], text);
   const button = /** @type {HTMLButtonElement} */ (row.querySelector("button"));
-  setText(button, act);
+  setText(button, buttonText);
   button.setAttribute("aria-label", label);
 }
 
@@ -254,17 +254,17 @@ function updateNode(row, { name, since, status }) {
           String(status.agents),
           status.memoryBytes === null ? "–" : `${Math.round(status.memoryBytes / MIB)} MiB`,
           `${Math.round(100 * status.cpu)} %`,
-          milliseconds(status.loopLag),
-          status.commitP95 === null ? "–" : milliseconds(status.commitP95),
+          formatAsMs(status.loopLag),
+          status.commitP95 === null ? "–" : formatAsMs(status.commitP95),
         ];
   row.classList.toggle("silent", status === null);
   /** @type {HTMLElement} */ (row.querySelector("button")).hidden = status === null;
-  fill(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
+  fillRow(row, texts, t("ops.drain"), `${t("ops.drain")}: ${name}`);
 }
 
 function showSessions() {
   const matches = matcher(filter.value);
-  const found = connected.filter(({ user }) => matches(user));
+  const found = openSessions.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */
   const counts = new Map();
   const rows = found.slice(0, MAX_SESSIONS).map((session) => {
@@ -281,12 +281,12 @@ function showSessions() {
  */
 function updateSession(row, { user, role, node, since, waitingBytes }) {
   const texts = [t(ROLES[role]), node, relativeTime(new Date(since)), String(waitingBytes)];
-  fill(row, texts, t("ops.kick"), `${t("ops.kick")}: ${user}`);
+  fillRow(row, texts, t("ops.kick"), `${t("ops.kick")}: ${user}`);
 }
 
 /** @param {string} user */
 async function kick(user) {
-  await act(t("ops.kick_question", { user }), t("ops.kick"), async () => {
+  await confirmAndRun(t("ops.kick_question", { user }), t("ops.kick"), async () => {
     const { sessions: count } = await cluster.kick(user);
     return t("ops.kicked", { user, count });
   });
@@ -294,7 +294,7 @@ async function kick(user) {
 
 /** @param {string} node */
 async function drain(node) {
-  await act(t("ops.drain_question", { node }), t("ops.drain"), async () => {
+  await confirmAndRun(t("ops.drain_question", { node }), t("ops.drain"), async () => {
     return t("ops.drained", { node: await cluster.drain(node) });
   });
 }
@@ -304,12 +304,12 @@ async function drain(node) {
  * @param {string} yes
  * @param {() => Promise<string>} action returns the success message
  */
-async function act(question, yes, action) {
+async function confirmAndRun(question, yes, action) {
   if (!(await confirmDialog(question, { yes, no: t("message.cancel") }))) return;
   try {
-    setText(done, await action());
-    await read(true);
+    setText(resultLabel, await action());
+    await refresh(true);
   } catch (error) {
-    setText(done, describeError(error));
+    setText(resultLabel, describeError(error));
   }
 }

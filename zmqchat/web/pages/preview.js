@@ -24,20 +24,20 @@ const { greeting, site } = await import("./customer/site-settings.js");
 
 const LOGO = /^(https?:\/\/[\w.:-]+|\/api\/pictures)\/\S+$/i;
 
-const ignore = () => {};
+const noop = () => {};
 const card = /** @type {HTMLElement} */ (document.querySelector(".card"));
-const corner = make("div");
+const launcherHost = make("div");
 const launcher = addLauncher();
-const availability = new Availability(ignore);
+const availability = new Availability(noop);
 const thread = new Thread({
   log: byId("log", HTMLElement),
   newest: byId("newest", HTMLButtonElement),
-  onRead: ignore,
-  onOlder: ignore,
+  onRead: noop,
+  onOlder: noop,
   actions: {},
 });
 let colour = ""; // the last valid colour
-let rendered = Promise.resolve(); // keeps updates in order while a language loads
+let renderQueue = Promise.resolve(); // keeps updates in order while a language loads
 
 addCloseButton();
 document.documentElement.classList.add("hosted");
@@ -48,7 +48,7 @@ await show({ values: {} });
 
 addEventListener("message", ({ source, origin, data }) => {
   if (source !== parent || origin !== location.origin || data?.type !== "zmqchat-preview") return;
-  rendered = rendered.then(() => show(data)).catch(console.error);
+  renderQueue = renderQueue.then(() => show(data)).catch(console.error);
 });
 parent.postMessage({ type: "zmqchat-preview-ready" }, location.origin);
 
@@ -78,16 +78,18 @@ async function show({ values, open = true, language, away = false, contact = fal
 
 /** @param {Record<string, any>} values */
 function showAppearance(values) {
-  const typed = (/** @type {string} */ name) => `${values[`look.${name}`] ?? ""}`.trim();
-  colour = typed("colour") && (parseColour(typed("colour")) ?? colour);
+  const getValue = (/** @type {string} */ name) => `${values[`look.${name}`] ?? ""}`.trim();
+  colour = getValue("colour") && (parseColour(getValue("colour")) ?? colour);
   applyAppearance({
     colour,
-    name: typed("name"),
-    logo: LOGO.test(typed("logo")) ? typed("logo") : "",
+    name: getValue("name"),
+    logo: LOGO.test(getValue("logo")) ? getValue("logo") : "",
     greeting: values["look.greeting"],
     theme: values["look.theme"] || "system",
   });
-  for (const element of [card, corner]) element.setAttribute("position", typed("position"));
+  for (const element of [card, launcherHost]) {
+    element.setAttribute("position", getValue("position"));
+  }
 }
 
 /**
@@ -110,9 +112,9 @@ function setOpen(isOpen) {
 }
 
 function addLauncher() {
-  const shadow = corner.attachShadow({ mode: "open" });
+  const shadow = launcherHost.attachShadow({ mode: "open" });
   shadow.append(byId("launcher", HTMLTemplateElement).content);
-  document.body.append(corner);
+  document.body.append(launcherHost);
   const button = /** @type {HTMLElement} */ (shadow.querySelector("button"));
   button.addEventListener("click", () => setOpen(card.hidden));
   return button;

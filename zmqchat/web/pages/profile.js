@@ -1,12 +1,12 @@
 /** The profile page, where agents change their own name, picture, e-mail address and password. */
 
-import { signedInAgent } from "./desk/agent.js";
-import { input, VERBATIM } from "./forms/controls.js";
+import { requireSignIn } from "./desk/agent.js";
+import { input, NO_AUTOCORRECT } from "./forms/controls.js";
 import { Field } from "./forms/field.js";
 import { button, formCard, hint, row } from "./forms/parts.js";
 import { goToSignIn, setFirstPassword } from "./net/account.js";
 import { describeError } from "./net/failures.js";
-import { canResetPassword, changePassword, changeProfile, readProfile } from "./net/profile.js";
+import { canResetPassword, changePassword, updateProfile, fetchProfile } from "./net/profile.js";
 import { Refused } from "./net/rest.js";
 import { activateAppHeader, showAccount } from "./ui/app-header.js";
 import { makeAvatar, updateAvatar } from "./ui/avatar.js";
@@ -16,7 +16,7 @@ import { t, watchLanguage } from "./i18n.js";
 
 const cards = byId("cards", HTMLElement);
 const avatar = makeAvatar();
-let account = await signedInAgent();
+let account = await requireSignIn();
 /** @type {import("./net/profile.js").Profile} */
 let profile;
 let hasMail = false;
@@ -25,7 +25,7 @@ activateAppHeader(account);
 byId("settings-nav", HTMLElement).hidden = account.role !== "admin";
 byId("profile-frame", HTMLElement).hidden = false;
 try {
-  [profile, hasMail] = await Promise.all([readProfile(), canResetPassword()]);
+  [profile, hasMail] = await Promise.all([fetchProfile(), canResetPassword()]);
   watchLanguage(render);
   render();
 } catch (error) {
@@ -43,13 +43,13 @@ function render() {
 
 function showProfile() {
   const { user, displayName, picture } = profile;
-  updateAvatar(avatar, { account: user, shownName: displayName, picture });
+  updateAvatar(avatar, { account: user, displayName, picture });
   showAccount(profile);
 }
 
 /** @param {import("./net/profile.js").ProfileChange} changes */
 async function update(changes) {
-  profile = await changeProfile(account.user, changes);
+  profile = await updateProfile(account.user, changes);
   showProfile();
 }
 
@@ -61,14 +61,14 @@ function nameField() {
 }
 
 function pictureField() {
-  const chooser = input({ type: "file", accept: "image/*", hidden: true });
-  const upload = button(t("profile.upload"), () => chooser.click());
+  const fileInput = input({ type: "file", accept: "image/*", hidden: true });
+  const upload = button(t("profile.upload"), () => fileInput.click());
   const remove = button(t("profile.remove"), () => setPicture(null), "quiet");
-  const field = new Field(t("profile.picture"), row(avatar, upload, remove, chooser));
+  const field = new Field(t("profile.picture"), row(avatar, upload, remove, fileInput));
   remove.hidden = profile.picture === null;
-  chooser.addEventListener("change", () => {
-    const file = chooser.files?.[0];
-    chooser.value = ""; // so that the same file can be chosen again
+  fileInput.addEventListener("change", () => {
+    const file = fileInput.files?.[0];
+    fileInput.value = ""; // so that the same file can be chosen again
     if (file) setPicture(file);
   });
   return field.element;
@@ -82,7 +82,7 @@ function pictureField() {
 }
 
 function emailCard() {
-  const email = input({ ...VERBATIM, inputMode: "email", autocomplete: "email" });
+  const email = input({ ...NO_AUTOCORRECT, inputMode: "email", autocomplete: "email" });
   email.value = profile.email;
   const help = [t("profile.email_hint"), hasMail ? "" : t("profile.no_mail")].join(" ");
   const field = new Field(t("profile.email"), email, help);
@@ -92,9 +92,9 @@ function emailCard() {
     await update({ email: email.value, currentPassword: current.value });
     [email.value, current.value] = [profile.email, ""];
   };
-  const submit = () => save(field, send, { sign_in_failed: wrongPassword(confirmation) });
+  const submit = () => save(field, send, { sign_in_failed: onWrongPassword(confirmation) });
   const fields = [field, confirmation];
-  return formCard(t("profile.recovery"), form(fields, t("profile.save_email"), submit));
+  return formCard(t("profile.recovery"), makeForm(fields, t("profile.save_email"), submit));
 }
 
 function passwordCard() {
@@ -103,16 +103,16 @@ function passwordCard() {
   const field = new Field(t("first_password.password"), password, t("profile.password_hint"));
   const send = async () => {
     await changePassword(account.user, current.value, password.value);
-    account = await signedInAgent(); // passes the new XSRF token to other tabs
+    account = await requireSignIn(); // passes the new XSRF token to other tabs
     current.value = password.value = "";
   };
   const submit = () =>
     save(field, send, {
-      sign_in_failed: wrongPassword(confirmation),
-      bad_argument: () => field.showProblem(t("first_password.bad")),
+      sign_in_failed: onWrongPassword(confirmation),
+      bad_argument: () => field.showError(t("first_password.bad")),
     });
   const fields = [confirmation, field];
-  return formCard(t("sign_in.password"), form(fields, t("profile.change_password"), submit));
+  return formCard(t("sign_in.password"), makeForm(fields, t("profile.change_password"), submit));
 }
 
 /** For an agent who signed in with a link and skipped setting a password. */
@@ -125,10 +125,10 @@ function firstPasswordCard() {
   };
   const submit = () =>
     save(field, send, {
-      forbidden: () => field.showProblem(t("profile.needs_link")),
-      bad_argument: () => field.showProblem(t("first_password.bad")),
+      forbidden: () => field.showError(t("profile.needs_link")),
+      bad_argument: () => field.showError(t("first_password.bad")),
     });
-  return formCard(t("sign_in.password"), form([field], t("first_password.title"), submit));
+  return formCard(t("sign_in.password"), makeForm([field], t("first_password.title"), submit));
 }
 
 /** @param {"current-password" | "new-password"} autocomplete */
@@ -137,9 +137,9 @@ function passwordInput(autocomplete) {
 }
 
 /** @param {Field} field */
-function wrongPassword(field) {
+function onWrongPassword(field) {
   return () => {
-    field.showProblem(t("profile.wrong_password"));
+    field.showError(t("profile.wrong_password"));
     field.focus();
   };
 }
@@ -150,7 +150,7 @@ function wrongPassword(field) {
  * @param {string} label the submit button's label
  * @param {() => Promise<void>} submit
  */
-function form(fields, label, submit) {
+function makeForm(fields, label, submit) {
   const user = input({ autocomplete: "username", value: account.user, hidden: true });
   const send = make("button", "light", label);
   const controls = fields.map((item) => item.element);
@@ -180,6 +180,6 @@ async function save(field, send, onRefusal = {}) {
     const code = error instanceof Refused ? error.code : "";
     if (code === "unauthenticated") goToSignIn();
     else if (code in onRefusal) onRefusal[code]();
-    else field.showProblem(describeError(error));
+    else field.showError(describeError(error));
   }
 }

@@ -4,13 +4,13 @@
  * @typedef {import("./net/staff.js").ReadLogEntry} ReadLogEntry
  */
 
-import { fullTime } from "./desk/relative-time.js";
+import { formatFullTime } from "./desk/relative-time.js";
 import { menuControl, switchControl } from "./forms/controls.js";
 import { button, formCard, hint, labelled, liveRegion, row } from "./forms/parts.js";
-import { Staff } from "./net/staff.js";
+import { StaffApi } from "./net/staff.js";
 import { account, attempt, credentials, request } from "./settings/api.js";
-import { cardOf, loadCards } from "./settings/cards.js";
-import { duration } from "./settings/formats.js";
+import { getCard, loadCards } from "./settings/cards.js";
+import { formatDuration } from "./settings/formats.js";
 import { reloadPage, settingField } from "./settings/setting.js";
 import { activateAppHeader } from "./ui/app-header.js";
 import { confirmDialog } from "./ui/confirm.js";
@@ -20,13 +20,16 @@ import { t, watchLanguage } from "./i18n.js";
 const PERIODS_DAYS = [7, 14, 30, 90, 180, 365, 730];
 
 const isAdmin = account.role === "admin";
-const staff = new Staff(credentials);
+const staff = new StaffApi(credentials);
 const problem = byId("problem", HTMLElement);
 const content = byId("content", HTMLElement);
-const person = labelled(make("select", "", new Option(t("reads.everyone"), "")), t("reads.person"));
+const agentMenu = labelled(
+  make("select", "", new Option(t("reads.everyone"), "")),
+  t("reads.person"),
+);
 const status = liveRegion("form-hint");
 const list = make("ul", "entries");
-const more = button(t("reads.more"), () => load(oldestId));
+const moreButton = button(t("reads.more"), () => load(oldestId));
 /** @type {number | undefined} */
 let oldestId;
 let requestCount = 0;
@@ -39,12 +42,15 @@ else setText(problem, t("reads.forbidden"));
 
 async function start() {
   if (isAdmin && (await loadCards(problem))) content.append(settingsCard());
-  const filter = row(person, button(t("reads.refresh"), load));
-  content.append(formCard(t("reads.entries"), filter, status, list, more), hint(t("reads.scope")));
-  more.hidden = true;
-  person.addEventListener("change", () => {
+  const filter = row(agentMenu, button(t("reads.refresh"), load));
+  content.append(
+    formCard(t("reads.entries"), filter, status, list, moreButton),
+    hint(t("reads.scope")),
+  );
+  moreButton.hidden = true;
+  agentMenu.addEventListener("change", () => {
     list.replaceChildren();
-    more.hidden = true;
+    moreButton.hidden = true;
     load();
   });
   if (await load()) await attempt(problem, loadContext);
@@ -52,17 +58,17 @@ async function start() {
 
 /** Fill the filter menu, and warn about nodes that record nothing. */
 async function loadContext() {
-  const [colleagues, { oldNodes }] = await Promise.all([staff.read(), request("/api/setup")]);
+  const [colleagues, { oldNodes }] = await Promise.all([staff.list(), request("/api/setup")]);
   for (const { user, displayName, role } of colleagues) {
-    if (role !== "bot") person.add(new Option(`${displayName} (${user})`, user));
+    if (role !== "bot") agentMenu.add(new Option(`${displayName} (${user})`, user));
   }
   const nodes = oldNodes.join(", ");
   if (nodes) content.prepend(make("p", "form-panel", t("reads.old_nodes", { nodes })));
 }
 
 function settingsCard() {
-  const card = cardOf("read_log");
-  const period = menuControl(PERIODS_DAYS, (days) => duration(days, "day"));
+  const card = getCard("read_log");
+  const period = menuControl(PERIODS_DAYS, (days) => formatDuration(days, "day"));
   return formCard(
     t("reads.recording"),
     settingField(card, "enabled", t("reads.enable"), switchControl(), { help: t("reads.hint") }),
@@ -72,7 +78,7 @@ function settingsCard() {
   /** @param {number} days */
   async function confirm(days) {
     if (days >= card.values["days"]) return true;
-    const question = t("reads.question", { period: duration(days, "day") });
+    const question = t("reads.question", { period: formatDuration(days, "day") });
     return confirmDialog(question, { yes: t("data.confirm"), no: t("form.cancel") });
   }
 }
@@ -81,7 +87,10 @@ function settingsCard() {
 function load(before) {
   const current = ++requestCount;
   return attempt(problem, async () => {
-    const { data, hasMore, displayNames, enabled, days } = await staff.readLog(person.value, before);
+    const { data, hasMore, displayNames, enabled, days } = await staff.readLog(
+      agentMenu.value,
+      before,
+    );
     if (current !== requestCount) return;
     const names = new Map(Object.entries(displayNames));
     const rows = data.map((entry) => makeEntry(entry, names));
@@ -89,8 +98,8 @@ function load(before) {
     list.append(...rows);
     if (before !== undefined) rows[0]?.focus();
     oldestId = data[data.length - 1]?.id;
-    more.hidden = !hasMore;
-    const state = t(enabled ? "reads.on" : "reads.off", { period: duration(days, "day") });
+    moreButton.hidden = !hasMore;
+    const state = t(enabled ? "reads.on" : "reads.off", { period: formatDuration(days, "day") });
     const notes = [isAdmin ? "" : state, list.firstChild ? "" : t("reads.empty")];
     setText(status, notes.join(" ").trim());
   });
@@ -110,6 +119,6 @@ function makeEntry({ at, agent, displayName, kind, conversation, detail }, names
   }[kind];
   // Display names can change and are not unique, so the accounts are shown too.
   const accounts = [agent, conversation].filter(Boolean).join(" → ");
-  const text = make("div", "", action, hint(fullTime(new Date(at)), " · ", accounts));
+  const text = make("div", "", action, hint(formatFullTime(new Date(at)), " · ", accounts));
   return Object.assign(make("li", "", text), { tabIndex: -1 });
 }

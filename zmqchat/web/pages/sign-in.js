@@ -20,10 +20,10 @@ import { currentLanguage, t } from "./i18n.js";
 
 const LINK = /^#(link|reset)=(.+)$/;
 const DEFAULT_DESTINATION = "/desk";
-const FIRST_START = "/welcome";
+const SETUP_PATH = "/welcome";
 
 const signInForm = byId("sign-in", HTMLFormElement);
-const firstForm = byId("first-password", HTMLFormElement);
+const firstPasswordForm = byId("first-password", HTMLFormElement);
 const requestForm = byId("request-reset", HTMLFormElement);
 const resetForm = byId("reset", HTMLFormElement);
 const nameField = byId("name", HTMLInputElement);
@@ -41,7 +41,7 @@ addEventListener("hashchange", () => {
   if (LINK.test(location.hash)) location.reload(); // a link was pasted into this tab
 });
 if (query.has("disabled")) {
-  showProblem(signInForm, t("status.closed", { reason: t("refused.disabled") }));
+  showError(signInForm, t("status.closed", { reason: t("refused.disabled") }));
 }
 nameField.focus();
 await followLink();
@@ -72,7 +72,7 @@ async function signInByPassword() {
 /** @param {Account} account the account that has just signed in */
 async function proceed(account) {
   const destination = await destinationFor(account);
-  if (account.hasPassword) await leave(destination);
+  if (account.hasPassword) await redirect(destination);
   else askForFirstPassword(account, destination);
 }
 
@@ -82,24 +82,24 @@ async function proceed(account) {
  */
 function askForFirstPassword(account, destination) {
   const displayName = byId("display-name", HTMLInputElement);
-  if (destination === FIRST_START) {
+  if (destination === SETUP_PATH) {
     const button = byId("save", HTMLElement);
     button.dataset["i18n"] = "first_password.continue";
     button.textContent = t("first_password.continue");
   }
-  showAccountForm(firstForm, account.user);
+  showAccountForm(firstPasswordForm, account.user);
   displayName.value = account.displayName;
   displayName.select();
-  byId("later", HTMLElement).addEventListener("click", () => leave(destination));
+  byId("later", HTMLElement).addEventListener("click", () => redirect(destination));
   const save = async () => {
     await setFirstPassword(account, {
       password: byId("new-password", HTMLInputElement).value,
       displayName: displayName.value,
       email: byId("email", HTMLInputElement).value,
     });
-    await leave(destination);
+    await redirect(destination);
   };
-  onSubmit(firstForm, save, describePasswordError);
+  onSubmit(firstPasswordForm, save, describePasswordError);
 }
 
 async function offerReset() {
@@ -108,7 +108,7 @@ async function offerReset() {
     resetSent.textContent = "";
     showForm(requestForm);
   } else {
-    showProblem(signInForm, t("reset.unavailable"));
+    showError(signInForm, t("reset.unavailable"));
   }
 }
 
@@ -127,8 +127,10 @@ async function askForNewPassword(token) {
 
 /** @param {HTMLFormElement} form */
 function showForm(form) {
-  for (const other of [signInForm, firstForm, requestForm, resetForm]) other.hidden = other !== form;
-  partOf(form, "input:not([hidden])").focus();
+  for (const other of [signInForm, firstPasswordForm, requestForm, resetForm]) {
+    other.hidden = other !== form;
+  }
+  findPart(form, "input:not([hidden])").focus();
 }
 
 /**
@@ -136,8 +138,8 @@ function showForm(form) {
  * @param {string} user
  */
 function showAccountForm(form, user) {
-  partOf(form, "[name=username]").setAttribute("value", user); // for password managers
-  partOf(form, "strong").textContent = user;
+  findPart(form, "[name=username]").setAttribute("value", user); // for password managers
+  findPart(form, "strong").textContent = user;
   showForm(form);
 }
 
@@ -145,15 +147,15 @@ function showAccountForm(form, user) {
  * @param {HTMLFormElement} form
  * @param {string} text
  */
-function showProblem(form, text) {
-  partOf(form, ".problem").textContent = text;
+function showError(form, text) {
+  findPart(form, ".problem").textContent = text;
 }
 
 /**
  * @param {HTMLFormElement} form
  * @param {string} selector
  */
-function partOf(form, selector) {
+function findPart(form, selector) {
   return /** @type {HTMLElement} */ (form.querySelector(selector));
 }
 
@@ -175,14 +177,14 @@ function onSubmit(form, action, describe) {
  * @param {() => Promise<void>} action
  */
 async function attempt(form, action, describe = describeError) {
-  const button = /** @type {HTMLButtonElement} */ (partOf(form, "[type=submit]"));
+  const button = /** @type {HTMLButtonElement} */ (findPart(form, "[type=submit]"));
   if (button.disabled) return;
   button.disabled = true;
-  showProblem(form, "");
+  showError(form, "");
   try {
     await action();
   } catch (error) {
-    showProblem(form, describe(error));
+    showError(form, describe(error));
   }
   button.disabled = false;
 }
@@ -215,7 +217,7 @@ function hasCode(error, code) {
  * @param {string} destination
  * @returns {Promise<never>} pending, so that the form stays disabled
  */
-function leave(destination) {
+function redirect(destination) {
   location.replace(destination);
   return new Promise(() => {});
 }
@@ -226,11 +228,11 @@ function leave(destination) {
  * @param {Account} account
  */
 async function destinationFor({ role }) {
-  const wanted = query.get("next");
-  if (wanted !== null) return onThisOrigin(wanted);
+  const requested = query.get("next");
+  if (requested !== null) return toSafeRedirect(requested);
   try {
     const isNew = role === "admin" && (await requestOwnNode({ path: "/api/setup" })).data.isNew;
-    return isNew ? FIRST_START : DEFAULT_DESTINATION;
+    return isNew ? SETUP_PATH : DEFAULT_DESTINATION;
   } catch (error) {
     if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     return DEFAULT_DESTINATION;
@@ -239,11 +241,11 @@ async function destinationFor({ role }) {
 
 /**
  * Return the redirect target, which is always on this origin.
- * @param {string} wanted
+ * @param {string} requested
  */
-function onThisOrigin(wanted) {
+function toSafeRedirect(requested) {
   try {
-    const url = new URL(wanted, location.origin);
+    const url = new URL(requested, location.origin);
     return url.origin === location.origin ? url.href : DEFAULT_DESTINATION;
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;

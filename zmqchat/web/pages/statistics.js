@@ -6,7 +6,7 @@
  * @typedef {import("./net/protocol.js").Statistics} Statistics
  */
 
-import { signedInAgent } from "./desk/agent.js";
+import { requireSignIn } from "./desk/agent.js";
 import { hasLeadAccess, requestOwnNode } from "./net/account.js";
 import { describeError } from "./net/failures.js";
 import { sendRequest } from "./net/rest.js";
@@ -15,9 +15,9 @@ import { activateAppHeader } from "./ui/app-header.js";
 import { dateFormatter, t, watchLanguage } from "./i18n.js";
 
 const PATH = "/api/numbers";
-const SPANS = Object.freeze([1, 7, 30, 90]); // preset ranges in days, ending today
-const READ_EVERY_MS = 60_000;
-const DEADLINE_MS = 30_000; // queries that span years are slow
+const PRESET_DAYS = Object.freeze([1, 7, 30, 90]); // preset ranges in days, ending today
+const REFRESH_MS = 60_000;
+const TIMEOUT_MS = 30_000; // queries that span years are slow
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const MAX_DATES = 7; // date labels below the chart
@@ -30,7 +30,7 @@ const form = byId("span", HTMLFormElement);
 const from = /** @type {HTMLInputElement} */ (form.elements.namedItem("from"));
 const to = /** @type {HTMLInputElement} */ (form.elements.namedItem("to"));
 const team = byId("team", HTMLSelectElement);
-const problem = byId("problem", HTMLElement);
+const errorLabel = byId("problem", HTMLElement);
 const shortDate = dateFormatter({ dateStyle: "medium", timeZone: "UTC" });
 const dayAndMonth = dateFormatter({ day: "numeric", month: "short", timeZone: "UTC" });
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -39,31 +39,35 @@ const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 let statistics = null;
 let lastRequestId = 0; // responses to older requests are ignored
 
-const account = await signedInAgent();
+const account = await requireSignIn();
 activateAppHeader(account);
 if (hasLeadAccess(account)) await start();
-else watch(() => setText(problem, t("numbers.admins_only")));
+else renderLocalized(() => setText(errorLabel, t("numbers.admins_only")));
 
 async function start() {
   byId("numbers", HTMLElement).hidden = false;
-  const address = new URLSearchParams(location.search);
-  const wanted = [address.get("from") || daysAgo(6), address.get("to") || daysAgo(0)];
-  const [first, last] = wanted.map(parseDate);
+  const params = new URLSearchParams(location.search);
+  const requested = [params.get("from") || daysAgo(6), params.get("to") || daysAgo(0)];
+  const [first, last] = requested.map(parseDate);
   if (first && last) setRange(first, last);
   else setRange(daysAgo(6), daysAgo(0));
-  watch(show);
+  renderLocalized(show);
   form.addEventListener("submit", (event) => event.preventDefault());
-  form.addEventListener("change", read);
-  setInterval(() => document.hidden || read(), READ_EVERY_MS);
-  await loadTeams(address.get("team"));
-  await read();
-  if (!(first && last)) setText(problem, t("numbers.no_date", { text: wanted[first ? 1 : 0] }));
+  form.addEventListener("change", refresh);
+  setInterval(() => document.hidden || refresh(), REFRESH_MS);
+  await loadTeams(params.get("team"));
+  await refresh();
+  if (!(first && last)) {
+    setText(errorLabel, t("numbers.no_date", { text: requested[first ? 1 : 0] }));
+  }
 }
 
 /** @param {string | null} selectedId */
 async function loadTeams(selectedId) {
   const seesAll = account.role === "admin" || account.auditor;
-  watch(() => setText(team.options[0], t(seesAll ? "numbers.all_teams" : "numbers.my_teams")));
+  renderLocalized(
+    () => setText(team.options[0], t(seesAll ? "numbers.all_teams" : "numbers.my_teams")),
+  );
   try {
     for (const { id, name } of (await requestOwnNode({ path: "/api/teams" })).data.teams) {
       if (seesAll || account.leads?.includes(id)) {
@@ -71,7 +75,7 @@ async function loadTeams(selectedId) {
       }
     }
   } catch (error) {
-    setText(problem, describeError(error));
+    setText(errorLabel, describeError(error));
   }
   byId("team-filter", HTMLElement).hidden = team.length === 1;
 }
@@ -90,7 +94,7 @@ function parseDate(text) {
 }
 
 /** @param {() => void} action runs now and after each language change */
-function watch(action) {
+function renderLocalized(action) {
   watchLanguage(action);
   action();
 }
@@ -112,30 +116,34 @@ function daysAgo(days) {
   return parts.map((part) => String(part).padStart(2, "0")).join("-");
 }
 
-async function read() {
+async function refresh() {
   if (!form.checkValidity()) return;
   if (from.value > to.value) {
-    setText(problem, t("numbers.backward"));
+    setText(errorLabel, t("numbers.backward"));
     return;
   }
-  const span = { from: from.value, to: to.value, ...(team.value && { team: team.value }) };
-  const query = { ...span, zone };
-  const address = new URLSearchParams(span);
-  history.replaceState(null, "", `?${address}`);
+  const range = { from: from.value, to: to.value, ...(team.value && { team: team.value }) };
+  const query = { ...range, zone };
+  const params = new URLSearchParams(range);
+  history.replaceState(null, "", `?${params}`);
   const csvQuery = new URLSearchParams({ ...query, format: "csv", separator: listSeparator() });
   byId("save", HTMLAnchorElement).href = `${PATH}?${csvQuery}`;
   lastRequestId += 1;
   const requestId = lastRequestId;
   try {
-    const proof = /** @type {const} */ ({ credentials: "same-origin", headers: {} });
-    const answer = await sendRequest(location.origin, { path: PATH, query, deadlineMs: DEADLINE_MS }, proof);
+    const auth = /** @type {const} */ ({ credentials: "same-origin", headers: {} });
+    const response = await sendRequest(
+      location.origin,
+      { path: PATH, query, timeoutMs: TIMEOUT_MS },
+      auth,
+    );
     if (requestId !== lastRequestId) return;
-    statistics = answer.data;
-    setText(problem, "");
+    statistics = response.data;
+    setText(errorLabel, "");
     show();
   } catch (error) {
     const text = describeError(error);
-    if (requestId === lastRequestId) setText(problem, text);
+    if (requestId === lastRequestId) setText(errorLabel, text);
   }
 }
 
@@ -146,37 +154,37 @@ function listSeparator() {
 }
 
 function show() {
-  byId("spans", HTMLElement).replaceChildren(...SPANS.map(spanButton));
+  byId("spans", HTMLElement).replaceChildren(...PRESET_DAYS.map(makePresetButton));
   if (statistics === null) return;
   const { total, waiting, longestMs, medianMs, mostMs, unanswered, displayNames } = statistics;
   const longest = longestMs === null ? "" : t("numbers.longest", { time: duration(longestMs) });
-  const ninety = mostMs === null ? "" : t("numbers.most", { time: duration(mostMs) });
-  const left = unanswered ? t("numbers.unanswered", { count: unanswered }) : "";
+  const p90Text = mostMs === null ? "" : t("numbers.most", { time: duration(mostMs) });
+  const unansweredText = unanswered ? t("numbers.unanswered", { count: unanswered }) : "";
   byId("totals", HTMLElement).replaceChildren(
-    card(t("numbers.waiting"), t("numbers.count", { count: waiting }), longest),
-    card(t("numbers.first_answer"), medianMs === null ? "–" : duration(medianMs), ninety),
-    card(t("numbers.answers"), t("numbers.count", { count: total.answers }), left),
-    card(t("numbers.conversations"), t("numbers.count", { count: total.conversations }), ""),
-    card(t("numbers.ratings"), shareOfGood(total), ratingText(total)),
+    makeCard(t("numbers.waiting"), t("numbers.count", { count: waiting }), longest),
+    makeCard(t("numbers.first_answer"), medianMs === null ? "–" : duration(medianMs), p90Text),
+    makeCard(t("numbers.answers"), t("numbers.count", { count: total.answers }), unansweredText),
+    makeCard(t("numbers.conversations"), t("numbers.count", { count: total.conversations }), ""),
+    makeCard(t("numbers.ratings"), formatSatisfaction(total), ratingText(total)),
   );
   const { days, agents, sites } = statistics;
   showDays(days);
   const unknown = t("numbers.unknown");
   byId("tables", HTMLElement).replaceChildren(
-    table(t("numbers.by_agent"), agents, (name) => displayNames[name] ?? (name || unknown)),
-    table(t("numbers.by_site"), sites, (name) => name || unknown),
-    table(t("numbers.by_day"), days, formatDate),
+    makeTable(t("numbers.by_agent"), agents, (name) => displayNames[name] ?? (name || unknown)),
+    makeTable(t("numbers.by_site"), sites, (name) => name || unknown),
+    makeTable(t("numbers.by_day"), days, formatDate),
   );
 }
 
 /** @param {number} count the number of days */
-function spanButton(count) {
+function makePresetButton(count) {
   const text = count === 1 ? t("day.today") : t("numbers.days", { count });
   const button = make("button", "light", text);
   button.type = "button";
   button.addEventListener("click", () => {
     setRange(daysAgo(count - 1), daysAgo(0));
-    read();
+    refresh();
   });
   return button;
 }
@@ -184,18 +192,18 @@ function spanButton(count) {
 /**
  * @param {string} name
  * @param {string} value
- * @param {string} more
+ * @param {string} detail
  */
-function card(name, value, more) {
-  return make("div", "", make("dt", "", name), make("dd", "value", value), make("dd", "", more));
+function makeCard(name, value, detail) {
+  return make("div", "", make("dt", "", name), make("dd", "value", value), make("dd", "", detail));
 }
 
-/** @param {Counts} figures */
-function shareOfGood({ good, bad }) {
+/** @param {Counts} counts */
+function formatSatisfaction({ good, bad }) {
   return good + bad === 0 ? "–" : `${Math.round((100 * good) / (good + bad))} %`;
 }
 
-/** @param {Counts} figures */
+/** @param {Counts} counts */
 function ratingText({ good, bad }) {
   return good + bad === 0 ? "" : t("numbers.good_and_bad", { good, bad });
 }
@@ -203,7 +211,7 @@ function ratingText({ good, bad }) {
 /** @param {Counts[]} days */
 function showDays(days) {
   const max = Math.max(1, ...days.map(({ answers }) => answers));
-  const step = stepFor(max);
+  const step = gridStep(max);
   const top = Math.ceil(max / step) * step;
   const lines = [];
   for (let value = 0; value <= top; value += step) {
@@ -211,12 +219,12 @@ function showDays(days) {
     line.style.insetBlockEnd = `${(100 * value) / top}%`;
     lines.push(line);
   }
-  const every = Math.ceil(days.length / MAX_DATES);
+  const labelStep = Math.ceil(days.length / MAX_DATES);
   const columns = days.map(({ name, answers }, index) => {
     const value = make("span", "", answers && days.length <= MAX_VALUES ? String(answers) : "");
     const bar = make("span", "column");
     bar.style.height = `${(100 * answers) / top}%`;
-    const date = make("span", "date", index % every === 0 ? dayAndMonth(new Date(name)) : "");
+    const date = make("span", "date", index % labelStep === 0 ? dayAndMonth(new Date(name)) : "");
     const day = make("span", "day", value, bar, date);
     day.title = `${formatDate(name)}: ${answers}`;
     return day;
@@ -228,7 +236,7 @@ function showDays(days) {
  * @param {number} max
  * @returns {number} the grid line interval: 1, 2 or 5 times a power of ten
  */
-function stepFor(max) {
+function gridStep(max) {
   const power = 10 ** Math.floor(Math.log10(Math.max(1, max / MAX_LINES)));
   return [1, 2, 5, 10].map((factor) => factor * power).find((step) => max / step <= MAX_LINES) ?? max;
 }
@@ -238,15 +246,15 @@ function stepFor(max) {
  * @param {Counts[]} rows
  * @param {(name: string) => string} formatName
  */
-function table(title, rows, formatName) {
+function makeTable(title, rows, formatName) {
   const max = Math.max(1, ...rows.map(({ answers }) => answers));
-  const heads = [
+  const headers = [
     t("numbers.answers"),
     t("numbers.conversations"),
     t("numbers.good"),
     t("numbers.bad"),
   ];
-  const head = make("tr", "", ...[title, ...heads].map((text) => headCell(text, "col")));
+  const head = make("tr", "", ...[title, ...headers].map((text) => headCell(text, "col")));
   const body = rows.map(({ name, answers, conversations, good, bad }) => {
     const bar = make("span", "bar");
     bar.style.width = `${(100 * answers) / max}%`;

@@ -7,13 +7,13 @@
  */
 
 import { goToSignIn, hasLeadAccess } from "./net/account.js";
-import { signedInAgent, staySignedIn } from "./desk/agent.js";
-import { fullTime } from "./desk/relative-time.js";
+import { requireSignIn, staySignedIn } from "./desk/agent.js";
+import { formatFullTime } from "./desk/relative-time.js";
 import { IS_LOCAL } from "./forms/local-address.js";
 import { Credentials } from "./net/credentials.js";
 import { describeError } from "./net/failures.js";
 import { Refused, Unreachable } from "./net/rest.js";
-import { Staff } from "./net/staff.js";
+import { StaffApi } from "./net/staff.js";
 import { showLedTeams } from "./team/led-teams.js";
 import { Roster } from "./team/roster.js";
 import { makeAvatar, updateAvatar } from "./ui/avatar.js";
@@ -25,8 +25,8 @@ import { t, watchLanguage } from "./i18n.js";
 
 const POLL_MS = 5000;
 
-const problem = byId("problem", HTMLElement);
-const done = byId("done", HTMLElement);
+const errorLabel = byId("problem", HTMLElement);
+const resultLabel = byId("done", HTMLElement);
 const dialog = byId("colleague", HTMLDialogElement);
 const fields = {
   user: byId("account", HTMLInputElement),
@@ -35,19 +35,23 @@ const fields = {
   role: byId("role", HTMLSelectElement),
 };
 const save = byId("save", HTMLButtonElement);
-const rows = { keyOf: (/** @type {Colleague} */ { user }) => user, make: makeRow, update: updateRow };
-const working = new KeyedList(byId("working", HTMLElement), rows);
+const rows = {
+  getKey: (/** @type {Colleague} */ { user }) => user,
+  make: makeRow,
+  update: updateRow,
+};
+const activeList = new KeyedList(byId("working", HTMLElement), rows);
 const disabled = new KeyedList(byId("disabled-list", HTMLElement), rows);
 let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for an invitation */
 let edited = null;
 let suggestedAccount = "";
 
-const account = await signedInAgent();
+const account = await requireSignIn();
 activateAppHeader(account);
 const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
-const staff = new Staff(credentials);
+const staff = new StaffApi(credentials);
 const roster = new Roster(staff);
 const isAdmin = account.role === "admin";
 byId("settings-nav", HTMLElement).hidden = !isAdmin;
@@ -67,33 +71,33 @@ async function start() {
   if (!isAdmin && !account.auditor) {
     showLedTeams(byId("led-teams", HTMLElement), roster, account.user);
   }
-  roster.watch(show);
-  watchLanguage(show);
-  await attempt(read);
+  roster.watch(render);
+  watchLanguage(render);
+  await attempt(reload);
   byId("team", HTMLElement).hidden = false;
   setInterval(poll, POLL_MS); // refreshes presence
 }
 
-function read() {
+function reload() {
   return roster.load();
 }
 
 async function poll() {
   if (document.hidden) return;
   try {
-    await read();
+    await reload();
   } catch (error) {
     if (!(error instanceof Unreachable)) handleError(error); // otherwise the next poll retries
   }
 }
 
-function show() {
+function render() {
   const { colleagues, restricted } = roster;
   byId("restricted", HTMLElement).hidden = !restricted;
-  const gone = colleagues.filter((member) => member.disabled);
-  working.show(colleagues.filter((member) => !member.disabled));
-  disabled.show(gone);
-  byId("disabled", HTMLElement).hidden = gone.length === 0;
+  const disabledMembers = colleagues.filter((member) => member.disabled);
+  activeList.show(colleagues.filter((member) => !member.disabled));
+  disabled.show(disabledMembers);
+  byId("disabled", HTMLElement).hidden = disabledMembers.length === 0;
 }
 
 /** @param {Colleague} colleague */
@@ -108,17 +112,17 @@ function makeRow({ user }) {
     const button = make("button", `quiet ${className}`);
     button.type = "button";
     button.setAttribute("aria-describedby", name.id);
-    button.addEventListener("click", () => action(colleagueOf(user)));
+    button.addEventListener("click", () => action(findColleague(user)));
     actions.append(button);
   };
   add("edit", edit);
   add("link", createLink);
-  add("switch", disableOrEnable);
+  add("switch", toggleDisabled);
   actions.append(Object.assign(make("a", "form-link"), { href: "/profile" }));
-  const who = make("div", "", make("p", "", name), make("p", "account"));
-  who.append(make("p", "memberships"));
+  const identity = make("div", "", make("p", "", name), make("p", "account"));
+  identity.append(make("p", "memberships"));
   const status = make("div", "", make("p", "role"), make("p", "state"));
-  return make("li", "colleague", makeAvatar(), who, status, actions);
+  return make("li", "colleague", makeAvatar(), identity, status, actions);
 }
 
 /**
@@ -135,7 +139,7 @@ function updateRow(row, colleague) {
   const states = { here: t("away.is_not"), away: t("away.is"), gone: t("team.gone") };
   const isInvited = !hasPassword && role !== "bot" && presence === "gone";
   row.dataset.presence = presence;
-  updateAvatar(part("avatar"), { account: user, shownName: displayName, picture });
+  updateAvatar(part("avatar"), { account: user, displayName, picture });
   setText(part("name"), displayName);
   setText(part("account"), isOwn ? t("team.own", { name: user }) : user);
   setText(part("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
@@ -170,11 +174,11 @@ function describeTeams({ user, role, auditor }) {
  */
 function lastMemberWarning(user) {
   const teams = roster.exposedWithout(user).map(({ name }) => name).join(", ");
-  return teams && t("members.last", { name: colleagueOf(user).displayName, teams });
+  return teams && t("members.last", { name: findColleague(user).displayName, teams });
 }
 
 /** @param {string} user */
-function colleagueOf(user) {
+function findColleague(user) {
   return /** @type {Colleague} */ (roster.colleagues.find((member) => member.user === user));
 }
 
@@ -187,8 +191,8 @@ function edit(colleague) {
   fields.role.value = colleague?.auditor ? "auditor" : (colleague?.role ?? "agent");
   fields.user.readOnly = colleague !== null;
   // To prevent a lockout, admins cannot change the role of the desk account.
-  const isFixed = fields.user.value === metaContent("zmqchat-desk");
-  fields.role.disabled = isFixed || colleague?.role === "bot";
+  const isDeskAccount = fields.user.value === metaContent("zmqchat-desk");
+  fields.role.disabled = isDeskAccount || colleague?.role === "bot";
   setText(byId("colleague-title", HTMLElement), colleague?.displayName ?? t("team.invite"));
   setText(save, t(colleague ? "replies.save" : "team.make_link"));
   setText(byId("colleague-problem", HTMLElement), "");
@@ -213,7 +217,7 @@ async function onSubmit(event) {
   const warning = edited && auditor && lastMemberWarning(edited.user);
   const answers = { yes: t("replies.save"), no: t("message.cancel") };
   if (warning && !(await confirmDialog(warning, answers))) return;
-  const wanted = {
+  const values = {
     user: fields.user.value.normalize("NFC").trim(),
     displayName: fields.displayName.value.normalize("NFC").trim(),
     email: fields.email.value.trim(),
@@ -222,26 +226,26 @@ async function onSubmit(event) {
   };
   save.disabled = true;
   const link = await attempt(
-    () => (edited ? change(edited, wanted) : staff.invite(wanted)),
+    () => (edited ? saveChanges(edited, values) : staff.invite(values)),
     byId("colleague-problem", HTMLElement),
   );
   save.disabled = false;
   if (link === undefined) return;
   dialog.close();
-  await attempt(read);
+  await attempt(reload);
   if (link) showLink(link);
 }
 
 /**
  * @param {Colleague} colleague
- * @param {import("./net/staff.js").AccountDetails} wanted
+ * @param {import("./net/staff.js").AccountDetails} values
  */
-async function change({ user, displayName, email, role, auditor }, wanted) {
-  await staff.change(user, {
-    displayName: wanted.displayName === displayName ? undefined : wanted.displayName,
-    email: wanted.email === email ? undefined : wanted.email,
-    role: wanted.role === role ? undefined : wanted.role,
-    auditor: wanted.auditor === auditor ? undefined : wanted.auditor,
+async function saveChanges({ user, displayName, email, role, auditor }, values) {
+  await staff.update(user, {
+    displayName: values.displayName === displayName ? undefined : values.displayName,
+    email: values.email === email ? undefined : values.email,
+    role: values.role === role ? undefined : values.role,
+    auditor: values.auditor === auditor ? undefined : values.auditor,
   });
   return null;
 }
@@ -251,31 +255,34 @@ async function createLink({ user, displayName, hasPassword }) {
   const question = t("team.link_question", { name: displayName });
   const answers = { yes: t("team.make_link"), no: t("message.cancel") };
   if (hasPassword && !(await confirmDialog(question, answers))) return;
-  const link = await attempt(() => staff.newLink(user));
+  const link = await attempt(() => staff.createLink(user));
   if (link === undefined) return;
-  await attempt(read);
+  await attempt(reload);
   showLink(link);
 }
 
 /** @param {Colleague} colleague */
-async function disableOrEnable({ user, displayName, disabled: isDisabled }) {
+async function toggleDisabled({ user, displayName, disabled: isDisabled }) {
   const effects = [t("team.disable_question", { name: displayName }), lastMemberWarning(user)];
   const question = effects.join("\n\n").trim();
   const answers = { yes: t("team.disable"), no: t("message.cancel") };
   if (!isDisabled && !(await confirmDialog(question, answers))) return;
-  if (!(await attempt(() => staff.change(user, { disabled: !isDisabled })))) return;
-  await attempt(read);
-  setText(done, t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }));
-  const row = (isDisabled ? working : disabled).child(user);
+  if (!(await attempt(() => staff.update(user, { disabled: !isDisabled })))) return;
+  await attempt(reload);
+  setText(
+    resultLabel,
+    t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }),
+  );
+  const row = (isDisabled ? activeList : disabled).child(user);
   /** @type {HTMLElement | null | undefined} */ (row?.querySelector(".switch"))?.focus();
 }
 
-/** @param {SignInLink} made */
+/** @param {SignInLink} signInLink */
 function showLink({ user, link, expiresAt }) {
-  const name = colleagueOf(user).displayName;
+  const name = findColleague(user).displayName;
   const address = byId("link-address", HTMLInputElement);
   setText(byId("link-title", HTMLElement), t("team.link_of", { name }));
-  const time = fullTime(new Date(expiresAt));
+  const time = formatFullTime(new Date(expiresAt));
   setText(byId("link-hint", HTMLElement), t("team.link_hint", { name, time }));
   setText(byId("copied", HTMLElement), "");
   address.value = `${location.origin}/sign-in#link=${link}`;
@@ -297,9 +304,9 @@ async function copyLink() {
  * @param {HTMLElement} output shows the error
  * @returns {Promise<T | undefined>}
  */
-async function attempt(action, output = problem) {
+async function attempt(action, output = errorLabel) {
   setText(output, "");
-  setText(done, "");
+  setText(resultLabel, "");
   try {
     return await action();
   } catch (error) {
@@ -312,7 +319,7 @@ async function attempt(action, output = problem) {
  * @param {unknown} error
  * @param {HTMLElement} output
  */
-function handleError(error, output = problem) {
+function handleError(error, output = errorLabel) {
   if (error instanceof Refused && error.code === "unauthenticated") goToSignIn();
   setText(output, describeError(error));
 }

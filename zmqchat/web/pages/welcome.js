@@ -1,12 +1,12 @@
 /**
  * The setup wizard: four optional questions, then the embed code.
  *
- * @typedef {object} Answer
+ * @typedef {object} StepControl
  * @property {HTMLElement} element
  * @property {() => Promise<boolean>} save
  * @property {() => void} [revert]
  *
- * @typedef {[question: string, answer: Answer]} Step
+ * @typedef {[question: string, answer: StepControl]} Step
  * @typedef {import("./settings/cards.js").Card} Card
  */
 
@@ -16,7 +16,7 @@ import { IS_LOCAL } from "./forms/local-address.js";
 import { copyButton, hint, link, liveRegion, row } from "./forms/parts.js";
 import { addressesControl, showSighting } from "./settings/addresses.js";
 import { attempt, poll, request } from "./settings/api.js";
-import { cardOf, loadCards } from "./settings/cards.js";
+import { getCard, loadCards } from "./settings/cards.js";
 import { colourControl } from "./settings/colour.js";
 import { developerLink, embedCode, localAddressWarning } from "./settings/embed-code.js";
 import { Preview } from "./settings/preview.js";
@@ -82,7 +82,7 @@ function makeSteps(site) {
   return [
     [t("welcome.name"), name],
     [t("welcome.address"), address],
-    [t("welcome.hours"), quickHours(cardOf("support"))],
+    [t("welcome.hours"), quickHours(getCard("support"))],
     [t("welcome.colour"), colour],
     [t(IS_LOCAL ? "welcome.ready_locally" : "welcome.ready"), lastStep(site)],
   ];
@@ -114,25 +114,25 @@ function show(steps, index) {
 
 /**
  * @param {Card} site
- * @returns {Answer}
+ * @returns {StepControl}
  */
 function lastStep(site) {
   const code = embedCode(site);
   const status = liveRegion("state-line");
-  const missing = link(t("welcome.no_address"), "/settings/website");
+  const addressLink = link(t("welcome.no_address"), "/settings/website");
   site.watch(() => {
-    missing.hidden = site.values["origins"].length > 0;
-    status.hidden = !missing.hidden;
+    addressLink.hidden = site.values["origins"].length > 0;
+    status.hidden = !addressLink.hidden;
   });
   poll(`/api/sites/${site.item}/status`, ({ sightings }) => {
     showSighting(status, sightings[0], t("welcome.waiting"));
   });
   const actions = row(copyButton(t("code.copy"), code, ""), developerLink(code));
   const parts = [...localAddressWarning(), make("p", "", t("code.hint")), code, actions];
-  const { server, sender } = cardOf("mail").values;
-  const later = hint(t("welcome.later"), " ", server && sender ? "" : t("welcome.no_mail"));
+  const { server, sender } = getCard("mail").values;
+  const footnote = hint(t("welcome.later"), " ", server && sender ? "" : t("welcome.no_mail"));
   return {
-    element: make("div", "form-stack", ...parts, missing, status, later),
+    element: make("div", "form-stack", ...parts, addressLink, status, footnote),
     save: () => attempt(problem, () => request("/api/setup/finish", {})),
   };
 }

@@ -106,7 +106,7 @@
   const look = () => mergeLook(LOOKS[settings.site], settings);
   const languages = () => [settings.lang, document.documentElement.lang, ...navigator.languages];
   const language = () =>
-    languages().map((tag) => tag.slice(0, 2).toLowerCase()).find((code) => code in WORDS) || "en";
+    languages().map((tag) => tag.slice(0, 2).toLowerCase()).find((code) => code in TEXTS) || "en";
 
   /** @param {Record<string, any>} args from the script tag or a `boot` call */
   function configure(args) {
@@ -117,7 +117,7 @@
 
   function render() {
     applyTheme(root, look());
-    const texts = WORDS[language()];
+    const texts = TEXTS[language()];
     const title = look().name || texts.title;
     const count = unread > 99 ? "99+" : `${unread}`;
     const label = texts.open + (unread ? texts.unread.replace("#", count) : "");

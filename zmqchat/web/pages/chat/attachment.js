@@ -50,7 +50,7 @@ export function unsentAttachment({ clientId, file, state }, source) {
  * clients.
  * @param {{msg: string, file?: SentFile | null}} message
  */
-export function captionOf({ msg, file }) {
+export function getCaption({ msg, file }) {
   return file && msg === file.name ? "" : msg;
 }
 
@@ -100,24 +100,30 @@ function showProgress(progress, { file, fraction }) {
 
 /** @param {Attachment} attachment */
 function makeCard({ file, load }) {
-  const problem = make("span", "problem");
-  const names = make("span", "names", make("bdi", "name", file.name), make("span", "size"), problem);
+  const errorLabel = make("span", "problem");
+  const labels = make(
+    "span",
+    "names",
+    make("bdi", "name", file.name),
+    make("span", "size"),
+    errorLabel,
+  );
   const button = make("button", "quiet", icon("save"));
   button.type = "button";
   button.hidden = load === null;
   button.addEventListener("click", async () => {
     if (load === null || button.ariaBusy === "true") return;
     button.ariaBusy = "true";
-    setText(problem, "");
+    setText(errorLabel, "");
     try {
       saveBlob(await load(), file.name);
     } catch (error) {
-      setText(problem, describeError(error));
+      setText(errorLabel, describeError(error));
     } finally {
       button.ariaBusy = "false";
     }
   });
-  return make("div", "file", icon("file"), names, button);
+  return make("div", "file", icon("file"), labels, button);
 }
 
 /**
@@ -125,7 +131,7 @@ function makeCard({ file, load }) {
  * @param {Attachment} attachment
  */
 function updateCard(card, { file }) {
-  const [, names, button] = /** @type {HTMLElement[]} */ ([...card.children]);
-  setText(/** @type {HTMLElement} */ (names.children[1]), formatSize(file.bytes));
+  const [, labels, button] = /** @type {HTMLElement[]} */ ([...card.children]);
+  setText(/** @type {HTMLElement} */ (labels.children[1]), formatSize(file.bytes));
   button.setAttribute("aria-label", t("files.save_name", { name: file.name }));
 }

@@ -35,7 +35,7 @@
  */
 
 import {
-  captionOf,
+  getCaption,
   makeAttachment,
   storedAttachment,
   unsentAttachment,
@@ -44,8 +44,8 @@ import {
 import { make, setText } from "../ui/dom.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { describeRefusal } from "../net/failures.js";
-import { withLinks } from "./links.js";
-import { LOST } from "../compose/unsent.js";
+import { linkify } from "./links.js";
+import { UPLOAD_LOST } from "../compose/unsent.js";
 import { dateFormatter, t, currentLanguage } from "../i18n.js";
 
 /** @type {Readonly<Record<DeliveryState, (unsent: Unsent) => string>>} */
@@ -88,7 +88,7 @@ export function storedEntry(message, { side, desk, names, files, otherRead }) {
     picture: names.agentPicture(message.agent),
     byDesk: message.sender === desk,
     own: message.sender === side,
-    text: captionOf(message),
+    text: getCaption(message),
     attachment: storedAttachment(message, files),
     seq: message.seq,
     date: new Date(message.createTime),
@@ -131,7 +131,7 @@ export function unsentEntry(unsent, { desk, agent, names, files }) {
  * @returns {DeliveryState}
  */
 function deliveryState({ state, overdue, refusal }) {
-  if (state === "refused") return refusal === LOST ? "lost" : "refused";
+  if (state === "refused") return refusal === UPLOAD_LOST ? "lost" : "refused";
   return overdue ? "unanswered" : state;
 }
 
@@ -164,28 +164,28 @@ const MAX_CHARS = 4000;
  * @returns {HTMLElement[]} the text, plus an expand button if it is collapsed
  */
 function makeText(text) {
-  const end = collapseAt(text);
-  const shown = make("p", "text", ...withLinks(text.slice(0, end)));
-  shown.dir = "auto";
-  shown.hidden = text === "";
-  if (end === text.length) return [shown];
-  const more = buttonFor("more");
-  more.addEventListener("click", () => {
-    const rest = make("span", "", ...withLinks(text.slice(end)));
+  const end = findCollapseOffset(text);
+  const paragraph = make("p", "text", ...linkify(text.slice(0, end)));
+  paragraph.dir = "auto";
+  paragraph.hidden = text === "";
+  if (end === text.length) return [paragraph];
+  const moreButton = makeActionButton("more");
+  moreButton.addEventListener("click", () => {
+    const rest = make("span", "", ...linkify(text.slice(end)));
     rest.tabIndex = -1;
     rest.ariaLive = "off"; // focusing already announces it, so avoid a second announcement
-    shown.append(rest);
+    paragraph.append(rest);
     rest.focus({ preventScroll: true });
-    more.remove();
+    moreButton.remove();
   });
-  return [shown, more];
+  return [paragraph, moreButton];
 }
 
 /**
  * @param {string} text
  * @returns {number} the end of the initially visible part
  */
-function collapseAt(text) {
+function findCollapseOffset(text) {
   let end = 0;
   for (let lines = 0; lines < MAX_LINES && end < text.length; lines += 1) {
     end = text.indexOf("\n", end) + 1 || text.length;
@@ -203,31 +203,31 @@ function collapseAt(text) {
  * @param {boolean} continued whether it is grouped with the previous message
  */
 export function updateBubble(bubble, entry, continued) {
-  const shown = renderKey(entry, continued);
-  if (renderKeys.get(bubble) === shown && entry.attachment === null) return;
-  renderKeys.set(bubble, shown);
+  const key = renderKey(entry, continued);
+  if (renderKeys.get(bubble) === key && entry.attachment === null) return;
+  renderKeys.set(bubble, key);
   bubble.dataset.state = entry.state;
   bubble.dataset.clientId = entry.clientId;
   bubble.dataset.read = String(entry.read);
   bubble.classList.toggle("own", entry.own);
   bubble.classList.toggle("continued", continued);
-  const { account, author: shownName, picture } = entry;
-  const person = entry.byDesk && !picture ? null : { account, shownName, picture };
-  updateAvatar(part(bubble, ".avatar"), person);
-  const author = part(bubble, ".author");
+  const { account, author: displayName, picture } = entry;
+  const person = entry.byDesk && !picture ? null : { account, displayName, picture };
+  updateAvatar(findPart(bubble, ".avatar"), person);
+  const author = findPart(bubble, ".author");
   setText(author, entry.author);
   author.title = entry.account;
   if (entry.seq > 0) showTime(bubble, entry.date);
-  const more = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
-  if (more) setText(more, t("message.more"));
+  const moreButton = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
+  if (moreButton) setText(moreButton, t("message.more"));
   const failed = ["unanswered", "refused", "lost"].includes(entry.state);
-  const note = part(bubble, ".note");
+  const note = findPart(bubble, ".note");
   // Only failures are worth interrupting a screen reader.
   if (failed) note.setAttribute("role", "alert");
   else note.removeAttribute("role");
   setText(note, entry.note);
-  showActions(part(bubble, ".foot"), ACTIONS_BY_STATE[entry.state] ?? []);
-  if (entry.attachment) updateAttachment(part(bubble, ".attachment"), entry.attachment);
+  showActions(findPart(bubble, ".foot"), ACTIONS_BY_STATE[entry.state] ?? []);
+  if (entry.attachment) updateAttachment(findPart(bubble, ".attachment"), entry.attachment);
 }
 
 /**
@@ -257,7 +257,7 @@ function showActions(footer, actions) {
   const existing = [...footer.querySelectorAll("button")];
   if (existing.map(({ dataset }) => dataset.action).join() !== actions.join()) {
     for (const button of existing) button.remove();
-    footer.append(...actions.map(buttonFor));
+    footer.append(...actions.map(makeActionButton));
   }
   for (const button of footer.querySelectorAll("button")) {
     setText(button, t(ACTION_LABELS[button.dataset.action ?? ""]));
@@ -265,7 +265,7 @@ function showActions(footer, actions) {
 }
 
 /** @param {string} action */
-function buttonFor(action) {
+function makeActionButton(action) {
   const button = make("button", "quiet");
   button.type = "button";
   button.dataset.action = action;
@@ -277,20 +277,20 @@ function buttonFor(action) {
  * @param {Date} date
  */
 function showTime(bubble, date) {
-  const time = /** @type {HTMLTimeElement} */ (part(bubble, "time"));
+  const time = /** @type {HTMLTimeElement} */ (findPart(bubble, "time"));
   time.dateTime = date.toISOString();
-  setText(time, timeOfDay(date));
-  bubble.title = dayAndTime(date);
+  setText(time, formatTime(date));
+  bubble.title = formatDateTime(date);
 }
 
-const timeOfDay = dateFormatter({ timeStyle: "short" });
-const dayAndTime = dateFormatter({ dateStyle: "full", timeStyle: "long" });
+const formatTime = dateFormatter({ timeStyle: "short" });
+const formatDateTime = dateFormatter({ dateStyle: "full", timeStyle: "long" });
 
 /**
  * @param {HTMLElement} bubble
  * @param {string} selector
  * @returns {HTMLElement}
  */
-function part(bubble, selector) {
+function findPart(bubble, selector) {
   return /** @type {HTMLElement} */ (bubble.querySelector(selector));
 }

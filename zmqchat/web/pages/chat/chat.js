@@ -15,14 +15,14 @@
 
 import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
 import { Composer } from "../compose/composer.js";
-import { watchDays } from "./days.js";
-import { byId, coalesced } from "../ui/dom.js";
+import { watchMidnight } from "./days.js";
+import { byId, coalesce } from "../ui/dom.js";
 import { describeRefusal } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { ReadReporter } from "./read-reporter.js";
 import { Thread } from "./thread.js";
-import { firstUnread, interleave, timeline } from "./timeline.js";
+import { findFirstUnread, interleave, buildRows } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { Watermarks } from "./watermarks.js";
 import { t, watchLanguage } from "../i18n.js";
@@ -43,9 +43,9 @@ export class Chat {
   /** @type {Composer} */
   composer;
   /** @type {OpenConversation | null} */
-  #open = null;
-  #answered = false; // whether the user has written since opening the conversation
-  #render = coalesced(() => this.#show());
+  #current = null;
+  #hasReplied = false; // whether the user has written since opening the conversation
+  #scheduleRender = coalesce(() => this.#renderNow());
 
   /**
    * @param {object} options
@@ -65,15 +65,15 @@ export class Chat {
   constructor(options) {
     const { user, agent, side, desk, names, api, send, onRefused, onProblem } = options;
     const files = {
-      stored: api.file.bind(api),
-      unsent: (/** @type {string} */ clientId) => this.#outgoing.uploadOf(clientId),
+      stored: api.downloadFile.bind(api),
+      unsent: (/** @type {string} */ clientId) => this.#outgoing.getUpload(clientId),
     };
     this.#view = { agent, side, desk, names, files };
     this.#conversationOptions = {
       api,
       send,
       onPage: (/** @type {Message[]} */ messages) => this.#onPage(messages),
-      onChanged: this.#render,
+      onChanged: this.#scheduleRender,
       onRefused: (/** @type {Refused} */ refused, /** @type {string} */ conversation) => {
         this.#thread.initPosition(); // older messages are unavailable
         onRefused(refused, conversation);
@@ -89,18 +89,18 @@ export class Chat {
       user,
       api,
       send,
-      changed: this.#render,
+      onChanged: this.#scheduleRender,
       onDraft: (conversation, before, after) => {
         if (conversation === this.name && this.composer.text === before) this.composer.text = after;
       },
     });
     const byDesk = side === desk;
-    this.#watermarks = new Watermarks({ api, desk, byDesk, changed: this.#render });
+    this.#watermarks = new Watermarks({ api, desk, byDesk, onChanged: this.#scheduleRender });
     this.#thread = new Thread({
       log: byId("log", HTMLElement),
       newest: byId("newest", HTMLButtonElement),
       onRead: () => this.#readReporter.report(),
-      onOlder: () => this.#open?.loadOlder(),
+      onOlder: () => this.#current?.loadOlder(),
       actions: {
         retry: (clientId) => this.#outgoing.retry(clientId),
         edit: (clientId) => this.#edit(clientId),
@@ -118,12 +118,12 @@ export class Chat {
       field: byId("text", HTMLTextAreaElement),
       remaining: byId("text-left", HTMLElement),
       problem: byId("text-problem", HTMLElement),
-      onSend: (text, files) => this.#write(text, files),
+      onSend: (text, files) => this.#sendMessage(text, files),
       onDraft: (text) => this.#saveDraft(text),
     });
-    names.watch(this.#render);
-    watchLanguage(this.#render);
-    watchDays(this.#render);
+    names.watch(this.#scheduleRender);
+    watchLanguage(this.#scheduleRender);
+    watchMidnight(this.#scheduleRender);
     this.#readReporter = new ReadReporter({
       send,
       isAgent: agent !== null,
@@ -135,12 +135,12 @@ export class Chat {
 
   /** @returns {string | null} the open conversation */
   get name() {
-    return this.#open?.name ?? null;
+    return this.#current?.name ?? null;
   }
 
   /** @returns {string} the other side's latest text, "" if none is loaded */
   get lastReceivedText() {
-    const messages = this.#open?.state.messages ?? [];
+    const messages = this.#current?.state.messages ?? [];
     const texts = messages.filter(({ sender, msg, file }) => {
       return sender !== this.#view.side && msg !== file?.name; // skip files without a caption
     });
@@ -159,12 +159,12 @@ export class Chat {
    */
   open(name, from = 0) {
     this.close();
-    this.#open = new OpenConversation(name, this.#conversationOptions, from);
+    this.#current = new OpenConversation(name, this.#conversationOptions, from);
     if (from) this.#thread.seek(from);
     this.#attachments.open(name);
-    this.composer.text = this.#outgoing.draftOf(name);
+    this.composer.text = this.#outgoing.getDraft(name);
     this.#watermarks.open(name);
-    this.#render();
+    this.#scheduleRender();
   }
 
   /**
@@ -172,19 +172,19 @@ export class Chat {
    * @param {number} seq
    */
   goTo(seq) {
-    if (this.#open === null) return;
-    const { name, loaded, oldest, upTo } = this.#open.state;
+    if (this.#current === null) return;
+    const { name, loaded, oldest, upTo } = this.#current.state;
     if (!loaded || seq < oldest || seq > upTo) return this.open(name, seq);
     this.#thread.seek(seq);
-    this.#render();
+    this.#scheduleRender();
   }
 
   /** Close the open conversation. */
   close() {
-    this.#open?.close();
-    this.#open = null;
+    this.#current?.close();
+    this.#current = null;
     this.#readReporter.reset();
-    this.#answered = false;
+    this.#hasReplied = false;
     this.#thread.clear();
     this.#attachments.open(null);
     this.composer.text = "";
@@ -210,24 +210,24 @@ export class Chat {
     this.#readReporter.reset(); // the last read mark may have been lost
     if (this.name !== null) this.#watermarks.refresh();
     this.#outgoing.connected();
-    this.#open?.connected();
+    this.#current?.connected();
   }
 
   disconnected() {
-    this.#open?.disconnected();
+    this.#current?.disconnected();
     this.#outgoing.disconnected();
   }
 
   /** @param {Message} message */
   onMessage(message) {
-    this.#open?.extendTimeout();
-    this.#confirmOwn(message);
-    this.#open?.merge(message);
+    this.#current?.extendTimeout();
+    this.#markStoredIfOwn(message);
+    this.#current?.merge(message);
   }
 
   /** @param {Resumed} resumed */
   onResumed(resumed) {
-    this.#open?.resumed(resumed);
+    this.#current?.onResumed(resumed);
   }
 
   /** @param {ReadMark} mark */
@@ -237,41 +237,41 @@ export class Chat {
 
   /** @param {Ack} ack */
   onAck({ clientId, id, seq, createTime }) {
-    const unsent = this.#confirm(clientId, seq);
+    const unsent = this.#markStored(clientId, seq);
     if (unsent === undefined) return;
     const { conversation, sender, receiver, file } = unsent;
     const body = file ? { kind: "file", msg: unsent.msg || file.name, file } : textBody(unsent);
     const envelope = { conversation, sender, receiver, agent: this.#view.agent };
-    this.#open?.merge({ id, seq, createTime, clientId, ...envelope, ...body });
+    this.#current?.merge({ id, seq, createTime, clientId, ...envelope, ...body });
   }
 
   /** @param {Failure} failure */
   onError(failure) {
-    if (this.#outgoing.failed(failure)) return;
+    if (this.#outgoing.handleError(failure)) return;
     this.#onProblem(describeRefusal(failure.code, failure.msg));
   }
 
   /** @param {Message[]} messages a history page, already merged */
   #onPage(messages) {
-    for (const message of messages) this.#confirmOwn(message);
-    this.#render();
+    for (const message of messages) this.#markStoredIfOwn(message);
+    this.#scheduleRender();
   }
 
   /**
    * Treat a stored message as acknowledged, since its ACK may have been lost.
    * @param {Message} message
    */
-  #confirmOwn({ sender, clientId, seq }) {
-    if (sender === this.#view.side && clientId !== null) this.#confirm(clientId, seq);
+  #markStoredIfOwn({ sender, clientId, seq }) {
+    if (sender === this.#view.side && clientId !== null) this.#markStored(clientId, seq);
   }
 
   /**
    * @param {string} clientId
    * @param {number} seq
    */
-  #confirm(clientId, seq) {
+  #markStored(clientId, seq) {
     const unsent = this.#outgoing.drop(clientId, seq);
-    if (unsent?.conversation === this.name) this.#thread.stored(clientId, seq);
+    if (unsent?.conversation === this.name) this.#thread.markStored(clientId, seq);
     return unsent;
   }
 
@@ -290,7 +290,7 @@ export class Chat {
    * @param {string} clientId
    */
   #edit(clientId) {
-    const { file } = this.#outgoing.uploadOf(clientId);
+    const { file } = this.#outgoing.getUpload(clientId);
     const queued = this.#outgoing.messagesIn(this.name ?? "");
     const unsent = queued.find((item) => item.clientId === clientId);
     if (unsent?.file && !file) return this.#attachments.choose(() => this.#restoreText(clientId));
@@ -312,27 +312,27 @@ export class Chat {
    * @param {File[]} files
    * @returns {boolean} whether the message was queued and displayed
    */
-  #write(text, files) {
+  #sendMessage(text, files) {
     if (this.name === null) return false;
     const { side, desk } = this.#view;
-    this.#answered = true;
+    this.#hasReplied = true;
     const receiver = side === desk ? this.name : desk;
     this.#thread.initPosition();
-    this.#thread.toEnd();
-    this.#outgoing.write({ conversation: this.name, sender: side, receiver }, text, files);
-    this.#show();
+    this.#thread.scrollToEnd();
+    this.#outgoing.send({ conversation: this.name, sender: side, receiver }, text, files);
+    this.#renderNow();
     this.#attachments.clear();
     return true;
   }
 
   /** @param {string} conversation */
   hasDraft(conversation) {
-    return this.#outgoing.draftOf(conversation) !== "";
+    return this.#outgoing.getDraft(conversation) !== "";
   }
 
   /** Render again after the extra rows have changed. */
   extraRowsChanged() {
-    this.#render();
+    this.#scheduleRender();
   }
 
   /** @param {string} text */
@@ -340,9 +340,9 @@ export class Chat {
     if (this.name !== null) this.#outgoing.saveDraft(this.name, text);
   }
 
-  #show() {
-    if (this.#open === null) return;
-    const { name, messages, loaded, hasOlder, newest } = this.#open.state;
+  #renderNow() {
+    if (this.#current === null) return;
+    const { name, messages, loaded, hasOlder, newest } = this.#current.state;
     const view = { ...this.#view, otherRead: this.#watermarks.otherRead };
     const stored = messages.map((message) => storedEntry(message, view));
     addReceipts(stored);
@@ -356,8 +356,8 @@ export class Chat {
     if (unread !== null && !this.#thread.isPositioned) this.#scrollToUnread(unread, stored);
     const extraRows = loaded ? this.#extraRows() : [];
     const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
-    const rows = timeline(interleave(stored, unsent), this.#answered ? null : unread, inRange);
-    this.#thread.show(rows, this.#open.state, unread?.after ?? Infinity);
+    const rows = buildRows(interleave(stored, unsent), this.#hasReplied ? null : unread, inRange);
+    this.#thread.show(rows, this.#current.state, unread?.after ?? Infinity);
     this.#readReporter.report();
   }
 
@@ -367,18 +367,18 @@ export class Chat {
    * @param {import("./bubble.js").Entry[]} stored
    */
   #scrollToUnread(unread, stored) {
-    const { loaded, hasOlder, oldest } = /** @type {OpenConversation} */ (this.#open).state;
+    const { loaded, hasOlder, oldest } = /** @type {OpenConversation} */ (this.#current).state;
     if (!loaded) return;
     const isLoaded = !hasOlder || oldest <= unread.after + 1;
     const isNear = unread.after > 0 && unread.upTo - unread.after <= MAX_UNREAD_TO_LOAD;
-    if (isLoaded) this.#thread.initPosition(firstUnread(unread, stored)?.seq);
-    else if (isNear) this.#open?.loadOlder();
+    if (isLoaded) this.#thread.initPosition(findFirstUnread(unread, stored)?.seq);
+    else if (isNear) this.#current?.loadOlder();
     else this.#thread.initPosition();
   }
 
   /** Return the newest message that can be marked as read, or null while loading. */
   #readPosition() {
-    const { name, loaded, upTo } = this.#open?.state ?? {};
+    const { name, loaded, upTo } = this.#current?.state ?? {};
     if (!name || !loaded || !upTo) return null;
     // Otherwise opening a conversation would mark all of it as read.
     if (this.#watermarks.unread === null || !this.#thread.isPositioned) return null;

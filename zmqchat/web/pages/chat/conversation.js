@@ -27,7 +27,7 @@ export class Conversation {
    * @param {Message} message
    */
   add(message) {
-    this.#put([message]);
+    this.#insert([message]);
     this.#advance();
   }
 
@@ -35,7 +35,7 @@ export class Conversation {
    * Record that the node has sent every message up to `upTo`, so remaining gaps are permanent.
    * @param {number} upTo
    */
-  resumed(upTo) {
+  markResumed(upTo) {
     this.upTo = Math.max(this.upTo, upTo);
     this.#advance();
   }
@@ -50,27 +50,28 @@ export class Conversation {
    * Merge the newest history page. Drop older messages, which may be separated from it by a gap.
    * @param {Message[]} page
    * @param {boolean} hasOlder
-   * @param {number} seen the newest seq known before the request
+   * @param {number} knownSeq the newest seq known before the request
    */
-  addNewest(page, hasOlder, seen) {
+  addNewest(page, hasOlder, knownSeq) {
     this.hasOlder = hasOlder;
     this.loaded = true;
-    const oldest = page[0]?.seq ?? seen + 1;
+    const oldest = page[0]?.seq ?? knownSeq + 1;
     for (const seq of this.#bySeq.keys()) if (seq < oldest) this.#bySeq.delete(seq);
-    this.#put(page);
-    this.#markComplete(page, seen);
+    this.#insert(page);
+    this.#markComplete(page, knownSeq);
   }
 
   /**
-   * Merge the history page after `upTo`. The last page is authoritative: any seq up to `seen` that
+   * Merge the history page after `upTo`. The last page is authoritative: any seq up to `knownSeq`
+   * that
    * is still missing does not exist.
    * @param {Message[]} page
    * @param {boolean} hasNewer
-   * @param {number} seen the newest seq known before the request
+   * @param {number} knownSeq the newest seq known before the request
    */
-  addMissed(page, hasNewer, seen) {
-    this.#put(page);
-    this.#markComplete(page, hasNewer ? 0 : seen);
+  addMissed(page, hasNewer, knownSeq) {
+    this.#insert(page);
+    this.#markComplete(page, hasNewer ? 0 : knownSeq);
   }
 
   /**
@@ -80,7 +81,7 @@ export class Conversation {
    */
   addOlder(page, hasOlder) {
     this.hasOlder = hasOlder;
-    this.#put(page);
+    this.#insert(page);
   }
 
   /** Whether a message arrived after a gap. */
@@ -103,17 +104,17 @@ export class Conversation {
   }
 
   /** @param {Message[]} messages */
-  #put(messages) {
+  #insert(messages) {
     for (const message of messages) this.#bySeq.set(message.seq, message);
     this.#sorted = null;
   }
 
   /**
    * @param {Message[]} page
-   * @param {number} final
+   * @param {number} finalSeq
    */
-  #markComplete(page, final) {
-    this.upTo = Math.max(this.upTo, final, page[page.length - 1]?.seq ?? 0);
+  #markComplete(page, finalSeq) {
+    this.upTo = Math.max(this.upTo, finalSeq, page[page.length - 1]?.seq ?? 0);
     this.#advance();
   }
 

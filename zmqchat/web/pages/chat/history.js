@@ -14,7 +14,7 @@ export class History {
   #api;
   #conversation;
   #onPage;
-  #from;
+  #startSeq;
   #closed = false;
   #newerLoad = new CoalescedLoad(() => this.#loadToEnd());
   #isLoadingOlder = false;
@@ -23,13 +23,13 @@ export class History {
    * @param {Api} api
    * @param {Conversation} conversation
    * @param {(messages: Message[]) => void} onPage called after each page that was merged
-   * @param {number} [from] seq of the message to start at instead of the newest
+   * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
-  constructor(api, conversation, onPage, from = 0) {
+  constructor(api, conversation, onPage, startSeq = 0) {
     this.#api = api;
     this.#conversation = conversation;
     this.#onPage = onPage;
-    this.#from = from;
+    this.#startSeq = startSeq;
   }
 
   /** Stop loading because the conversation is no longer shown. */
@@ -38,7 +38,9 @@ export class History {
     this.#newerLoad.stop();
   }
 
-  /** Load the newest page (or everything starting at `from`). Later calls load missed messages. */
+  /**
+   * Load the newest page (or everything starting at `startSeq`). Later calls load missed messages.
+   */
   loadNewer() {
     return this.#newerLoad.request();
   }
@@ -61,9 +63,9 @@ export class History {
   }
 
   async #loadToEnd() {
-    const from = this.#from;
-    this.#from = 0;
-    if (from && !this.#conversation.loaded) await this.#loadAround(from);
+    const startSeq = this.#startSeq;
+    this.#startSeq = 0;
+    if (startSeq && !this.#conversation.loaded) await this.#loadAround(startSeq);
     while (!this.#closed && (await this.#loadPage()));
   }
 

@@ -15,8 +15,8 @@ export function openLightbox(blob, name, opener) {
   const image = make("img");
   image.src = URL.createObjectURL(blob);
   image.alt = name;
-  const saveButton = button(t("files.save"), "light", () => saveBlob(blob, name));
-  const closeButton = button(t("files.close"), "", () => dialog.close());
+  const saveButton = makeButton(t("files.save"), "light", () => saveBlob(blob, name));
+  const closeButton = makeButton(t("files.close"), "", () => dialog.close());
   const title = make("bdi", "name", name);
   const toolbar = make("div", "answers", title, saveButton, closeButton);
   const dialog = make("dialog", "large", image, toolbar);
@@ -39,7 +39,7 @@ export function openLightbox(blob, name, opener) {
  * @param {string} className
  * @param {() => void} onClick
  */
-function button(label, className, onClick) {
+function makeButton(label, className, onClick) {
   const element = make("button", className, label);
   element.type = "button";
   element.addEventListener("click", onClick);

@@ -26,20 +26,20 @@ const PUNCTUATION = /[.,;:!?'*]/;
  * @param {string} text
  * @returns {(string | HTMLAnchorElement)[]} the text split into plain parts and links
  */
-export function withLinks(text) {
+export function linkify(text) {
   /** @type {(string | HTMLAnchorElement)[]} */
   const parts = [];
   let end = 0;
-  let links = 0;
+  let linkCount = 0;
   for (const match of text.matchAll(URL_PATTERN)) {
     const address = trimPunctuation(match[0]);
     const url = parseUrl(address);
     if (url === null) continue;
     const start = match.index ?? 0;
-    parts.push(text.slice(end, start), link(address, url));
+    parts.push(text.slice(end, start), makeLink(address, url));
     end = start + address.length;
-    links += 1;
-    if (links === MAX_LINKS) break;
+    linkCount += 1;
+    if (linkCount === MAX_LINKS) break;
   }
   parts.push(text.slice(end));
   return parts.filter((part) => part !== "");
@@ -52,8 +52,8 @@ export function withLinks(text) {
 function trimPunctuation(address) {
   /** @type {Record<string, number>} number of unmatched closing brackets */
   const excess = {
-    ")": count(address, ")") - count(address, "("),
-    "]": count(address, "]") - count(address, "["),
+    ")": countChar(address, ")") - countChar(address, "("),
+    "]": countChar(address, "]") - countChar(address, "["),
   };
   let end = address.length;
   for (; end > 0; end -= 1) {
@@ -72,7 +72,7 @@ function trimPunctuation(address) {
  * @param {string} text
  * @param {string} char
  */
-function count(text, char) {
+function countChar(text, char) {
   return text.split(char).length - 1;
 }
 
@@ -94,7 +94,7 @@ function parseUrl(address) {
  * @param {string} address
  * @param {URL} url
  */
-function link(address, url) {
+function makeLink(address, url) {
   const anchor = make("a", "", address);
   anchor.href = url.href;
   if (url.host.includes("xn--")) anchor.title = url.host; // expose look-alike letters

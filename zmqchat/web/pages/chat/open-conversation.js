@@ -76,10 +76,10 @@ export class OpenConversation {
   }
 
   /** @param {Resumed} resumed */
-  resumed({ conversation, upTo, complete }) {
+  onResumed({ conversation, upTo, complete }) {
     if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();
-    if (complete) this.#conversation.resumed(upTo);
+    if (complete) this.#conversation.markResumed(upTo);
     else this.#conversation.invalidate();
     if (!complete || this.#conversation.incomplete) this.#loadNewer();
     this.#onChanged();

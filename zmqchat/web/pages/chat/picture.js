@@ -13,7 +13,7 @@ import { t } from "../i18n.js";
 const PRELOAD_MARGIN = "600px";
 
 /** @type {WeakMap<Element, (isNear: boolean) => void>} */
-const watched = new WeakMap();
+const callbacks = new WeakMap();
 /** @type {IntersectionObserver | null} */
 let observer = null;
 
@@ -33,7 +33,7 @@ export function makePicture({ name }, load) {
     if (picture.blob) openLightbox(picture.blob, name, button);
     else picture.fetch();
   });
-  watch(button, (isNear) => (isNear ? picture.fetch() : picture.unload()));
+  watchProximity(button, (isNear) => (isNear ? picture.fetch() : picture.unload()));
   return button;
 }
 
@@ -127,16 +127,16 @@ class Picture {
  * @param {Element} element
  * @param {(isNear: boolean) => void} onChange
  */
-function watch(element, onChange) {
+function watchProximity(element, onChange) {
   observer ??= new IntersectionObserver(onIntersection, {
     root: document.getElementById("log"),
     rootMargin: PRELOAD_MARGIN,
   });
-  watched.set(element, onChange);
+  callbacks.set(element, onChange);
   observer.observe(element);
 }
 
 /** @param {IntersectionObserverEntry[]} entries includes removed elements */
 function onIntersection(entries) {
-  for (const { target, isIntersecting } of entries) watched.get(target)?.(isIntersecting);
+  for (const { target, isIntersecting } of entries) callbacks.get(target)?.(isIntersecting);
 }

@@ -10,7 +10,7 @@ import { isUserActive, isPageVisible, watchUserInput } from "../ui/visibility.js
 export class ReadReporter {
   #send;
   #isAgent;
-  #position;
+  #getPosition;
   #isAtEnd;
   #onSent;
   #sentUpTo = 0;
@@ -26,7 +26,7 @@ export class ReadReporter {
   constructor({ send, isAgent, position, isAtEnd, onSent }) {
     this.#send = send;
     this.#isAgent = isAgent;
-    this.#position = position;
+    this.#getPosition = position;
     this.#isAtEnd = isAtEnd;
     this.#onSent = onSent;
     document.addEventListener("visibilitychange", () => this.report());
@@ -40,7 +40,7 @@ export class ReadReporter {
 
   /** Send a read mark if the user has seen newer messages. */
   report() {
-    const position = this.#position();
+    const position = this.#getPosition();
     if (position === null || position.seq <= this.#sentUpTo) return;
     if (!isPageVisible() || !this.#isAtEnd()) return;
     // A desk may be left open and unattended all day.

@@ -83,7 +83,7 @@ export function startSession(user, options = {}) {
     },
     onState: (state) => {
       status.show(state);
-      announce(state.name, status.text);
+      showConnectionToast(state.name, status.text);
       for (const observer of observers) observer.onState(state);
       if (state.name === "online") return;
       chat.disconnected();
@@ -147,7 +147,7 @@ let wasLost = false;
  * @param {import("../net/connection.js").State["name"]} name
  * @param {string} text
  */
-function announce(name, text) {
+function showConnectionToast(name, text) {
   const isOnline = name === "online";
   if (isOnline && wasLost) showToast(text, "good");
   else if (name === "closed") showToast(text, "bad");
@@ -172,12 +172,12 @@ function reloadIfReplaced(databaseEpoch) {
  * @param {Connection} connection
  */
 function checkOnWake(connection) {
-  const nudge = () => {
-    if (document.visibilityState === "visible") connection.nudge();
+  const checkIfVisible = () => {
+    if (document.visibilityState === "visible") connection.checkNow();
   };
-  addEventListener("online", nudge);
-  addEventListener("pageshow", nudge);
-  document.addEventListener("visibilitychange", nudge);
+  addEventListener("online", checkIfVisible);
+  addEventListener("pageshow", checkIfVisible);
+  document.addEventListener("visibilitychange", checkIfVisible);
 }
 
 /** @param {string} text */

@@ -10,32 +10,32 @@
  */
 
 import { makeBubble, updateBubble } from "./bubble.js";
-import { dayOf, formatDay } from "./days.js";
+import { toDateKey, formatDay } from "./days.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../i18n.js";
 
 const NEAR_PX = 100;
-const timeOfDay = dateFormatter({ timeStyle: "short" });
+const formatTime = dateFormatter({ timeStyle: "short" });
 
 export class Thread {
   #log;
-  #older = button("older");
+  #loadOlderButton = makeButton("older");
   #list = make("ol", "messages");
-  #empty = make("p", "empty");
-  #newest;
+  #emptyNotice = make("p", "empty");
+  #newestButton;
   #rows;
   #onRead;
   #onOlder;
-  #following = true;
+  #isFollowing = true;
   #height = 0; // the log's height at the last resize
   #isPositioned = false;
   #newestSeq = 0; // the highest seq rendered
-  #seen = 0; // the highest seq that has been visible
+  #seenSeq = 0; // the highest seq that has been visible
   /** @type {Entry[]} the other side's messages that have not been visible yet */
   #unseen = [];
-  #target = ""; // key of the message to scroll to
-  #isHit = false; // whether that message is a search result
+  #targetKey = ""; // key of the message to scroll to
+  #isSearchResult = false; // whether that message is a search result
 
   /**
    * @param {object} options
@@ -48,26 +48,26 @@ export class Thread {
    */
   constructor({ log, newest, onRead, onOlder, actions }) {
     this.#log = log;
-    this.#newest = newest;
+    this.#newestButton = newest;
     this.#onRead = onRead;
     this.#onOlder = onOlder;
     /** @type {KeyedList<Row>} */
     this.#rows = new KeyedList(this.#list, {
-      keyOf: (row) => row.key,
+      getKey: (row) => row.key,
       make: makeRow,
       update: updateRow,
     });
-    log.append(this.#older, this.#list, this.#empty);
-    log.addEventListener("scroll", () => this.#scrolled());
-    this.#older.addEventListener("click", () => this.#requestOlder());
+    log.append(this.#loadOlderButton, this.#list, this.#emptyNotice);
+    log.addEventListener("scroll", () => this.#onScroll());
+    this.#loadOlderButton.addEventListener("click", () => this.#requestOlder());
     newest.addEventListener("click", () => this.#goToEnd());
-    new ResizeObserver(() => this.#resized()).observe(log);
+    new ResizeObserver(() => this.#onResize()).observe(log);
     this.#listenForActions(actions);
   }
 
   /** Whether the thread is scrolled to the end and visible (on phones, the lists may hide it). */
   get atEnd() {
-    return this.#following && this.#target === "" && this.#log.clientHeight > 0;
+    return this.#isFollowing && this.#targetKey === "" && this.#log.clientHeight > 0;
   }
 
   /** Whether the initial scroll position has been chosen, by the user or automatically. */
@@ -81,14 +81,14 @@ export class Thread {
    * @param {number} readUpTo seq up to which the user has already read
    */
   show(rows, { hasOlder, loaded }, readUpTo) {
-    const anchor = this.#following ? null : this.#firstVisible();
+    const anchor = this.#isFollowing ? null : this.#firstVisible();
     const top = anchor?.offsetTop ?? 0;
-    setText(this.#older, t("chat.older"));
-    setText(this.#empty, t("chat.empty"));
-    this.#showOlder(hasOlder);
-    this.#empty.hidden = !loaded || rows.length > 0;
+    setText(this.#loadOlderButton, t("chat.older"));
+    setText(this.#emptyNotice, t("chat.empty"));
+    this.#toggleOlderButton(hasOlder);
+    this.#emptyNotice.hidden = !loaded || rows.length > 0;
     this.#rows.show(rows);
-    if (anchor === null) this.toEnd();
+    if (anchor === null) this.scrollToEnd();
     else this.#keepPosition(anchor, top);
     this.#scrollToTarget();
     this.#findUnseen(rows, readUpTo);
@@ -100,7 +100,7 @@ export class Thread {
    * @param {string} clientId
    * @param {number} seq
    */
-  stored(clientId, seq) {
+  markStored(clientId, seq) {
     this.#rows.rename(clientId, String(seq));
   }
 
@@ -108,13 +108,13 @@ export class Thread {
   clear() {
     this.#rows.show([]);
     this.#newestSeq = 0;
-    this.#seen = 0;
+    this.#seenSeq = 0;
     this.#unseen = [];
-    this.#target = "";
+    this.#targetKey = "";
     this.#isPositioned = false;
-    this.#empty.hidden = true;
-    this.#showOlder(false);
-    this.toEnd();
+    this.#emptyNotice.hidden = true;
+    this.#toggleOlderButton(false);
+    this.scrollToEnd();
   }
 
   /**
@@ -122,9 +122,9 @@ export class Thread {
    * @param {number} seq
    */
   seek(seq) {
-    this.#target = String(seq);
-    this.#isHit = true;
-    this.#following = false;
+    this.#targetKey = String(seq);
+    this.#isSearchResult = true;
+    this.#isFollowing = false;
     this.#isPositioned = true;
   }
 
@@ -135,37 +135,38 @@ export class Thread {
   initPosition(firstNew) {
     this.#isPositioned = true;
     if (firstNew === undefined) return;
-    this.#target = String(firstNew);
-    this.#isHit = false;
-    this.#following = false;
-    this.#seen = firstNew - 1;
+    this.#targetKey = String(firstNew);
+    this.#isSearchResult = false;
+    this.#isFollowing = false;
+    this.#seenSeq = firstNew - 1;
   }
 
-  toEnd() {
+  scrollToEnd() {
     this.#log.scrollTop = this.#log.scrollHeight;
-    this.#following = true;
+    this.#isFollowing = true;
     this.#showUnseen();
   }
 
   /** Scroll to the target if it is rendered and the thread is visible. */
   #scrollToTarget() {
-    const bubble = this.#rows.child(this.#target);
+    const bubble = this.#rows.child(this.#targetKey);
     if (bubble === undefined || this.#log.clientHeight === 0) return;
     const middle = (this.#log.clientHeight - bubble.offsetHeight) / 2;
-    const above = this.#isHit ? Math.max(0, middle) : NEAR_PX; // room for the unread divider
+    // Room for the unread divider.
+    const above = this.#isSearchResult ? Math.max(0, middle) : NEAR_PX;
     this.#log.scrollTop = bubble.offsetTop - above;
-    this.#target = "";
-    this.#following = this.#isNearEnd();
-    if (!this.#isHit) return;
+    this.#targetKey = "";
+    this.#isFollowing = this.#isNearEnd();
+    if (!this.#isSearchResult) return;
     this.#list.querySelector("[aria-current]")?.removeAttribute("aria-current");
     bubble.setAttribute("aria-current", "true");
   }
 
-  #resized() {
+  #onResize() {
     this.#height = this.#log.clientHeight;
     this.#scrollToTarget(); // on a phone, the thread may have been hidden until now
-    if (!this.#following) return this.#showUnseen();
-    this.toEnd();
+    if (!this.#isFollowing) return this.#showUnseen();
+    this.scrollToEnd();
     this.#onRead();
   }
 
@@ -176,28 +177,28 @@ export class Thread {
   #findUnseen(rows, readUpTo) {
     const entries = rows.flatMap((row) => (row.kind === "message" ? [row.entry] : []));
     this.#newestSeq = entries.reduce((newest, { seq }) => Math.max(newest, seq), 0);
-    const seen = Math.max(this.#seen, readUpTo);
+    const seen = Math.max(this.#seenSeq, readUpTo);
     this.#unseen = entries.filter(({ seq, own }) => seq > seen && !own);
     this.#showUnseen();
   }
 
   /** Show the number of unseen messages below the viewport. */
   #showUnseen() {
-    if (this.atEnd) this.#seen = this.#newestSeq;
+    if (this.atEnd) this.#seenSeq = this.#newestSeq;
     const { scrollTop, clientHeight } = this.#log;
     const isSeen = (/** @type {Entry} */ { key, seq }) =>
-      seq <= this.#seen || (this.#rows.child(key)?.offsetTop ?? 0) < scrollTop + clientHeight;
+      seq <= this.#seenSeq || (this.#rows.child(key)?.offsetTop ?? 0) < scrollTop + clientHeight;
     while (this.#unseen.length > 0 && isSeen(this.#unseen[0])) {
-      this.#seen = Math.max(this.#seen, this.#unseen[0].seq);
+      this.#seenSeq = Math.max(this.#seenSeq, this.#unseen[0].seq);
       this.#unseen.shift();
     }
     const count = this.#unseen.length;
-    this.#newest.hidden = count === 0;
-    setText(this.#newest, count === 0 ? "" : t("chat.newer", { count }));
+    this.#newestButton.hidden = count === 0;
+    setText(this.#newestButton, count === 0 ? "" : t("chat.newer", { count }));
   }
 
   #goToEnd() {
-    this.toEnd();
+    this.scrollToEnd();
     this.#log.focus({ preventScroll: true });
     this.#onRead();
   }
@@ -208,20 +209,20 @@ export class Thread {
    */
   #keepPosition(bubble, top) {
     if (bubble.isConnected) this.#log.scrollTop += bubble.offsetTop - top;
-    this.#following = this.#isNearEnd();
+    this.#isFollowing = this.#isNearEnd();
   }
 
-  #scrolled() {
-    if (this.#log.clientHeight !== this.#height) return; // caused by a resize; see `#resized`
-    const wasFollowing = this.#following;
-    this.#following = this.#isNearEnd();
+  #onScroll() {
+    if (this.#log.clientHeight !== this.#height) return; // caused by a resize; see `#onResize`
+    const wasFollowing = this.#isFollowing;
+    this.#isFollowing = this.#isNearEnd();
     this.#showUnseen();
-    if (this.#following) {
+    if (this.#isFollowing) {
       if (!wasFollowing) this.#onRead();
       return;
     }
     this.#isPositioned = true;
-    if (this.#log.scrollTop <= NEAR_PX && !this.#older.hidden) this.#requestOlder();
+    if (this.#log.scrollTop <= NEAR_PX && !this.#loadOlderButton.hidden) this.#requestOlder();
   }
 
   #isNearEnd() {
@@ -232,14 +233,14 @@ export class Thread {
   #requestOlder() {
     // Keep screen readers from announcing the old messages.
     this.#log.setAttribute("aria-busy", "true");
-    this.#following = false;
+    this.#isFollowing = false;
     this.#onOlder();
   }
 
   /** @param {boolean} hasOlder */
-  #showOlder(hasOlder) {
-    const focused = document.activeElement === this.#older;
-    this.#older.hidden = !hasOlder;
+  #toggleOlderButton(hasOlder) {
+    const focused = document.activeElement === this.#loadOlderButton;
+    this.#loadOlderButton.hidden = !hasOlder;
     if (focused && !hasOlder) this.#log.focus({ preventScroll: true });
   }
 
@@ -260,7 +261,7 @@ export class Thread {
       const clicked = /** @type {HTMLElement} */ (event.target);
       const bubble = clicked.closest("li");
       actions[clicked.dataset.action ?? ""]?.(bubble?.dataset.clientId ?? "");
-      if (clicked.dataset.action === "more") this.#scrolled(); // expanding moved the end down
+      if (clicked.dataset.action === "more") this.#onScroll(); // expanding moved the end down
     });
   }
 }
@@ -291,7 +292,7 @@ function updateRow(item, row) {
 function showExtraRow(item, { kind, title, text, date }) {
   const [heading, body] = /** @type {HTMLElement[]} */ ([...item.children]);
   item.dataset.kind = kind;
-  setText(heading, title === "" ? "" : `${title} · ${timeOfDay(date)}`);
+  setText(heading, title === "" ? "" : `${title} · ${formatTime(date)}`);
   setText(body, text);
 }
 
@@ -300,12 +301,12 @@ function showExtraRow(item, { kind, title, text, date }) {
  * @param {Date} date
  */
 function showDay(element, date) {
-  element.dateTime = dayOf(date);
+  element.dateTime = toDateKey(date);
   setText(element, formatDay(date));
 }
 
 /** @param {string} className */
-function button(className) {
+function makeButton(className) {
   const element = make("button", className);
   element.type = "button";
   element.hidden = true;

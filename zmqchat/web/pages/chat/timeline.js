@@ -17,7 +17,7 @@
  * @property {Date} date determines its position
  */
 
-import { dayOf } from "./days.js";
+import { toDateKey } from "./days.js";
 
 const GROUP_WINDOW_MS = 5 * 60_000;
 
@@ -47,18 +47,18 @@ export function interleave(stored, unsent) {
  * @param {ExtraRow[]} [extraRows] in order
  * @returns {Row[]}
  */
-export function timeline(entries, unread, extraRows = []) {
+export function buildRows(entries, unread, extraRows = []) {
   /** @type {Row[]} */
   const rows = [];
   /** @type {Entry | null} */
   let last = null;
   let day = "";
-  const isAllNew = !unread?.after; // no divider is needed then
-  const firstNew = isAllNew ? null : firstUnread(unread, entries);
+  const isAllNew = !unread?.after; // no divider if everything is unread
+  const firstNew = isAllNew ? null : findFirstUnread(unread, entries);
   let next = 0; // index into `extraRows`
   const beginDay = (/** @type {Date} */ date) => {
-    if (dayOf(date) === day) return false;
-    day = dayOf(date);
+    if (toDateKey(date) === day) return false;
+    day = toDateKey(date);
     rows.push({ kind: "day", key: `day ${day}`, date });
     return true;
   };
@@ -87,7 +87,7 @@ export function timeline(entries, unread, extraRows = []) {
  * @param {Entry[]} entries
  * @returns {Entry | undefined} the first message that this side has not read
  */
-export function firstUnread({ after, upTo }, entries) {
+export function findFirstUnread({ after, upTo }, entries) {
   return entries.find(({ seq, own }) => seq > after && seq <= upTo && !own);
 }
 
@@ -96,6 +96,6 @@ export function firstUnread({ after, upTo }, entries) {
  * @param {Entry} right
  */
 function isSameGroup(left, right) {
-  const same = left.account === right.account && left.author === right.author;
-  return same && right.date.getTime() - left.date.getTime() < GROUP_WINDOW_MS;
+  const isSameAuthor = left.account === right.account && left.author === right.author;
+  return isSameAuthor && right.date.getTime() - left.date.getTime() < GROUP_WINDOW_MS;
 }

@@ -8,16 +8,16 @@ import { currentLocale, t } from "../i18n.js";
 
 /**
  * Text for agents: the customer's typing first, then the activity of colleagues.
- * @param {UserActivity[]} hints
+ * @param {UserActivity[]} activities
  * @param {string} customer
  * @returns {string} "" if there is no activity
  */
-export function typingText(hints, customer) {
-  const others = hints.filter(({ user }) => user !== customer);
-  const typing = others.filter((hint) => hint.typing);
-  const viewing = others.filter((hint) => !hint.typing);
+export function typingText(activities, customer) {
+  const others = activities.filter(({ user }) => user !== customer);
+  const typing = others.filter((activity) => activity.typing);
+  const viewing = others.filter((activity) => !activity.typing);
   const parts = [];
-  if (hints.some(({ user }) => user === customer)) parts.push(t("typing.customer"));
+  if (activities.some(({ user }) => user === customer)) parts.push(t("typing.customer"));
   if (typing.length > 0) parts.push(t("typing.agents", { names: formatNames(typing) }));
   if (viewing.length > 0) parts.push(t("typing.looking", { names: formatNames(viewing) }));
   return parts.join(" · ");
@@ -25,14 +25,14 @@ export function typingText(hints, customer) {
 
 /**
  * Text for the customer, which does not name the agent.
- * @param {UserActivity[]} hints
+ * @param {UserActivity[]} activities
  */
-export function deskTypingText(hints) {
-  return hints.some(({ typing }) => typing) ? t("typing.desk") : "";
+export function deskTypingText(activities) {
+  return activities.some(({ typing }) => typing) ? t("typing.desk") : "";
 }
 
-/** @param {UserActivity[]} hints */
-function formatNames(hints) {
-  const names = hints.map(({ shownName }) => shownName);
+/** @param {UserActivity[]} activities */
+function formatNames(activities) {
+  const names = activities.map(({ displayName }) => displayName);
   return new Intl.ListFormat(currentLocale(), { type: "unit", style: "short" }).format(names);
 }

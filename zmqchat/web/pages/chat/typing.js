@@ -7,7 +7,7 @@
  *
  * @typedef {object} UserActivity A user's activity in a conversation.
  * @property {string} user
- * @property {string} shownName
+ * @property {string} displayName
  * @property {boolean} typing false if only viewing
  *
  * @typedef {{conversation: string, typing: boolean, viewing: boolean}} Activity
@@ -25,7 +25,7 @@ export class TypingReporter {
   #isViewing;
   /** @type {string | null} */
   #conversation = null;
-  #typedAt = -Infinity;
+  #lastInputAt = -Infinity;
   /** @type {Activity | null} the last activity sent, null if idle */
   #lastSent = null;
 
@@ -45,12 +45,12 @@ export class TypingReporter {
     field.form?.addEventListener("submit", () => setTimeout(() => this.#stopIfEmpty()));
     document.addEventListener("visibilitychange", () => this.report());
     for (const name of ["focus", "blur"]) addEventListener(name, () => this.report());
-    setInterval(() => this.#repeat(), REPEAT_MS);
+    setInterval(() => this.#resendActivity(), REPEAT_MS);
   }
 
   /** @param {string | null} conversation the newly opened conversation */
   open(conversation) {
-    this.#typedAt = -Infinity;
+    this.#lastInputAt = -Infinity;
     this.#conversation = conversation;
     this.report();
   }
@@ -76,7 +76,7 @@ export class TypingReporter {
   get #activity() {
     const conversation = this.#conversation;
     if (conversation === null || document.visibilityState !== "visible") return null;
-    const typing = performance.now() - this.#typedAt < PAUSE_MS;
+    const typing = performance.now() - this.#lastInputAt < PAUSE_MS;
     const viewing = this.#isViewing();
     return typing || viewing ? { conversation, typing, viewing } : null;
   }
@@ -89,14 +89,14 @@ export class TypingReporter {
     this.#lastSent = this.#send({ key: KEY.TYPING, data }) ? activity : null;
   }
 
-  #repeat() {
+  #resendActivity() {
     const activity = this.#activity;
     if (activity === null) this.report();
     else this.#sendActivity(activity);
   }
 
   #onInput() {
-    this.#typedAt = this.#field.value === "" ? -Infinity : performance.now();
+    this.#lastInputAt = this.#field.value === "" ? -Infinity : performance.now();
     this.report();
   }
 
@@ -105,27 +105,27 @@ export class TypingReporter {
   }
 
   #stopTyping() {
-    this.#typedAt = -Infinity;
+    this.#lastInputAt = -Infinity;
     this.report();
   }
 }
 
 export class TypingTracker {
   #ownUser;
-  #changed;
+  #onChanged;
   /**
    * @type {Map<string, Map<string, UserActivity & {timer: number}>>} activity by conversation and
    *   user
    */
-  #hints = new Map();
+  #activities = new Map();
 
   /**
    * @param {string} ownUser the current user, whose activity in other sessions is ignored
-   * @param {() => void} changed
+   * @param {() => void} onChanged
    */
-  constructor(ownUser, changed) {
+  constructor(ownUser, onChanged) {
     this.#ownUser = ownUser;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
   }
 
   /** @param {Activity & {user: string, displayName?: string}} activity */
@@ -133,12 +133,12 @@ export class TypingTracker {
     if (user === this.#ownUser) return;
     this.#drop(conversation, user);
     if (typing || viewing) {
-      const timer = setTimeout(() => this.#end(conversation, user), EXPIRY_MS);
-      const hints = this.#hints.get(conversation) ?? new Map();
-      hints.set(user, { user, shownName: displayName || user, typing, timer });
-      this.#hints.set(conversation, hints);
+      const timer = setTimeout(() => this.#expire(conversation, user), EXPIRY_MS);
+      const byUser = this.#activities.get(conversation) ?? new Map();
+      byUser.set(user, { user, displayName: displayName || user, typing, timer });
+      this.#activities.set(conversation, byUser);
     }
-    this.#changed();
+    this.#onChanged();
   }
 
   /**
@@ -146,8 +146,10 @@ export class TypingTracker {
    * @param {import("../net/protocol.js").Message} message
    */
   onMessage({ conversation, sender, agent }) {
-    for (const { user, shownName } of this.get(conversation)) {
-      if (user === sender || (agent !== null && shownName === agent)) this.#end(conversation, user);
+    for (const { user, displayName } of this.get(conversation)) {
+      if (user === sender || (agent !== null && displayName === agent)) {
+        this.#expire(conversation, user);
+      }
     }
   }
 
@@ -156,16 +158,16 @@ export class TypingTracker {
    * @returns {UserActivity[]}
    */
   get(conversation) {
-    return [...(this.#hints.get(conversation ?? "")?.values() ?? [])];
+    return [...(this.#activities.get(conversation ?? "")?.values() ?? [])];
   }
 
   /**
    * @param {string} conversation
    * @param {string} user
    */
-  #end(conversation, user) {
+  #expire(conversation, user) {
     this.#drop(conversation, user);
-    this.#changed();
+    this.#onChanged();
   }
 
   /**
@@ -173,9 +175,9 @@ export class TypingTracker {
    * @param {string} user
    */
   #drop(conversation, user) {
-    const hints = this.#hints.get(conversation);
-    clearTimeout(hints?.get(user)?.timer);
-    hints?.delete(user);
-    if (hints?.size === 0) this.#hints.delete(conversation);
+    const byUser = this.#activities.get(conversation);
+    clearTimeout(byUser?.get(user)?.timer);
+    byUser?.delete(user);
+    if (byUser?.size === 0) this.#activities.delete(conversation);
   }
 }

@@ -18,8 +18,8 @@ export class Watermarks {
   unread = null;
   #api;
   #desk;
-  #byDesk;
-  #changed;
+  #isDeskSide;
+  #onChanged;
   #conversation = "";
   #customerRead = 0;
   #deskRead = 0;
@@ -30,13 +30,13 @@ export class Watermarks {
    * @param {Api} options.api
    * @param {string} options.desk the desk's account
    * @param {boolean} options.byDesk whether this side is the desk
-   * @param {() => void} options.changed
+   * @param {() => void} options.onChanged
    */
-  constructor({ api, desk, byDesk, changed }) {
+  constructor({ api, desk, byDesk, onChanged }) {
     this.#api = api;
     this.#desk = desk;
-    this.#byDesk = byDesk;
-    this.#changed = changed;
+    this.#isDeskSide = byDesk;
+    this.#onChanged = onChanged;
   }
 
   /** @param {string} conversation */
@@ -55,7 +55,7 @@ export class Watermarks {
 
   /** How far the other side has read. */
   get otherRead() {
-    return this.#byDesk ? this.#customerRead : this.#deskRead;
+    return this.#isDeskSide ? this.#customerRead : this.#deskRead;
   }
 
   /** @param {ReadMark} mark */
@@ -70,7 +70,7 @@ export class Watermarks {
     const readState = await this.#fetchReadState(conversation);
     if (conversation !== this.#conversation) return; // it was closed meanwhile
     const { lastSeq, customerReadSeq, deskReadSeq } = readState;
-    this.unread ??= { after: this.#byDesk ? deskReadSeq : customerReadSeq, upTo: lastSeq };
+    this.unread ??= { after: this.#isDeskSide ? deskReadSeq : customerReadSeq, upTo: lastSeq };
     this.#advance(customerReadSeq, deskReadSeq);
   }
 
@@ -92,6 +92,6 @@ export class Watermarks {
   #advance(customerRead, deskRead) {
     this.#customerRead = Math.max(this.#customerRead, customerRead);
     this.#deskRead = Math.max(this.#deskRead, deskRead);
-    this.#changed();
+    this.#onChanged();
   }
 }

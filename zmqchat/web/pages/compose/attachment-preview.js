@@ -9,7 +9,7 @@
  */
 
 import { byId, icon, make, setText } from "../ui/dom.js";
-import { isPicture, validateFile, formatSize, typeOf } from "./file-kinds.js";
+import { isPicture, validateFile, formatSize, getMediaType } from "./file-kinds.js";
 import { watchFiles } from "./file-input.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { FILE_TYPES } from "./limits.js";
@@ -20,10 +20,10 @@ const MAX_FILES = 10;
 
 export class AttachmentPreview {
   #button = byId("attach", HTMLButtonElement);
-  #problem = byId("file-problem", HTMLElement);
+  #errorLabel = byId("file-problem", HTMLElement);
   #rows;
   #onChanged;
-  #choose;
+  #openPicker;
   /** @type {Map<string, SelectedFile[]>} selected files by conversation */
   #selected = new Map();
   /** @type {string | null} */
@@ -39,19 +39,19 @@ export class AttachmentPreview {
     this.#onChanged = onChanged;
     /** @type {KeyedList<SelectedFile>} */
     this.#rows = new KeyedList(byId("tray", HTMLElement), {
-      keyOf: ({ key }) => key,
+      getKey: ({ key }) => key,
       make: (selected) => makeRow(selected, () => this.#remove(selected)),
       update: updateRow,
     });
     this.#button.hidden = FILE_TYPES.length === 0;
-    this.#choose = watchFiles({
+    this.#openPicker = watchFiles({
       zone,
       hint: byId("drop", HTMLElement),
       button: this.#button,
       picker: byId("picker", HTMLInputElement),
       onFiles: (files) => this.add(files),
     });
-    watchLanguage(() => this.#show());
+    watchLanguage(() => this.#render());
     guardUnload(() => this.hasFiles);
   }
 
@@ -71,8 +71,8 @@ export class AttachmentPreview {
    */
   open(conversation) {
     this.#conversation = conversation;
-    this.#problem.textContent = "";
-    this.#show();
+    this.#errorLabel.textContent = "";
+    this.#render();
   }
 
   /**
@@ -80,7 +80,7 @@ export class AttachmentPreview {
    * @param {() => void} onChosen not called if the user cancels
    */
   choose(onChosen) {
-    this.#choose(onChosen);
+    this.#openPicker(onChosen);
   }
 
   /** @param {File[]} files */
@@ -92,21 +92,21 @@ export class AttachmentPreview {
     if (selected.length > MAX_FILES) problems.push(t("files.too_many", { most: MAX_FILES }));
     for (const { url } of selected.slice(MAX_FILES)) URL.revokeObjectURL(url);
     this.#selected.set(this.#conversation, selected.slice(0, MAX_FILES));
-    this.#problem.textContent = problems.filter(Boolean).join(" ");
-    this.#changed();
+    this.#errorLabel.textContent = problems.filter(Boolean).join(" ");
+    this.#onSelectionChange();
   }
 
   /** Clear the current selection after sending. */
   clear() {
     if (this.#conversation !== null) this.forget(this.#conversation);
-    this.#problem.textContent = "";
+    this.#errorLabel.textContent = "";
   }
 
   /** @param {string} conversation */
   forget(conversation) {
     for (const { url } of this.#selected.get(conversation) ?? []) URL.revokeObjectURL(url);
     this.#selected.delete(conversation);
-    this.#changed();
+    this.#onSelectionChange();
   }
 
   get #current() {
@@ -118,8 +118,8 @@ export class AttachmentPreview {
     URL.revokeObjectURL(selected.url);
     const remaining = this.#current.filter((item) => item !== selected);
     this.#selected.set(this.#conversation ?? "", remaining);
-    this.#problem.textContent = "";
-    this.#changed();
+    this.#errorLabel.textContent = "";
+    this.#onSelectionChange();
     this.#button.focus();
   }
 
@@ -129,16 +129,16 @@ export class AttachmentPreview {
    */
   #toSelected(file) {
     this.#lastKey += 1;
-    const url = isPicture(typeOf(file)) ? URL.createObjectURL(file) : "";
+    const url = isPicture(getMediaType(file)) ? URL.createObjectURL(file) : "";
     return { key: String(this.#lastKey), file, url };
   }
 
-  #changed() {
-    this.#show();
+  #onSelectionChange() {
+    this.#render();
     this.#onChanged();
   }
 
-  #show() {
+  #render() {
     this.#rows.show(this.#current);
   }
 }

@@ -3,7 +3,7 @@
  * it.
  */
 
-import { Drafts, NOTES } from "./drafts.js";
+import { Drafts, NOTE_PREFIX } from "./drafts.js";
 import { allowUnload } from "./unload-guard.js";
 import { StoredMessages } from "./stored-messages.js";
 
@@ -20,8 +20,8 @@ export function hasLocalData(user) {
  * @param {string} user
  */
 export function clearLocalData(user) {
-  new Drafts(user).forgetAll();
-  new Drafts(user, NOTES).forgetAll();
+  new Drafts(user).clear();
+  new Drafts(user, NOTE_PREFIX).clear();
   new StoredMessages(user).clear();
   allowUnload();
 }

@@ -8,7 +8,7 @@ import { setText } from "../ui/dom.js";
 import { hasTouchKeyboard, isSendKey, enterAction, watchEnter } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
-import { wellFormed } from "../net/protocol.js";
+import { toWellFormed } from "../net/protocol.js";
 import { t, watchLanguage } from "../i18n.js";
 
 const NEAR_LIMIT = 0.9; // show the remaining bytes above this fraction of the limit
@@ -17,12 +17,12 @@ export class Composer {
   #form;
   #field;
   #button;
-  #remaining;
-  #problem;
-  #files;
+  #byteCounter;
+  #errorLabel;
+  #getFiles;
   #onSend;
   #onDraft;
-  #grow;
+  #resize;
 
   /**
    * @param {object} options
@@ -39,13 +39,13 @@ export class Composer {
     this.#form = form;
     this.#field = field;
     this.#button = /** @type {HTMLButtonElement} */ (form.querySelector("[type=submit]"));
-    this.#remaining = remaining;
-    this.#problem = problem;
-    this.#files = files;
+    this.#byteCounter = remaining;
+    this.#errorLabel = problem;
+    this.#getFiles = files;
     this.#onSend = onSend;
     this.#onDraft = onDraft;
-    this.#grow = autoGrow(field);
-    field.addEventListener("input", () => this.#changed());
+    this.#resize = autoGrow(field);
+    field.addEventListener("input", () => this.#onInput());
     const isComposing = watchComposition(field);
     field.addEventListener("keydown", (event) => {
       if (!isSendKey(event) || isComposing(event)) return;
@@ -57,9 +57,9 @@ export class Composer {
       this.#send();
       field.focus();
     });
-    this.#labelEnter();
-    watchEnter(() => this.#labelEnter());
-    watchLanguage(() => this.#measure());
+    this.#updateEnterKeyHint();
+    watchEnter(() => this.#updateEnterKeyHint());
+    watchLanguage(() => this.#refresh());
   }
 
   /** The current input. */
@@ -69,7 +69,7 @@ export class Composer {
 
   set text(text) {
     this.#field.value = text;
-    this.#measure();
+    this.#refresh();
   }
 
   /**
@@ -92,9 +92,9 @@ export class Composer {
     this.#field.focus();
   }
 
-  /** @param {boolean} shown */
-  show(shown) {
-    this.#form.hidden = !shown;
+  /** @param {boolean} isVisible */
+  setVisible(isVisible) {
+    this.#form.hidden = !isVisible;
   }
 
   /** Focus the input, unless an on-screen keyboard would cover the conversation. */
@@ -105,11 +105,11 @@ export class Composer {
   /** Update the composer after files were added or removed. */
   filesChanged() {
     this.#updateButton();
-    if (this.#files().length > 0) this.focus();
+    if (this.#getFiles().length > 0) this.focus();
   }
 
   get #hasContent() {
-    return this.text.trim() !== "" || this.#files().length > 0;
+    return this.text.trim() !== "" || this.#getFiles().length > 0;
   }
 
   /** Enable the button only while there is something to send. */
@@ -117,30 +117,30 @@ export class Composer {
     this.#button.disabled = !this.#hasContent;
   }
 
-  #changed() {
-    this.#measure();
+  #onInput() {
+    this.#refresh();
     this.#onDraft(this.text);
   }
 
-  #measure() {
+  #refresh() {
     this.#updateButton();
-    this.#grow();
+    this.#resize();
     const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());
     const isNear = remaining < (1 - NEAR_LIMIT) * MAX_MESSAGE_BYTES;
-    setText(this.#remaining, isNear ? remainingText(remaining) : "");
+    setText(this.#byteCounter, isNear ? remainingText(remaining) : "");
     // The error text is constant, so that it is announced once rather than on every keystroke.
     const problem = remaining < 0 ? t("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
-    setText(this.#problem, problem);
+    setText(this.#errorLabel, problem);
   }
 
   #send() {
-    const text = wellFormed(this.text).trimEnd();
+    const text = toWellFormed(this.text).trimEnd();
     if (!this.#hasContent || byteLength(text) > MAX_MESSAGE_BYTES) return;
-    if (this.#onSend(text, this.#files())) this.text = "";
+    if (this.#onSend(text, this.#getFiles())) this.text = "";
   }
 
   /** Label the Enter key of on-screen keyboards. */
-  #labelEnter() {
+  #updateEnterKeyHint() {
     this.#field.enterKeyHint = enterAction() === "send" ? "send" : "enter";
   }
 }

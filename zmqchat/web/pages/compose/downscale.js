@@ -8,14 +8,14 @@ import { make } from "../ui/dom.js";
 
 const JPEG = "image/jpeg";
 /** Types that can be redrawn on a canvas. A GIF would lose its animation. */
-const SCALABLE = [JPEG, "image/png", "image/webp", "image/avif"];
+const SCALABLE_TYPES = [JPEG, "image/png", "image/webp", "image/avif"];
 const MAX_PIXELS = 12_000_000; // iOS limits a canvas to 16 million pixels
 const QUALITY = 0.85;
-const STEP = 0.7; // scale factor per attempt
+const SCALE_STEP = 0.7; // scale factor per attempt
 
 /** @param {string} type */
 export function isScalable(type) {
-  return SCALABLE.includes(type) && FILE_TYPES.includes(JPEG);
+  return SCALABLE_TYPES.includes(type) && FILE_TYPES.includes(JPEG);
 }
 
 /**
@@ -61,6 +61,6 @@ async function downscale(picture) {
     const blob = await new Promise((resolve) => canvas.toBlob(resolve, JPEG, QUALITY));
     if (blob === null) throw new DOMException("", "EncodingError");
     if (blob.size <= MAX_FILE_BYTES || canvas.width * canvas.height === 1) return blob;
-    scale *= STEP;
+    scale *= SCALE_STEP;
   }
 }

@@ -9,9 +9,9 @@
 
 import { browserStorage } from "../ui/storage.js";
 
-export const MESSAGES = "zmqchat-draft/";
-export const NOTES = "zmqchat-note/";
-const PAUSE_MS = 300;
+export const MESSAGE_PREFIX = "zmqchat-draft/";
+export const NOTE_PREFIX = "zmqchat-note/";
+const DEBOUNCE_MS = 300;
 /** @type {Readonly<Draft>} */
 const EMPTY = Object.freeze({ text: "", sentAs: "" });
 
@@ -28,9 +28,9 @@ export class Drafts {
 
   /**
    * @param {string} user
-   * @param {string} [prefix] storage key prefix: `MESSAGES` or `NOTES`
+   * @param {string} [prefix] storage key prefix: `MESSAGE_PREFIX` or `NOTE_PREFIX`
    */
-  constructor(user, prefix = MESSAGES) {
+  constructor(user, prefix = MESSAGE_PREFIX) {
     this.#prefix = `${prefix}${encodeURIComponent(user)}/`;
   }
 
@@ -65,7 +65,7 @@ export class Drafts {
     pending.set(this.#prefix + conversation, { text, sentAs: "" });
     clearTimeout(timer);
     if (browserStorage.isDelegated) flush();
-    else timer = setTimeout(flush, PAUSE_MS);
+    else timer = setTimeout(flush, DEBOUNCE_MS);
   }
 
   /**
@@ -74,7 +74,7 @@ export class Drafts {
    * @param {string} text
    * @param {string} clientId
    */
-  sent(conversation, text, clientId) {
+  markSent(conversation, text, clientId) {
     pending.set(this.#prefix + conversation, { text, sentAs: clientId });
     flush();
   }
@@ -84,7 +84,7 @@ export class Drafts {
    * @param {string} conversation
    * @param {string} clientId
    */
-  settled(conversation, clientId) {
+  removeSent(conversation, clientId) {
     const key = this.#prefix + conversation;
     if (read(key).sentAs === clientId) forget(key);
   }
@@ -99,7 +99,7 @@ export class Drafts {
     return browserStorage.keys(this.#prefix).length === 0;
   }
 
-  forgetAll() {
+  clear() {
     for (const key of pending.keys()) if (key.startsWith(this.#prefix)) pending.delete(key);
     browserStorage.removeAll(this.#prefix);
   }

@@ -15,15 +15,15 @@ import { acceptedFiles } from "./file-kinds.js";
  */
 export function watchFiles({ zone, hint, button, picker, onFiles }) {
   picker.accept = acceptedFiles();
-  let beforeFiles = () => {};
+  let pendingCallback = () => {};
   /** @param {() => void} [onChosen] */
-  const choose = (onChosen = () => {}) => {
-    beforeFiles = onChosen;
+  const openPicker = (onChosen = () => {}) => {
+    pendingCallback = onChosen;
     picker.click();
   };
-  button.addEventListener("click", () => choose());
+  button.addEventListener("click", () => openPicker());
   picker.addEventListener("change", () => {
-    if (picker.files?.length) beforeFiles();
+    if (picker.files?.length) pendingCallback();
     onFiles([...(picker.files ?? [])]);
     picker.value = ""; // allow selecting the same file again
   });
@@ -34,7 +34,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
     onFiles(files);
   });
   watchDrops(zone, hint, onFiles);
-  return choose;
+  return openPicker;
 }
 
 /**
@@ -47,8 +47,8 @@ function pastedFiles(clipboard) {
   const files = [...(clipboard?.files ?? [])];
   const text = clipboard?.getData("text/plain").trim() ?? "";
   const names = text.split(/\r?\n/).map((line) => line.split(/[\\/]/).pop());
-  const isNames = files.length > 0 && files.every(({ name }) => names.includes(name));
-  return text === "" || isNames ? files : [];
+  const isFileList = files.length > 0 && files.every(({ name }) => names.includes(name));
+  return text === "" || isFileList ? files : [];
 }
 
 /**

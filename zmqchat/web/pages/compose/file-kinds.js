@@ -9,7 +9,7 @@ import { isScalable } from "./downscale.js";
 import { currentLocale, t } from "../i18n.js";
 
 /** Types that a browser shows as pictures. */
-const PICTURES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"]);
+const PICTURE_TYPES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp", "image/avif"]);
 
 const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
@@ -56,7 +56,7 @@ const KILO = 1000;
 
 /** @param {string} type */
 export function isPicture(type) {
-  return PICTURES.has(type);
+  return PICTURE_TYPES.has(type);
 }
 
 /**
@@ -75,7 +75,7 @@ export function acceptedFiles() {
  * extension.
  * @param {File} file
  */
-export function typeOf(file) {
+export function getMediaType(file) {
   if (FILE_TYPES.includes(file.type)) return file.type;
   const extension = file.name.split(".").pop() ?? "";
   return TYPE_BY_EXTENSION[extension.toLowerCase()] ?? file.type;
@@ -87,7 +87,7 @@ export function typeOf(file) {
  * @returns {SentFile}
  */
 export function fileMetadata(file) {
-  return { id: "", name: file.name, type: typeOf(file), bytes: file.size };
+  return { id: "", name: file.name, type: getMediaType(file), bytes: file.size };
 }
 
 /**
@@ -96,7 +96,7 @@ export function fileMetadata(file) {
  */
 export function validateFile(file) {
   const { name, size } = file;
-  const type = typeOf(file);
+  const type = getMediaType(file);
   if (!FILE_TYPES.includes(type) && !SNIFFED_TYPES.test(type)) return t("files.kind", { name });
   if (size === 0) return t("files.empty", { name });
   if (size <= MAX_FILE_BYTES || isScalable(type)) return null;

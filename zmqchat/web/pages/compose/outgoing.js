@@ -12,7 +12,7 @@
 
 import { Drafts } from "./drafts.js";
 import { fileMetadata } from "./file-kinds.js";
-import { LOST, UnsentMessages } from "./unsent.js";
+import { UPLOAD_LOST, UnsentMessages } from "./unsent.js";
 import { Uploads } from "./uploads.js";
 
 const NO_FILE = "no_file"; // error code for an expired or unknown upload
@@ -23,7 +23,7 @@ export class Outgoing {
   #drafts;
   #unsent;
   #uploads;
-  #changed;
+  #onChanged;
   /** @type {number | undefined} */
   #timer;
 
@@ -32,20 +32,20 @@ export class Outgoing {
    * @param {string} options.user
    * @param {Api} options.api
    * @param {(event: object) => boolean} options.send
-   * @param {() => void} options.changed
+   * @param {() => void} options.onChanged
    * @param {(conversation: string, before: string, after: string) => void} options.onDraft another
    *   tab has changed a draft
    */
-  constructor({ user, api, send, changed, onDraft }) {
+  constructor({ user, api, send, onChanged, onDraft }) {
     this.#user = user;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     this.#drafts = new Drafts(user);
     this.#drafts.watch(onDraft);
-    this.#unsent = new UnsentMessages(user, send, changed);
+    this.#unsent = new UnsentMessages(user, send, onChanged);
     this.#uploads = new Uploads(api.upload.bind(api), {
-      onDone: (clientId, file) => this.#unsent.uploaded(clientId, file),
-      onRefused: (clientId, { code, message }) => this.#unsent.refuse(clientId, code, message),
-      onFailed: (clientId) => this.#unsent.uploadFailed(clientId),
+      onDone: (clientId, file) => this.#unsent.markUploaded(clientId, file),
+      onRefused: (clientId, { code, message }) => this.#unsent.markRefused(clientId, code, message),
+      onFailed: (clientId) => this.#unsent.markUploadFailed(clientId),
       onProgress: (clientId) => this.#onProgress(clientId),
     });
   }
@@ -61,13 +61,13 @@ export class Outgoing {
    * @param {string} text
    * @param {File[]} files
    */
-  write(envelope, text, files) {
+  send(envelope, text, files) {
     const { conversation } = envelope;
-    const sent = files.length > 0 ? files : [null];
-    for (const [index, file] of sent.entries()) {
+    const attachments = files.length > 0 ? files : [null];
+    for (const [index, file] of attachments.entries()) {
       const msg = index === 0 ? text : "";
       const clientId = this.#unsent.add({ ...envelope, msg, file: file && fileMetadata(file) });
-      if (index === 0) this.#drafts.sent(conversation, text, clientId);
+      if (index === 0) this.#drafts.markSent(conversation, text, clientId);
       if (file) this.#upload(clientId, conversation, file);
     }
   }
@@ -94,14 +94,14 @@ export class Outgoing {
    * @returns {{file: File | null, fraction: number}} the message's file, if this page has it, and
    *   the fraction uploaded
    */
-  uploadOf(clientId) {
-    return { file: this.#uploads.fileOf(clientId), fraction: this.#uploads.progressOf(clientId) };
+  getUpload(clientId) {
+    return { file: this.#uploads.getFile(clientId), fraction: this.#uploads.getProgress(clientId) };
   }
 
   /** Resume sending and uploading. */
   connected() {
     this.#unsent.connected();
-    this.#uploads.wake();
+    this.#uploads.retryNow();
   }
 
   disconnected() {
@@ -113,8 +113,8 @@ export class Outgoing {
    * @param {import("../net/protocol.js").Failure} failure
    * @returns {boolean} whether the error refers to an unsent message
    */
-  failed(failure) {
-    return this.#unsent.failed(failure);
+  handleError(failure) {
+    return this.#unsent.handleError(failure);
   }
 
   /**
@@ -126,8 +126,8 @@ export class Outgoing {
     if (unsent === undefined) return;
     const needsFile = unsent.file !== null && (!unsent.file.id || unsent.refusal === NO_FILE);
     if (!needsFile) this.#unsent.retry(clientId);
-    else if (this.#uploads.restart(clientId)) this.#unsent.uploading(clientId);
-    else this.#unsent.refuse(clientId, LOST, "");
+    else if (this.#uploads.restart(clientId)) this.#unsent.markUploading(clientId);
+    else this.#unsent.markRefused(clientId, UPLOAD_LOST, "");
   }
 
   /**
@@ -138,7 +138,7 @@ export class Outgoing {
    */
   drop(clientId, seq) {
     const unsent = this.#unsent.remove(clientId, seq);
-    if (unsent) this.#drafts.settled(unsent.conversation, clientId);
+    if (unsent) this.#drafts.removeSent(unsent.conversation, clientId);
     this.#uploads.drop(clientId);
     return unsent;
   }
@@ -153,7 +153,7 @@ export class Outgoing {
   }
 
   /** @param {string} conversation */
-  draftOf(conversation) {
+  getDraft(conversation) {
     return this.#drafts.get(conversation, (clientId) => this.#unsent.get(clientId) !== undefined);
   }
 
@@ -180,10 +180,10 @@ export class Outgoing {
    * @param {string} clientId
    */
   #onProgress(clientId) {
-    if (this.#unsent.get(clientId)?.state === "waiting") this.#unsent.uploading(clientId);
+    if (this.#unsent.get(clientId)?.state === "waiting") this.#unsent.markUploading(clientId);
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.#changed();
+      this.#onChanged();
     }, PROGRESS_MS);
   }
 }

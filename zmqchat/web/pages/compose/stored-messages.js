@@ -32,7 +32,7 @@ export class StoredMessages {
   constructor(user, onRemoved = () => {}) {
     this.#prefix = `${PREFIX}${encodeURIComponent(user)}/`;
     addEventListener("storage", ({ key, newValue }) => {
-      if (key?.startsWith(this.#prefix) && newValue === null) onRemoved(this.#clientIdOf(key));
+      if (key?.startsWith(this.#prefix) && newValue === null) onRemoved(this.#toClientId(key));
     });
   }
 
@@ -60,18 +60,18 @@ export class StoredMessages {
   /** @returns {SavedMessage[]} in the order they were written */
   all() {
     /** @type {SavedMessage[]} */
-    const found = [];
+    const messages = [];
     for (const storage of STORAGES) {
       for (const key of storage.keys(this.#prefix)) {
         const saved = parse(storage.get(key));
-        if (saved?.clientId === this.#clientIdOf(key)) found.push(saved);
+        if (saved?.clientId === this.#toClientId(key)) messages.push(saved);
       }
     }
-    return found.sort((left, right) => left.writtenAt - right.writtenAt);
+    return messages.sort((left, right) => left.writtenAt - right.writtenAt);
   }
 
   /** @param {string} key */
-  #clientIdOf(key) {
+  #toClientId(key) {
     return key.slice(this.#prefix.length);
   }
 }

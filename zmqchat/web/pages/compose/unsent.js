@@ -3,7 +3,8 @@
  *
  * Messages are matched by client id, never by text, so resending from any tab or after a reload
  * creates no duplicate. `sending` and `waiting` messages are resent in order on the next
- * connection, `uploading` ones are sent when their upload completes, and `refused` ones wait for
+ * connection, `markUploading` ones are sent when their upload completes, and `refused` ones wait
+ * for
  * the user. All stay in browser storage until a node has stored them.
  *
  * @typedef {import("../net/protocol.js").Failure} Failure
@@ -31,29 +32,29 @@ const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
 
 /** Refusal code for a message whose file was lost in a reload. */
-export const LOST = "upload_lost";
+export const UPLOAD_LOST = "upload_lost";
 
 /** @type {Readonly<Record<string, number>>} minimum retry delay by error code */
-const RETRY_PAUSES_MS = Object.freeze({ rate_limited: 1000 });
+const RETRY_DELAYS_MS = Object.freeze({ rate_limited: 1000 });
 
 export class UnsentMessages {
   /** @type {Map<string, Unsent>} */
   #byClientId = new Map();
   /** @type {Map<string, number>} retry timers by conversation */
-  #retries = new Map();
+  #retryTimers = new Map();
   #storage;
   #send;
-  #changed;
+  #onChanged;
   #lastWrittenAt = 0;
 
   /**
    * @param {string} user
    * @param {(event: object) => boolean} send returns false if disconnected
-   * @param {() => void} changed
+   * @param {() => void} onChanged
    */
-  constructor(user, send, changed) {
+  constructor(user, send, onChanged) {
     this.#send = send;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     this.#storage = new StoredMessages(user, (clientId) => this.#drop(clientId));
     this.#restore();
   }
@@ -81,18 +82,18 @@ export class UnsentMessages {
   /** Send all sendable messages in the order they were written. */
   connected() {
     this.#restore(); // pick up messages left by closed tabs
-    for (const timer of this.#retries.values()) clearTimeout(timer);
-    this.#retries.clear();
+    for (const timer of this.#retryTimers.values()) clearTimeout(timer);
+    this.#retryTimers.clear();
     for (const unsent of this.#inOrder()) {
       unsent.failures = 0;
-      if (maySend(unsent)) this.#trySend(unsent);
+      if (canSend(unsent)) this.#trySend(unsent);
     }
   }
 
   /** Requeue in-flight messages, which will not be acknowledged now. */
   disconnected() {
     for (const unsent of this.#byClientId.values()) {
-      if (maySend(unsent)) this.#setState(unsent, "waiting");
+      if (canSend(unsent)) this.#setState(unsent, "waiting");
     }
   }
 
@@ -120,7 +121,7 @@ export class UnsentMessages {
    */
   pinStuck(conversation, newest) {
     for (const unsent of this.messagesIn(conversation)) {
-      const isStuck = unsent.overdue || !maySend(unsent);
+      const isStuck = unsent.overdue || !canSend(unsent);
       if (isStuck && typeof unsent.after !== "number") this.#pin(unsent, newest);
     }
   }
@@ -134,11 +135,11 @@ export class UnsentMessages {
    * @param {Failure} failure
    * @returns {boolean} whether the error refers to an unsent message
    */
-  failed(failure) {
+  handleError(failure) {
     const unsent = this.#byClientId.get(failure.clientId ?? "");
     if (unsent === undefined) return false;
-    if (failure.retryable) this.#retryLater(unsent, RETRY_PAUSES_MS[failure.code] ?? 0);
-    else this.refuse(unsent.clientId, failure.code, failure.msg);
+    if (failure.retryable) this.#retryLater(unsent, RETRY_DELAYS_MS[failure.code] ?? 0);
+    else this.markRefused(unsent.clientId, failure.code, failure.msg);
     return true;
   }
 
@@ -148,7 +149,7 @@ export class UnsentMessages {
    * @param {string} code
    * @param {string} text the node's error text
    */
-  refuse(clientId, code, text) {
+  markRefused(clientId, code, text) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
     // Move it to the end, where the user will notice it.
@@ -176,7 +177,7 @@ export class UnsentMessages {
    * Record that the message's upload is starting or restarting.
    * @param {string} clientId
    */
-  uploading(clientId) {
+  markUploading(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (!unsent?.file) return;
     Object.assign(unsent, { refusal: "", refusalText: "", file: { ...unsent.file, id: "" } });
@@ -189,7 +190,7 @@ export class UnsentMessages {
    * Record a failed upload attempt.
    * @param {string} clientId
    */
-  uploadFailed(clientId) {
+  markUploadFailed(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
     this.#setState(unsent, "waiting");
@@ -200,7 +201,7 @@ export class UnsentMessages {
    * @param {string} clientId
    * @param {SentFile} file the file metadata returned by the node
    */
-  uploaded(clientId, file) {
+  markUploaded(clientId, file) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
     Object.assign(unsent, { file, after: null });
@@ -232,7 +233,8 @@ export class UnsentMessages {
   /** @param {Unsent} unsent */
   #dispatch(unsent) {
     if (!isFileReady(unsent)) this.#setState(unsent, "uploading");
-    else if (this.#retries.has(unsent.conversation)) this.#setState(unsent, "waiting"); // in order
+    // In order.
+    else if (this.#retryTimers.has(unsent.conversation)) this.#setState(unsent, "waiting");
     else this.#trySend(unsent);
     if (isFileReady(unsent)) this.#startOverdueTimer(unsent);
   }
@@ -247,20 +249,20 @@ export class UnsentMessages {
     this.#setState(unsent, "waiting");
     unsent.failures += 1;
     const { conversation, failures } = unsent;
-    if (this.#retries.has(conversation)) return;
+    if (this.#retryTimers.has(conversation)) return;
     const timer = setTimeout(
       () => this.#sendWaiting(conversation),
       pauseMs + retryDelayMs(failures),
     );
-    this.#retries.set(conversation, timer);
+    this.#retryTimers.set(conversation, timer);
   }
 
   /** @param {string} conversation */
   #sendWaiting(conversation) {
-    clearTimeout(this.#retries.get(conversation));
-    this.#retries.delete(conversation);
+    clearTimeout(this.#retryTimers.get(conversation));
+    this.#retryTimers.delete(conversation);
     for (const unsent of this.messagesIn(conversation)) {
-      if (unsent.state === "waiting" && maySend(unsent)) this.#trySend(unsent);
+      if (unsent.state === "waiting" && canSend(unsent)) this.#trySend(unsent);
     }
   }
 
@@ -269,10 +271,10 @@ export class UnsentMessages {
     for (const saved of this.#storage.all()) {
       if (this.#byClientId.has(saved.clientId)) continue;
       const isLost = !isFileReady(saved) && !saved.refusal;
-      const unsent = this.#track(isLost ? { ...saved, refusal: LOST } : saved);
+      const unsent = this.#track(isLost ? { ...saved, refusal: UPLOAD_LOST } : saved);
       if (!unsent.refusal) this.#startOverdueTimer(unsent);
     }
-    this.#changed();
+    this.#onChanged();
   }
 
   /**
@@ -303,7 +305,7 @@ export class UnsentMessages {
     clearTimeout(unsent.ackTimer);
     clearTimeout(unsent.overdueTimer);
     this.#byClientId.delete(clientId);
-    this.#changed();
+    this.#onChanged();
     return unsent;
   }
 
@@ -323,7 +325,7 @@ export class UnsentMessages {
   #setState(unsent, state) {
     clearTimeout(unsent.ackTimer);
     unsent.state = state;
-    this.#changed();
+    this.#onChanged();
   }
 
   /**
@@ -344,7 +346,7 @@ export class UnsentMessages {
     unsent.overdueTimer = undefined;
     if (unsent.overdue === overdue) return;
     unsent.overdue = overdue;
-    this.#changed();
+    this.#onChanged();
   }
 }
 
@@ -357,6 +359,6 @@ function isFileReady({ file }) {
 }
 
 /** @param {Unsent} unsent */
-function maySend(unsent) {
+function canSend(unsent) {
   return unsent.state !== "refused" && isFileReady(unsent);
 }

@@ -23,7 +23,7 @@ export class Uploads {
   #listener;
   /** @type {Map<string, Upload>} uploads by client id, oldest first */
   #uploads = new Map();
-  /** @type {{clientId: string, abort: AbortController} | null} the active upload */
+  /** @type {{clientId: string, controller: AbortController} | null} the active upload */
   #current = null;
   #failures = 0; // consecutive failures
   /** @type {number | undefined} retry timer */
@@ -61,12 +61,12 @@ export class Uploads {
     const upload = this.#uploads.get(clientId);
     if (upload === undefined) return false;
     Object.assign(upload, { fraction: 0, isDone: false });
-    this.wake();
+    this.retryNow();
     return true;
   }
 
   /** Skip the retry delay, after a reconnect or at the user's request. */
-  wake() {
+  retryNow() {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#startNext();
@@ -78,11 +78,11 @@ export class Uploads {
    */
   drop(clientId) {
     if (!this.#uploads.delete(clientId)) return;
-    if (this.#current?.clientId === clientId) this.#current.abort.abort();
+    if (this.#current?.clientId === clientId) this.#current.controller.abort();
   }
 
   /** @param {string} clientId */
-  fileOf(clientId) {
+  getFile(clientId) {
     return this.#uploads.get(clientId)?.payload.file ?? null;
   }
 
@@ -90,7 +90,7 @@ export class Uploads {
    * @param {string} clientId
    * @returns {number} upload progress from 0 to 1
    */
-  progressOf(clientId) {
+  getProgress(clientId) {
     return this.#uploads.get(clientId)?.fraction ?? 0;
   }
 
@@ -109,21 +109,21 @@ export class Uploads {
    * @param {Upload} upload
    */
   async #run(clientId, upload) {
-    const abort = new AbortController();
-    this.#current = { clientId, abort };
+    const controller = new AbortController();
+    this.#current = { clientId, controller };
     const onProgress = (/** @type {number} */ fraction) => {
       upload.fraction = fraction;
       this.#listener.onProgress(clientId);
     };
     try {
       upload.payload = await downscaleToFit(upload.payload);
-      if (abort.signal.aborted) return;
-      const file = await this.#upload(upload.payload, { onProgress, signal: abort.signal });
+      if (controller.signal.aborted) return;
+      const file = await this.#upload(upload.payload, { onProgress, signal: controller.signal });
       this.#failures = 0;
       upload.isDone = true;
-      if (!abort.signal.aborted) this.#listener.onDone(clientId, file);
+      if (!controller.signal.aborted) this.#listener.onDone(clientId, file);
     } catch (error) {
-      if (!abort.signal.aborted) this.#failed(clientId, upload, error);
+      if (!controller.signal.aborted) this.#handleError(clientId, upload, error);
     } finally {
       this.#current = null;
       this.#startNext();
@@ -135,11 +135,11 @@ export class Uploads {
    * @param {Upload} upload
    * @param {unknown} error
    */
-  #failed(clientId, upload, error) {
+  #handleError(clientId, upload, error) {
     if (error instanceof Unreachable) {
       this.#failures += 1;
       const pauseMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
-      this.#timer = setTimeout(() => this.wake(), pauseMs + retryDelayMs(this.#failures));
+      this.#timer = setTimeout(() => this.retryNow(), pauseMs + retryDelayMs(this.#failures));
       this.#listener.onFailed(clientId);
     } else if (error instanceof Refused) {
       upload.isDone = true;

@@ -28,7 +28,9 @@ const rules = new Map();
 
 /** @param {Appearance} appearance replaces the previous one */
 export function applyAppearance({ colour, name, logo, greeting, theme }) {
-  const colours = (/** @type {Rgb} */ ground) => (colour ? palette(rgbOf(colour), ground) : "");
+  const colours = (/** @type {Rgb} */ surface) => (colour
+    ? palette(parseHex(colour), surface)
+    : "");
   setRule("tokens", `${logo ? `--logo:${cssUrl(logo)};` : ""}${colours(BACKGROUNDS.light)}`);
   setRule("dark", colours(BACKGROUNDS.dark));
   if (theme) setDefaultTheme(theme);
@@ -71,15 +73,15 @@ function setRule(id, declarations) {
  * @param {Rgb} background
  */
 export function palette(colour, background) {
-  const on = contrast(colour, WHITE) >= MIN_CONTRAST ? WHITE : BLACK;
-  const strong = mix(colour, on === WHITE ? BLACK : WHITE, 0.15);
+  const foreground = contrast(colour, WHITE) >= MIN_CONTRAST ? WHITE : BLACK;
+  const strong = mix(colour, foreground === WHITE ? BLACK : WHITE, 0.15);
   const soft = mix(colour, background, 0.88);
-  const text = readable(colour, [soft, background]);
+  const text = ensureContrast(colour, [soft, background]);
   const colours = {
-    ...{ head: colour, "head-strong": strong, "on-head": on, "focus-on-head": on },
-    ...{ accent: colour, "accent-strong": strong, "on-accent": on },
+    ...{ head: colour, "head-strong": strong, "on-head": foreground, "focus-on-head": foreground },
+    ...{ accent: colour, "accent-strong": strong, "on-accent": foreground },
     ...{ "accent-text": text, "accent-soft": soft, focus: text },
-    ...{ own: colour, "own-waiting": strong, "on-own": on },
+    ...{ own: colour, "own-waiting": strong, "on-own": foreground },
   };
   return Object.entries(colours)
     .map(([name, rgb]) => `--${name}:rgb(${rgb.join(" ")})`)
@@ -91,7 +93,7 @@ export function palette(colour, background) {
  * @param {Rgb[]} backgrounds
  * @returns {Rgb} the closest colour that is readable on all backgrounds
  */
-function readable(colour, backgrounds) {
+function ensureContrast(colour, backgrounds) {
   const end = contrast(backgrounds[0], BLACK) > contrast(backgrounds[0], WHITE) ? BLACK : WHITE;
   for (let part = 0; part < 1; part += 0.05) {
     const candidate = mix(colour, end, part);
@@ -128,7 +130,7 @@ function luminance(colour) {
 }
 
 /** @param {string} text "#rrggbb" */
-export function rgbOf(text) {
+export function parseHex(text) {
   const number = Number.parseInt(text.slice(1), 16);
   return [number >> 16, (number >> 8) & 255, number & 255];
 }

@@ -5,37 +5,37 @@
  */
 
 import { byId, metaContent, setText } from "../ui/dom.js";
-import { dayOf } from "../chat/days.js";
+import { toDateKey } from "../chat/days.js";
 import { dateFormatter, t, watchLanguage } from "../i18n.js";
 import { site, siteText } from "./site-settings.js";
 
-const OPENINGS = /name="zmqchat-openings" content="(.*?)"/;
-const WEEK_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unambiguous
+const OPENINGS_PATTERN = /name="zmqchat-openings" content="(.*?)"/;
+const SIX_DAYS_MS = 6 * 24 * 3600 * 1000; // within this span, a weekday is unambiguous
 
 const RECHECK_MS = 30_000; // the text depends on the current time
 
-const timeOfDay = dateFormatter({ timeStyle: "short" });
-const weekday = dateFormatter({ weekday: "long" });
-const dayAndMonth = dateFormatter({ day: "numeric", month: "long" });
+const formatTime = dateFormatter({ timeStyle: "short" });
+const formatWeekday = dateFormatter({ weekday: "long" });
+const formatDate = dateFormatter({ day: "numeric", month: "long" });
 
 export class Availability {
-  #line = byId("availability", HTMLElement);
+  #statusLine = byId("availability", HTMLElement);
   /** @type {[number, number][]} start and end of each opening period, in order */
   #openings = JSON.parse(metaContent("zmqchat-openings"));
   /** @type {boolean | null} null until a node reports it */
   #isAvailable = null;
-  #since = new Date(); // when the availability last changed
+  #changedAt = new Date(); // when the availability last changed
   #isOutdated = false; // whether the opening hours may have changed
   /** @type {Date | null} time of the customer's last unanswered message */
-  #wroteAt = null;
-  #changed;
+  #lastMessageAt = null;
+  #onChanged;
 
-  /** @param {() => void} changed called when `extraRows` may have changed */
-  constructor(changed) {
-    this.#changed = changed;
-    watchLanguage(() => this.#show());
-    setInterval(() => this.#show(), RECHECK_MS);
-    document.addEventListener("visibilitychange", () => this.#show()); // timers pause when hidden
+  /** @param {() => void} onChanged called when `extraRows` may have changed */
+  constructor(onChanged) {
+    this.#onChanged = onChanged;
+    watchLanguage(() => this.#render());
+    setInterval(() => this.#render(), RECHECK_MS);
+    document.addEventListener("visibilitychange", () => this.#render()); // timers pause when hidden
   }
 
   /** After a reconnect, the node may have restarted with different opening hours. */
@@ -48,21 +48,21 @@ export class Availability {
     if (!isAvailable && this.#isOutdated) this.#reloadOpenings();
     if (isAvailable === this.#isAvailable) return;
     this.#isAvailable = isAvailable;
-    this.#since = new Date();
-    this.#show();
-    this.#changed();
+    this.#changedAt = new Date();
+    this.#render();
+    this.#onChanged();
   }
 
   /** @param {string} createTime timestamp of the customer's message */
   onCustomerMessage(createTime) {
-    this.#wroteAt = new Date(new Date(createTime).getTime() + 1);
-    this.#changed();
+    this.#lastMessageAt = new Date(new Date(createTime).getTime() + 1);
+    this.#onChanged();
   }
 
   /** Record that the desk has replied. */
   onDeskMessage() {
-    this.#wroteAt = null;
-    this.#changed();
+    this.#lastMessageAt = null;
+    this.#onChanged();
   }
 
   /** @returns {ExtraRow[]} the away message and expected reply time, if no agent is available */
@@ -72,11 +72,17 @@ export class Availability {
     const extraRows = [];
     const away = siteText(site.awayMessage);
     if (away) {
-      extraRows.push({ key: "away", kind: "greeting", title: "", text: away, date: this.#since });
+      extraRows.push({
+        key: "away",
+        kind: "greeting",
+        title: "",
+        text: away,
+        date: this.#changedAt,
+      });
     }
-    if (this.#wroteAt !== null) {
+    if (this.#lastMessageAt !== null) {
       const text = t("here.promise", { back: nextOpeningText(this.#openings) });
-      extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#wroteAt });
+      extraRows.push({ key: "promise", kind: "act", title: "", text, date: this.#lastMessageAt });
     }
     return extraRows;
   }
@@ -86,21 +92,23 @@ export class Availability {
     this.#isOutdated = false;
     try {
       const page = await (await fetch(location.href)).text();
-      this.#openings = JSON.parse(OPENINGS.exec(page)?.[1] ?? JSON.stringify(this.#openings));
+      this.#openings = JSON.parse(
+        OPENINGS_PATTERN.exec(page)?.[1] ?? JSON.stringify(this.#openings),
+      );
     } catch (error) {
       if (!(error instanceof TypeError)) throw error;
       this.#isOutdated = true; // no node responded
     }
-    this.#show();
+    this.#render();
   }
 
-  #show() {
+  #render() {
     if (this.#isAvailable === null) return;
-    this.#line.dataset.here = String(this.#isAvailable);
+    this.#statusLine.dataset.here = String(this.#isAvailable);
     const text = this.#isAvailable ? t("here.now") : nextOpeningText(this.#openings);
-    if (text === this.#line.textContent) return;
-    setText(this.#line, text);
-    this.#changed();
+    if (text === this.#statusLine.textContent) return;
+    setText(this.#statusLine, text);
+    this.#onChanged();
   }
 }
 
@@ -109,8 +117,8 @@ export function nextOpeningText(openings, now = Date.now()) {
   const next = openings.find(([, end]) => end > now)?.[0];
   if (next === undefined || next <= now) return t("here.soon");
   const date = new Date(next);
-  const time = timeOfDay(date);
-  if (dayOf(date) === dayOf(new Date(now))) return t("here.today", { time });
-  const day = next - now < WEEK_MS ? weekday(date) : dayAndMonth(date);
+  const time = formatTime(date);
+  if (toDateKey(date) === toDateKey(new Date(now))) return t("here.today", { time });
+  const day = next - now < SIX_DAYS_MS ? formatWeekday(date) : formatDate(date);
   return t("here.later", { day, time });
 }

@@ -34,15 +34,15 @@ export class ContactForm {
   #form = byId("reach", HTMLFormElement);
   #name = byId("reach-name", HTMLInputElement);
   #email = byId("reach-email", HTMLInputElement);
-  #problem = byId("reach-problem", HTMLElement);
+  #errorLabel = byId("reach-problem", HTMLElement);
   #save;
   #currentName;
   #canRename;
   #hasName; // whether the customer or the site has already given a name
   #isRequired = site.contact.ask === "required";
   #isAway = false;
-  #isForced = false; // opened from the settings
-  #knownEmail = "";
+  #openedByUser = false; // opened from the settings
+  #savedEmail = "";
 
   /**
    * @param {object} options
@@ -62,64 +62,64 @@ export class ContactForm {
     this.#hasName = name !== "";
     // In a frame, the browser may delete the identity within days. E-mail is then the only way to
     // reach the customer.
-    const isEnough = this.#hasName && !browserStorage.isDelegated;
-    if (isEnough && !browserStorage.get(STATE_KEY)) browserStorage.set(STATE_KEY, ASKED_NAME);
+    const canSkipForm = this.#hasName && !browserStorage.isDelegated;
+    if (canSkipForm && !browserStorage.get(STATE_KEY)) browserStorage.set(STATE_KEY, ASKED_NAME);
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#submit();
     });
     byId("reach-skip", HTMLButtonElement).addEventListener("click", () => this.#close());
     byId("reach-more", HTMLButtonElement).addEventListener("click", () => this.#expand());
-    watchLanguage(() => this.#show());
-    this.#show();
+    watchLanguage(() => this.#render());
+    this.#render();
   }
 
   /** @param {boolean} isAway whether no agent is available */
   setAway(isAway) {
     this.#isAway = isAway;
-    this.#show();
+    this.#render();
   }
 
   /** Show the form after a customer message, if it is still unanswered. */
   onCustomerMessage() {
     if (this.#isAnswered) return;
     browserStorage.set(STATE_KEY, OPEN);
-    this.#show();
+    this.#render();
     if (this.#isRequired) this.#expand();
   }
 
   /** @param {string} email the address on record */
   setEmail(email) {
     if (!this.#email.value) this.#email.value = email;
-    this.#knownEmail = email;
+    this.#savedEmail = email;
     if (email && this.#isRequired) browserStorage.set(STATE_KEY, COMPLETED);
     else if (email && this.#hasName) browserStorage.set(STATE_KEY, ASKED_EMAIL);
-    this.#show();
+    this.#render();
   }
 
   /** Show the form even if it was already answered. */
   open() {
-    this.#isForced = true;
+    this.#openedByUser = true;
     this.#name.value ||= this.#currentName();
-    this.#show();
+    this.#render();
     this.#expand();
   }
 
   get #isAnswered() {
-    const asked = browserStorage.get(STATE_KEY);
-    if (site.contact.ask === "off" || asked === COMPLETED) return true;
+    const state = browserStorage.get(STATE_KEY);
+    if (site.contact.ask === "off" || state === COMPLETED) return true;
     if (this.#isRequired) return false;
-    if (this.#isAway && !this.#knownEmail) return asked === ASKED_EMAIL;
-    return asked === ASKED_NAME || asked === ASKED_EMAIL || !this.#canRename;
+    if (this.#isAway && !this.#savedEmail) return state === ASKED_EMAIL;
+    return state === ASKED_NAME || state === ASKED_EMAIL || !this.#canRename;
   }
 
-  #show() {
+  #render() {
     const isDue = site.contact.when === "before" || browserStorage.get(STATE_KEY) === OPEN;
-    const isAsked = isDue && !this.#isAnswered;
-    if (this.#form.classList.toggle("required", isAsked && this.#isRequired)) {
+    const shouldAsk = isDue && !this.#isAnswered;
+    if (this.#form.classList.toggle("required", shouldAsk && this.#isRequired)) {
       this.#form.classList.add(EXPANDED);
     }
-    this.#form.hidden = !(this.#isForced || isAsked);
+    this.#form.hidden = !(this.#openedByUser || shouldAsk);
     setText(byId("reach-words", HTMLElement), contactQuestion(this.#isAway));
   }
 
@@ -131,9 +131,9 @@ export class ContactForm {
   #close() {
     this.#form.classList.remove(EXPANDED);
     if (!this.#isRequired) browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
-    else if (this.#knownEmail) browserStorage.set(STATE_KEY, COMPLETED);
-    this.#isForced = false;
-    this.#show();
+    else if (this.#savedEmail) browserStorage.set(STATE_KEY, COMPLETED);
+    this.#openedByUser = false;
+    this.#render();
     if (!matchMedia(TOUCH).matches) byId("text", HTMLTextAreaElement).focus();
   }
 
@@ -141,21 +141,21 @@ export class ContactForm {
     const [name, email] = [this.#name, this.#email].map(({ value }) => value.trim());
     this.#name.value = name; // spaces alone do not fill a required field
     if (!this.#form.reportValidity()) return;
-    this.#problem.textContent = "";
+    this.#errorLabel.textContent = "";
     this.#form.toggleAttribute("aria-busy", true);
     try {
       await this.#save({
         name: name && name !== this.#currentName() ? name.normalize("NFC") : undefined,
-        email: email === this.#knownEmail ? undefined : email,
+        email: email === this.#savedEmail ? undefined : email,
       });
     } catch (error) {
-      this.#problem.textContent = describeError(error);
-      this.#problem.scrollIntoView({ block: "nearest" });
+      this.#errorLabel.textContent = describeError(error);
+      this.#errorLabel.scrollIntoView({ block: "nearest" });
       return;
     } finally {
       this.#form.toggleAttribute("aria-busy", false);
     }
-    this.#knownEmail = email;
+    this.#savedEmail = email;
     this.#close();
   }
 }

@@ -13,7 +13,7 @@
 import { KEY } from "../net/protocol.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { isPageVisible } from "../ui/visibility.js";
-import { Unread } from "./unread.js";
+import { UnreadCounter } from "./unread.js";
 
 export class HostEvents {
   #host;
@@ -21,14 +21,14 @@ export class HostEvents {
   #desk;
   #unread;
   #user = "";
-  #since = 0; // when the connection opened
-  #newest = 0; // seq of the newest message handled
+  #connectedAt = 0; // when the connection opened
+  #newestSeq = 0; // seq of the newest message handled
   #reportedCount = 0;
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
     [KEY.WELCOME]: ({ user, time }) => {
       this.#user = user;
-      this.#since = time;
+      this.#connectedAt = time;
       this.#catchUp();
     },
     [KEY.MESSAGE]: (message) => {
@@ -38,7 +38,7 @@ export class HostEvents {
     },
     [KEY.READ]: ({ reader, seq }) => {
       if (reader !== this.#user) return;
-      this.#unread.read(seq);
+      this.#unread.markRead(seq);
       this.reportUnread();
     },
   };
@@ -52,7 +52,7 @@ export class HostEvents {
     this.#host = host;
     this.#api = api;
     this.#desk = desk;
-    this.#unread = new Unread(desk);
+    this.#unread = new UnreadCounter(desk);
     document.addEventListener("visibilitychange", () => this.reportUnread());
   }
 
@@ -75,9 +75,9 @@ export class HostEvents {
 
   /** @param {Message} message */
   #reportMessage({ seq, sender, agent, msg, createTime }) {
-    if (seq <= this.#newest) return; // duplicate
-    this.#newest = seq;
-    if (Date.parse(createTime) < this.#since) return;
+    if (seq <= this.#newestSeq) return; // duplicate
+    this.#newestSeq = seq;
+    if (Date.parse(createTime) < this.#connectedAt) return;
     const from = sender === this.#desk ? "desk" : "customer";
     this.#host.post("message", { message: { seq, from, agent, text: msg, time: createTime } });
   }
@@ -86,7 +86,7 @@ export class HostEvents {
   async #catchUp() {
     try {
       const { lastSeq, customerReadSeq } = await this.#api.readState(this.#user);
-      this.#unread.read(customerReadSeq);
+      this.#unread.markRead(customerReadSeq);
       if (lastSeq > this.#unread.readUpTo) {
         const range = { after: this.#unread.readUpTo };
         const { messages } = await this.#api.history(this.#user, range);

@@ -5,15 +5,15 @@
  * parent window, and only if the server allows its origin. The host sends "hello" and starts the
  * chat once this page has replied.
  *
- * @typedef {object} Start
+ * @typedef {object} StartMessage
  * @property {string} lang "en" or "zh"
  * @property {string[]} [languages] languages from the script tag, the page and the browser; used to
  *   select the site's custom texts
- * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept
- * @property {HostUser | null} who
+ * @property {{browser: Record<string, string>, tab: Record<string, string>}} kept the stored data
+ * @property {HostUser | null} who the user passed to `identify`
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the chat has keyboard focus
- * @property {import("./appearance.js").Appearance} [look]
+ * @property {import("./appearance.js").Appearance} [look] the widget's appearance
  *
  * @typedef {object} HostUser The visitor as identified by the host.
  * @property {string} id "" for a visitor without an account on the site
@@ -26,7 +26,7 @@
 import { metaContent } from "../ui/dom.js";
 import { hostPage } from "./visit.js";
 
-const PROTOCOL = 1;
+const PROTOCOL_VERSION = 1;
 const WIDGET_HASH = "#widget"; // the widget adds this to the frame's URL
 
 /** Whether the widget embedded this page, so that a handshake will follow. */
@@ -37,7 +37,7 @@ export function isHosted() {
 export class Host {
   #origin;
   /** @type {Record<string, (data: any) => void>} */
-  #handlers = { moved: () => hostPage.changed() }; // the host has navigated
+  #handlers = { moved: () => hostPage.onChanged() }; // the host has navigated
 
   /** @returns {Promise<Host>} resolves when an allowed host sends "hello" */
   static connect() {
@@ -46,7 +46,7 @@ export class Host {
       /** @param {MessageEvent} event */
       const onHello = ({ source, origin, data }) => {
         const isHost = source === parent && allowed.includes(origin);
-        if (!isHost || data?.zmqchat !== PROTOCOL || data.type !== "hello") return;
+        if (!isHost || data?.zmqchat !== PROTOCOL_VERSION || data.type !== "hello") return;
         removeEventListener("message", onHello);
         resolve(new Host(origin));
       };
@@ -58,14 +58,14 @@ export class Host {
   constructor(origin) {
     this.#origin = origin;
     addEventListener("message", ({ source, origin: from, data }) => {
-      if (source !== parent || from !== origin || data?.zmqchat !== PROTOCOL) return;
+      if (source !== parent || from !== origin || data?.zmqchat !== PROTOCOL_VERSION) return;
       if (Object.prototype.hasOwnProperty.call(this.#handlers, data.type)) this.#handlers[data.type](data);
     });
   }
 
   /**
    * Notify the host that this page has loaded. It stays blank until it sends "filled".
-   * @returns {Promise<Start>} the host's reply, which precedes all its other messages
+   * @returns {Promise<StartMessage>} the host's reply, which precedes all its other messages
    */
   start() {
     return new Promise((resolve) => {
@@ -87,6 +87,6 @@ export class Host {
    * @param {object} [fields]
    */
   post(type, fields = {}) {
-    parent.postMessage({ zmqchat: PROTOCOL, type, ...fields }, this.#origin);
+    parent.postMessage({ zmqchat: PROTOCOL_VERSION, type, ...fields }, this.#origin);
   }
 }

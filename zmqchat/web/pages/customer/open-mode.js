@@ -7,7 +7,7 @@
 import { Refused, Unreachable } from "../net/rest.js";
 import { tabStorage } from "../ui/storage.js";
 
-const NAME = "zmqchat-name";
+const NAME_KEY = "zmqchat-name";
 
 export class OpenModeSignIn {
   #api;
@@ -24,7 +24,7 @@ export class OpenModeSignIn {
 
   /** The returning customer, or null. */
   get current() {
-    const user = tabStorage.get(NAME);
+    const user = tabStorage.get(NAME_KEY);
     return user ? { user, displayName: user } : null;
   }
 
@@ -41,11 +41,11 @@ export class OpenModeSignIn {
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error; // if unreachable, the connection retries
     }
-    tabStorage.set(NAME, name);
+    tabStorage.set(NAME_KEY, name);
     return { user: name, displayName: name };
   }
 
   forget() {
-    tabStorage.set(NAME, "");
+    tabStorage.set(NAME_KEY, "");
   }
 }

@@ -27,68 +27,71 @@ export class RatingForm {
   #send;
   /** @type {string | null} */
   #rating = null;
-  #stored = ""; // the comment stored on the node
+  #savedComment = ""; // the comment stored on the node
   #isCommenting = false; // whether the comment field is open and not yet submitted
-  #unsent = ""; // the chosen rating, until a node confirms it
-  #hasAsked = false; // the form was shown on this page, so it also shows the result
-  #isLost = false; // whether the rating may have been lost with a connection
+  #pendingRating = ""; // the chosen rating, until a node confirms it
+  #wasShown = false; // the form was shown on this page, so it also shows the result
+  #needsResend = false; // whether the rating may have been lost with a connection
 
   /** @param {(event: object) => boolean} send */
   constructor(send) {
     this.#send = send;
     for (const [rating, thumb] of Object.entries(this.#thumbs)) {
       thumb.addEventListener("click", () => {
-        this.#isCommenting = this.#input.value === this.#stored; // an edited comment is sent now
-        this.#rate(rating);
+        // An edited comment is sent now.
+        this.#isCommenting = this.#input.value === this.#savedComment;
+        this.#sendRating(rating);
       });
     }
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#isCommenting = false;
-      if (this.#rating) this.#rate(this.#rating);
+      if (this.#rating) this.#sendRating(this.#rating);
     });
     byId("rating-skip", HTMLButtonElement).addEventListener("click", () => {
       browserStorage.set(DISMISSED_KEY, "yes");
       this.#form.hidden = true;
       if (!hasTouchKeyboard()) byId("text", HTMLTextAreaElement).focus();
     });
-    watchLanguage(() => this.#show());
+    watchLanguage(() => this.#render());
   }
 
   /** Mark an unconfirmed rating for resending. */
   connected() {
-    this.#isLost = true;
+    this.#needsResend = true;
   }
 
-  /** @param {import("../net/protocol.js").Rated} rated */
+  /** @param {import("../net/protocol.js").RatingState} rated */
   update({ mayRate, rating, msg }) {
-    if (mayRate && this.#unsent && this.#isLost) return this.#rate(this.#unsent);
-    this.#unsent = "";
+    if (mayRate && this.#pendingRating && this.#needsResend) {
+      return this.#sendRating(this.#pendingRating);
+    }
+    this.#pendingRating = "";
     if (rating === null || this.#input !== document.activeElement) this.#input.value = msg;
     this.#rating = rating;
-    this.#stored = msg;
-    this.#hasAsked ||= mayRate && rating === null;
-    this.#form.hidden = !mayRate || !this.#hasAsked || browserStorage.get(DISMISSED_KEY) !== "";
-    this.#show();
+    this.#savedComment = msg;
+    this.#wasShown ||= mayRate && rating === null;
+    this.#form.hidden = !mayRate || !this.#wasShown || browserStorage.get(DISMISSED_KEY) !== "";
+    this.#render();
   }
 
   /** Hide the form because a new customer message reopened the conversation. */
   close() {
-    this.#unsent = "";
-    this.#hasAsked = false;
+    this.#pendingRating = "";
+    this.#wasShown = false;
     resetRatingDismissal();
     this.#form.hidden = true;
   }
 
   /** @param {string} rating */
-  #rate(rating) {
-    this.#unsent = rating;
-    this.#isLost = !this.#send({ key: KEY.RATE, data: { rating, msg: this.#input.value } });
+  #sendRating(rating) {
+    this.#pendingRating = rating;
+    this.#needsResend = !this.#send({ key: KEY.RATE, data: { rating, msg: this.#input.value } });
   }
 
-  #show() {
+  #render() {
     const isRated = this.#rating !== null;
-    const isSent = isRated && this.#stored !== "" && !this.#isCommenting;
+    const isSent = isRated && this.#savedComment !== "" && !this.#isCommenting;
     for (const [rating, thumb] of Object.entries(this.#thumbs)) {
       thumb.setAttribute("aria-pressed", String(rating === this.#rating));
     }

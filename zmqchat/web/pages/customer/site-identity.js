@@ -6,13 +6,13 @@
  */
 
 import { Refused, Unreachable } from "../net/rest.js";
-import { storeIdentity, storedIdentity } from "./visitor.js";
+import { storeIdentity, loadIdentity } from "./visitor.js";
 
 export const SITE_SEPARATOR = ":"; // separates site and user in an account name
 
 /** Whether a fresh site identity is stored. (The host deletes other users' identities.) */
 export function hasSiteIdentity() {
-  const identity = storedIdentity();
+  const identity = loadIdentity();
   if (identity === null) return false;
   return identity.user.includes(SITE_SEPARATOR) && Date.now() < identity.renewAt;
 }

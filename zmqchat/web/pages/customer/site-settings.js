@@ -33,8 +33,9 @@ export const greeting = () => ({
 export function siteText(texts) {
   if (!texts) return "";
   const supported = languages();
-  const automatic = site.visitorLanguages.map(baseOf).find((code) => code in supported) ?? "en";
-  const fromMenu = currentLanguage() === automatic ? [] : [currentLanguage()];
+  const detected =
+    site.visitorLanguages.map(baseLanguage).find((code) => code in supported) ?? "en";
+  const fromMenu = currentLanguage() === detected ? [] : [currentLanguage()];
   return chooseText(texts, [...fromMenu, ...site.visitorLanguages, site.language]);
 }
 
@@ -46,14 +47,14 @@ export function siteText(texts) {
 export function chooseText(texts, tags) {
   const available = Object.keys(texts).filter((tag) => texts[tag]);
   for (const tag of tags) {
-    const related = available.filter((other) => baseOf(other) === baseOf(tag));
+    const related = available.filter((other) => baseLanguage(other) === baseLanguage(tag));
     const exact = related.find((other) => other.toLowerCase() === tag.toLowerCase());
-    if (related.length) return texts[exact ?? baseOf(tag)] || texts[related[0]];
+    if (related.length) return texts[exact ?? baseLanguage(tag)] || texts[related[0]];
   }
   return "";
 }
 
 /** @param {string} tag */
-function baseOf(tag) {
+function baseLanguage(tag) {
   return tag.split(/[-_]/)[0].toLowerCase();
 }

@@ -3,7 +3,7 @@
  * do not affect the count.
  */
 
-export class Unread {
+export class UnreadCounter {
   #desk;
   #readUpTo = 0;
   /** @type {Set<number>} seqs of the desk's messages above the mark */
@@ -28,7 +28,7 @@ export class Unread {
   }
 
   /** @param {number} seq the customer's read mark, from any tab */
-  read(seq) {
+  markRead(seq) {
     this.#readUpTo = Math.max(this.#readUpTo, seq);
     for (const unread of this.#seqs) if (unread <= this.#readUpTo) this.#seqs.delete(unread);
   }

@@ -9,7 +9,7 @@
  * @typedef {{title: string, address: string}} PageLocation
  */
 
-import { wellFormed } from "../net/protocol.js";
+import { toWellFormed } from "../net/protocol.js";
 import { metaContent, truncate } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 
@@ -26,7 +26,7 @@ export const hostPage = {
   /** @type {(problem: Refused) => void} */
   reportError: () => {},
   /** Called when the host's user or location changes. */
-  changed: () => {},
+  onChanged: () => {},
   /** Called when nodes no longer accept the identity issued for the site's token. */
   onExpired: () => {},
 };
@@ -100,13 +100,13 @@ export class VisitReporter {
 function userDetails(user) {
   if (user === null) return {};
   const { email = "", fields = {}, token } = user;
-  return { said: { email, fields }, token: token || undefined };
+  return { said: { email, fields }, token: token || undefined }; // `said`: unverified details
 }
 
 /** @param {PageLocation} page */
 export function describeVisit({ title, address }) {
   return {
-    title: truncate(wellFormed(title), MAX_TITLE_LENGTH),
+    title: truncate(toWellFormed(title), MAX_TITLE_LENGTH),
     address: address.startsWith("http") ? truncate(address, MAX_URL_LENGTH) : "",
     site: (new URLSearchParams(location.search).get("site") ?? "").slice(0, MAX_FIELD_LENGTH),
     language: navigator.language.slice(0, MAX_FIELD_LENGTH),

@@ -16,8 +16,8 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { metaContent } from "../ui/dom.js";
 import { browserStorage } from "../ui/storage.js";
 
-const IDENTITY = "zmqchat-identity";
-const DROPPED = "zmqchat-identity-dropped"; // prevents restoring the identity from the cookie
+const IDENTITY_KEY = "zmqchat-identity";
+const DROPPED_KEY = "zmqchat-identity-dropped"; // prevents restoring the identity from the cookie
 const FRAMED_PATH = "/chat"; // only on this page is the `site` parameter validated
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
 
@@ -25,7 +25,7 @@ export class VisitorSignIn {
   #api;
   #credentials;
   /** @type {StoredIdentity | null} */
-  #identity = storedIdentity();
+  #identity = loadIdentity();
 
   /**
    * @param {Api} api
@@ -39,7 +39,7 @@ export class VisitorSignIn {
     if (this.#identity) credentials.setBearerToken(this.#identity.token);
     addEventListener("storage", ({ key }) => {
       const user = this.#identity?.user;
-      if ((key === IDENTITY || key === null) && storedIdentity()?.user !== user) onReplaced(user);
+      if ((key === IDENTITY_KEY || key === null) && loadIdentity()?.user !== user) onReplaced(user);
     });
   }
 
@@ -53,9 +53,9 @@ export class VisitorSignIn {
     if (browserStorage.isDelegated) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";
     if (this.#identity) {
-      if (!hasCookie) this.#cookie("keep");
+      if (!hasCookie) this.#requestCookie("keep");
     } else if (hasCookie) {
-      const identity = await this.#cookie(browserStorage.get(DROPPED) ? "drop" : "use");
+      const identity = await this.#requestCookie(browserStorage.get(DROPPED_KEY) ? "drop" : "use");
       if (identity) this.#store(identity);
     }
   }
@@ -83,13 +83,13 @@ export class VisitorSignIn {
     const isFramed = location.pathname === FRAMED_PATH;
     if (isFramed && site) {
       try {
-        return this.#storeWithCookie(await this.#api.newIdentity(displayName, site));
+        return this.#storeWithCookie(await this.#api.createIdentity(displayName, site));
       } catch (error) {
         // During an upgrade, the request may reach a node that knows only the sites in nodes.yaml.
         if (!(error instanceof Refused && error.code === "bad_argument")) throw error;
       }
     }
-    return this.#storeWithCookie(await this.#api.newIdentity(displayName));
+    return this.#storeWithCookie(await this.#api.createIdentity(displayName));
   }
 
   /**
@@ -105,19 +105,19 @@ export class VisitorSignIn {
   async forget() {
     this.#identity = null;
     this.#credentials.setBearerToken("");
-    browserStorage.set(IDENTITY, "");
+    browserStorage.set(IDENTITY_KEY, "");
     if (browserStorage.isDelegated) return;
-    browserStorage.set(DROPPED, "yes");
-    await this.#cookie("drop");
+    browserStorage.set(DROPPED_KEY, "yes");
+    await this.#requestCookie("drop");
   }
 
   /**
-   * @param {"keep" | "use" | "drop"} act
+   * @param {"keep" | "use" | "drop"} action
    * @returns {Promise<Identity | null>}
    */
-  async #cookie(act) {
+  async #requestCookie(action) {
     try {
-      return await this.#api.visitorCookie(act);
+      return await this.#api.visitorCookie(action);
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
       return null; // the cookie is only a backup; retry on the next load
@@ -130,13 +130,13 @@ export class VisitorSignIn {
    */
   #storeWithCookie(identity) {
     const stored = this.#store(identity);
-    if (!browserStorage.isDelegated) this.#cookie("keep");
+    if (!browserStorage.isDelegated) this.#requestCookie("keep");
     return stored;
   }
 
   /** @param {Identity} identity */
   #store(identity) {
-    browserStorage.set(DROPPED, "");
+    browserStorage.set(DROPPED_KEY, "");
     this.#identity = storeIdentity(identity);
     this.#credentials.setBearerToken(identity.token);
     return this.#identity;
@@ -152,14 +152,14 @@ export function storeIdentity({ token, user, displayName, expiresAt }) {
   const now = Date.now();
   const renewAt = now + Math.min(RENEW_AFTER_MS, (expiresAt - now) / 2);
   const identity = { token, user, displayName, renewAt };
-  browserStorage.set(IDENTITY, JSON.stringify(identity));
+  browserStorage.set(IDENTITY_KEY, JSON.stringify(identity));
   return identity;
 }
 
 /** @returns {StoredIdentity | null} */
-export function storedIdentity() {
+export function loadIdentity() {
   try {
-    const { token, user, displayName, renewAt } = JSON.parse(browserStorage.get(IDENTITY));
+    const { token, user, displayName, renewAt } = JSON.parse(browserStorage.get(IDENTITY_KEY));
     const texts = [token, user, displayName];
     const isValid = texts.every((text) => typeof text === "string" && text !== "");
     return isValid && typeof renewAt === "number" ? { token, user, displayName, renewAt } : null;

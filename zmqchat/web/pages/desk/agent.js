@@ -3,7 +3,7 @@
  *
  * @typedef {import("../net/protocol.js").Account} Account
  *
- * @typedef {object} OpenWork The parts of the desk that signing out interrupts.
+ * @typedef {object} DeskSession The parts of the desk that signing out interrupts.
  * @property {import("../chat/chat.js").Chat} chat
  * @property {import("../net/connection.js").Connection} connection
  * @property {() => number} waiting counts the agent's waiting customers
@@ -27,7 +27,7 @@ const SIGNED_OUT = "zmqchat-signed-out";
  * @param {string} name
  * @returns {BroadcastChannel | null} null if unsupported, as in Safari before 15.4
  */
-function channel(name) {
+function openChannel(name) {
   return "BroadcastChannel" in window ? new BroadcastChannel(name) : null;
 }
 
@@ -35,11 +35,11 @@ function channel(name) {
  * Return the signed-in account, or redirect to the sign-in page and never resolve.
  * @returns {Promise<Account>}
  */
-export async function signedInAgent() {
+export async function requireSignIn() {
   for (;;) {
     try {
       const account = await currentAccount();
-      const tabs = channel(SIGNED_IN); // other tabs may not know the new cookie
+      const tabs = openChannel(SIGNED_IN); // other tabs may not know the new cookie
       tabs?.postMessage({ user: account.user, xsrf: account.xsrf });
       tabs?.close();
       return account;
@@ -61,14 +61,14 @@ export async function signedInAgent() {
  * @param {import("../net/credentials.js").Credentials} credentials
  */
 export function staySignedIn({ user }, credentials) {
-  channel(SIGNED_IN)?.addEventListener("message", ({ data }) => {
+  openChannel(SIGNED_IN)?.addEventListener("message", ({ data }) => {
     if (data.user === user) credentials.useCookie(data.xsrf);
   });
   setInterval(async () => {
     try {
-      const now = await currentAccount();
-      if (now.user !== user) location.reload(); // another tab signed in as a different user
-      credentials.useCookie(now.xsrf);
+      const current = await currentAccount();
+      if (current.user !== user) location.reload(); // another tab signed in as a different user
+      credentials.useCookie(current.xsrf);
     } catch (error) {
       // A signed-out user finds out on the next request.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
@@ -79,14 +79,14 @@ export function staySignedIn({ user }, credentials) {
 /**
  * Set up the sign-out button, and follow a sign-out in another tab.
  * @param {Account} account
- * @param {OpenWork} [work]
+ * @param {DeskSession} [session]
  */
-export function watchSignOut({ user }, work) {
+export function watchSignOut({ user }, session) {
   const button = byId("sign-out", HTMLButtonElement);
   const problem = byId("sign-out-problem", HTMLElement);
-  const tabs = channel(SIGNED_OUT);
+  const tabs = openChannel(SIGNED_OUT);
   const leave = () => {
-    work?.connection.stop("signed_out");
+    session?.connection.stop("signed_out");
     clearLocalData(user);
     goToSignIn();
   };
@@ -94,12 +94,12 @@ export function watchSignOut({ user }, work) {
     if (data === user) leave();
   });
   button.addEventListener("click", async () => {
-    const hasUnsent = work?.chat.hasUnsent ?? hasLocalData(user);
-    if (!(await confirmSignOut(hasUnsent, work?.waiting() ?? 0))) return;
+    const hasUnsent = session?.chat.hasUnsent ?? hasLocalData(user);
+    if (!(await confirmSignOut(hasUnsent, session?.waiting() ?? 0))) return;
     button.disabled = true;
     try {
-      const now = await currentAccount(); // another tab may have replaced the cookie
-      if (now.user === user) await signOut(now.xsrf);
+      const current = await currentAccount(); // another tab may have replaced the cookie
+      if (current.user === user) await signOut(current.xsrf);
     } catch (error) {
       if (error instanceof Unreachable) {
         button.disabled = false;

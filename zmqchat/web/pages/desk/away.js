@@ -20,8 +20,8 @@ export class AwayStatus {
   #button = byId("away", HTMLButtonElement);
   #isAway = false;
   #isManual = false;
-  #wasHere = false; // according to the last team event
-  #timer = 0;
+  #wasAvailable = false; // according to the last team event
+  #idleTimer = 0;
 
   /**
    * @param {Api} api
@@ -35,19 +35,19 @@ export class AwayStatus {
     for (const type of INPUT_EVENTS) {
       addEventListener(type, ({ target }) => this.#onInput(target), { passive: true });
     }
-    watchLanguage(() => this.#show());
-    this.#show();
+    watchLanguage(() => this.#render());
+    this.#render();
   }
 
   connected() {
     if (!this.#isAway) this.#restartIdleTimer();
-    this.#set(this.#isAway, this.#isManual);
+    this.#setStatus(this.#isAway, this.#isManual);
   }
 
   /** Stop the idle timer: the agent may be working on another page. */
   disconnected() {
-    this.#wasHere = false;
-    clearTimeout(this.#timer);
+    this.#wasAvailable = false;
+    clearTimeout(this.#idleTimer);
   }
 
   /**
@@ -55,31 +55,33 @@ export class AwayStatus {
    * @param {string[]} here accounts of the available agents
    */
   onTeamEvent(here) {
-    const isHere = here.includes(this.#user);
-    if (isHere !== this.#wasHere && isHere === this.#isAway) {
-      this.#isAway = !isHere;
+    const isAvailable = here.includes(this.#user);
+    if (isAvailable !== this.#wasAvailable && isAvailable === this.#isAway) {
+      this.#isAway = !isAvailable;
       this.#isManual = false;
-      this.#show();
+      this.#render();
     }
-    this.#wasHere = isHere;
+    this.#wasAvailable = isAvailable;
   }
 
   /** @param {EventTarget | null} target */
   #onInput(target) {
     if (target instanceof Node && this.#button.contains(target)) return; // handled on click
     this.#restartIdleTimer();
-    if (this.#isAway && !this.#isManual) this.#set(false, false);
+    if (this.#isAway && !this.#isManual) this.#setStatus(false, false);
   }
 
   async #toggle() {
     const isAway = !this.#isAway;
-    if (await this.#set(isAway, isAway)) showToast(t(isAway ? "away.left" : "away.back"), "good");
+    if (await this.#setStatus(isAway, isAway)) {
+      showToast(t(isAway ? "away.left" : "away.back"), "good");
+    }
   }
 
   #restartIdleTimer() {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
-      if (!this.#isAway) this.#set(true, false);
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => {
+      if (!this.#isAway) this.#setStatus(true, false);
     }, IDLE_MS);
   }
 
@@ -88,10 +90,10 @@ export class AwayStatus {
    * @param {boolean} isManual
    * @returns {Promise<boolean>} whether a node accepted the change
    */
-  async #set(isAway, isManual) {
+  async #setStatus(isAway, isManual) {
     this.#isAway = isAway;
     this.#isManual = isManual;
-    this.#show();
+    this.#render();
     try {
       await this.#api.setAway(isAway);
       return true;
@@ -101,7 +103,7 @@ export class AwayStatus {
     }
   }
 
-  #show() {
+  #render() {
     setAway(this.#isAway);
     this.#button.setAttribute("aria-pressed", String(this.#isAway));
     setText(this.#button, t(this.#isAway ? "away.is" : "away.is_not"));

@@ -19,13 +19,13 @@ export class CaseBar {
   #api;
   #team;
   #directory;
-  #changed;
-  #assignee = byId("case-whose", HTMLElement);
-  #take = byId("case-take", HTMLButtonElement);
-  #give = byId("case-give", HTMLSelectElement);
-  #wait = byId("case-wait", HTMLButtonElement);
-  #done = byId("case-done", HTMLButtonElement);
-  #urgent = byId("case-urgent", HTMLButtonElement);
+  #onChanged;
+  #assigneeLabel = byId("case-whose", HTMLElement);
+  #takeButton = byId("case-take", HTMLButtonElement);
+  #assignMenu = byId("case-give", HTMLSelectElement);
+  #waitButton = byId("case-wait", HTMLButtonElement);
+  #doneButton = byId("case-done", HTMLButtonElement);
+  #urgentButton = byId("case-urgent", HTMLButtonElement);
   #name = "";
   /** @type {Case | null} */
   #case = null;
@@ -36,31 +36,31 @@ export class CaseBar {
    * @param {Api} api
    * @param {Team | null} team null if all agents share one account
    * @param {import("./team-directory.js").TeamDirectory | null} directory
-   * @param {(change: CaseChange) => void} changed
+   * @param {(change: CaseChange) => void} onChanged
    */
-  constructor(api, team, directory, changed) {
+  constructor(api, team, directory, onChanged) {
     this.#api = api;
     this.#team = team;
     this.#directory = directory;
-    this.#changed = changed;
-    this.#urgent.addEventListener("click", () =>
-      this.#act(this.#case?.urgent ? "not_urgent" : "urgent"),
+    this.#onChanged = onChanged;
+    this.#urgentButton.addEventListener("click", () =>
+      this.#sendAction(this.#case?.urgent ? "not_urgent" : "urgent"),
     );
-    this.#wait.addEventListener("click", () => this.#act("wait"));
+    this.#waitButton.addEventListener("click", () => this.#sendAction("wait"));
     // The second click of a double click would undo the first.
-    this.#take.addEventListener("click", ({ detail }) => detail > 1 || this.takeOrRelease());
-    this.#done.addEventListener("click", ({ detail }) => detail > 1 || this.closeOrReopen());
+    this.#takeButton.addEventListener("click", ({ detail }) => detail > 1 || this.takeOrRelease());
+    this.#doneButton.addEventListener("click", ({ detail }) => detail > 1 || this.closeOrReopen());
     // Arrow keys change the value of a closed <select>, so assign only on Enter or Tab.
-    let byKey = false;
-    this.#give.addEventListener("keydown", (event) => {
-      byKey = !(event.altKey || ["Enter", " "].includes(event.key)); // these open the list
-      if (this.#give.value === "" || !["Enter", "Tab"].includes(event.key)) return;
+    let viaKeyboard = false;
+    this.#assignMenu.addEventListener("keydown", (event) => {
+      viaKeyboard = !(event.altKey || ["Enter", " "].includes(event.key)); // these open the list
+      if (this.#assignMenu.value === "" || !["Enter", "Tab"].includes(event.key)) return;
       if (event.key === "Enter") event.preventDefault(); // it would reopen the list
       this.#assign();
     });
-    this.#give.addEventListener("pointerdown", () => (byKey = false));
-    this.#give.addEventListener("blur", () => (this.#give.value = ""));
-    this.#give.addEventListener("change", () => byKey || this.#assign());
+    this.#assignMenu.addEventListener("pointerdown", () => (viaKeyboard = false));
+    this.#assignMenu.addEventListener("blur", () => (this.#assignMenu.value = ""));
+    this.#assignMenu.addEventListener("change", () => viaKeyboard || this.#assign());
   }
 
   /**
@@ -69,39 +69,42 @@ export class CaseBar {
    * @param {number} seq the newest known message's seq
    */
   show(name, current, seq) {
-    if (name !== this.#name) this.#give.value = ""; // chosen for another conversation
+    if (name !== this.#name) this.#assignMenu.value = ""; // chosen for another conversation
     this.#name = name ?? "";
     this.#case = current;
     this.#seq = seq;
-    byId("case", HTMLElement).hidden = this.#urgent.hidden = current === null;
+    byId("case", HTMLElement).hidden = this.#urgentButton.hidden = current === null;
     if (current === null) return;
     const isDone = current.status === "done";
-    this.#urgent.setAttribute("aria-pressed", String(current.urgent));
-    setText(this.#urgent, t(current.urgent ? "case.urgent" : "case.mark_urgent"));
-    const labels = [this.#directory?.nameOf(current.team), this.#assigneeText(current)];
-    setText(this.#assignee, labels.filter(Boolean).join(" · "));
-    setText(this.#done, t(isDone ? "case.reopen" : "case.done"));
-    setText(this.#wait, t("case.wait"));
-    this.#wait.hidden = isDone || current.waitingSince !== null;
-    this.#take.hidden = this.#give.hidden = this.#team === null;
+    this.#urgentButton.setAttribute("aria-pressed", String(current.urgent));
+    setText(this.#urgentButton, t(current.urgent ? "case.urgent" : "case.mark_urgent"));
+    const labels = [this.#directory?.getName(current.team), this.#assigneeText(current)];
+    setText(this.#assigneeLabel, labels.filter(Boolean).join(" · "));
+    setText(this.#doneButton, t(isDone ? "case.reopen" : "case.done"));
+    setText(this.#waitButton, t("case.wait"));
+    this.#waitButton.hidden = isDone || current.waitingSince !== null;
+    this.#takeButton.hidden = this.#assignMenu.hidden = this.#team === null;
     if (this.#team === null) return;
-    setText(this.#take, t(this.#team.isMine(current) ? "case.give_back" : "case.take"));
+    setText(this.#takeButton, t(this.#team.isMine(current) ? "case.give_back" : "case.take"));
     this.#showOptions(this.#team);
   }
 
   #assign() {
-    const to = this.#give.value;
-    this.#give.value = "";
-    if (to.startsWith(TEAM_PREFIX)) this.#act("give", { team: to.slice(TEAM_PREFIX.length) });
-    else if (to) this.#act("give", { to });
+    const to = this.#assignMenu.value;
+    this.#assignMenu.value = "";
+    if (to.startsWith(TEAM_PREFIX)) this.#sendAction(
+      "give",
+      { team: to.slice(TEAM_PREFIX.length) },
+    );
+    else if (to) this.#sendAction("give", { to });
   }
 
   takeOrRelease() {
-    if (this.#team) this.#act(this.#team.isMine(this.#case) ? "give_back" : "take");
+    if (this.#team) this.#sendAction(this.#team.isMine(this.#case) ? "give_back" : "take");
   }
 
   closeOrReopen() {
-    this.#act(this.#case?.status === "done" ? "reopen" : "done");
+    this.#sendAction(this.#case?.status === "done" ? "reopen" : "done");
   }
 
   /** @param {Case} current */
@@ -118,14 +121,14 @@ export class CaseBar {
       return [user, here ? displayName : t("case.away", { name: displayName })];
     });
     const teams = this.#teamRows();
-    this.#give.disabled = rows.length + teams.length === 0;
-    const wanted = JSON.stringify([t("case.give"), rows, teams]);
-    if (wanted === this.#options || document.activeElement === this.#give) return;
-    this.#options = wanted;
+    this.#assignMenu.disabled = rows.length + teams.length === 0;
+    const optionsKey = JSON.stringify([t("case.give"), rows, teams]);
+    if (optionsKey === this.#options || document.activeElement === this.#assignMenu) return;
+    this.#options = optionsKey;
     const options = teams.length
       ? [...makeGroup(t("case.teams"), teams), ...makeGroup(t("case.colleagues"), rows)]
       : rows.map(makeOption);
-    this.#give.replaceChildren(makeOption(["", t("case.give")]), ...options);
+    this.#assignMenu.replaceChildren(makeOption(["", t("case.give")]), ...options);
   }
 
   /** @returns {string[][]} the value and label of each team option */
@@ -138,12 +141,12 @@ export class CaseBar {
    * @param {string} act
    * @param {{to?: string, team?: string}} [recipient]
    */
-  async #act(act, recipient) {
+  async #sendAction(act, recipient) {
     if (this.#case === null) return;
     const [conversation, seq] = [this.#name, this.#seq];
     const body = { act, ...recipient, seen: this.#case.assignee, seq };
     try {
-      this.#changed({ conversation, ...(await this.#api.act(conversation, body)) });
+      this.#onChanged({ conversation, ...(await this.#api.updateCase(conversation, body)) });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
       showError(describeError(error));

@@ -4,29 +4,29 @@
  * The first connection loads the full list. Later ones request only the changes, and fall back to
  * the full list if the node cannot provide them.
  *
- * @typedef {import("../net/protocol.js").Changed} Changed
+ * @typedef {import("../net/protocol.js").DeskChanges} DeskChanges
  * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead
  */
 
 import { PendingResume } from "../net/pending-resume.js";
 import { KEY } from "../net/protocol.js";
 
-export class Changes {
-  #since = 0; // database time of the last sync; 0 before the first connection
-  #asking;
+export class ChangeSync {
+  #lastSyncAt = 0; // database time of the last sync; 0 before the first connection
+  #pendingResume;
   #onHeads;
-  #onReadAll;
+  #onReload;
 
   /**
-   * @param {object} parts
-   * @param {(event: object) => boolean} parts.send returns false if disconnected
-   * @param {(heads: ChangedHead[]) => void} parts.onHeads
-   * @param {() => void} parts.onReadAll reloads the full list
+   * @param {object} options
+   * @param {(event: object) => boolean} options.send returns false if disconnected
+   * @param {(heads: ChangedHead[]) => void} options.onHeads
+   * @param {() => void} options.onReload reloads the full list
    */
-  constructor({ send, onHeads, onReadAll }) {
-    this.#asking = new PendingResume(send, onReadAll);
+  constructor({ send, onHeads, onReload }) {
+    this.#pendingResume = new PendingResume(send, onReload);
     this.#onHeads = onHeads;
-    this.#onReadAll = onReadAll;
+    this.#onReload = onReload;
   }
 
   /**
@@ -34,22 +34,24 @@ export class Changes {
    * @param {number} time database time
    */
   connected(time) {
-    const known = this.#since;
-    if (known && this.#asking.send({ key: KEY.RESUME, data: { since: known } })) return;
-    this.#since ||= time;
-    this.#onReadAll();
+    const lastSync = this.#lastSyncAt;
+    if (lastSync && this.#pendingResume.send({ key: KEY.RESUME, data: { since: lastSync } })) {
+      return;
+    }
+    this.#lastSyncAt ||= time;
+    this.#onReload();
   }
 
   disconnected() {
-    this.#asking.stop();
+    this.#pendingResume.stop();
   }
 
-  /** @param {Changed} changed */
+  /** @param {DeskChanges} response */
   onResponse({ heads, time, complete }) {
-    if (!this.#asking.isPending) return;
-    this.#asking.stop();
-    this.#since = time;
+    if (!this.#pendingResume.isPending) return;
+    this.#pendingResume.stop();
+    this.#lastSyncAt = time;
     if (complete) this.#onHeads(heads);
-    else this.#onReadAll();
+    else this.#onReload();
   }
 }

@@ -14,20 +14,20 @@ export class Checklist {
   constructor({ role, displayName: name }) {
     this.#isAdmin = role === "admin";
     const title = byId("checklist-title", HTMLElement);
-    const greet = () => setText(title, t("checklist.title", { name }));
-    watchLanguage(greet);
-    greet();
+    const updateTitle = () => setText(title, t("checklist.title", { name }));
+    watchLanguage(updateTitle);
+    updateTitle();
 
     const phone = matchMedia("(max-width: 640px)"); // shows the lists without the empty pane
-    const place = () => {
+    const mount = () => {
       byId(phone.matches ? "people" : "empty-pane", HTMLElement).append(this.#element);
     };
-    phone.addEventListener("change", place);
-    place();
+    phone.addEventListener("change", mount);
+    mount();
 
     byId("checklist-hide", HTMLElement).addEventListener("click", () => {
       browserStorage.set(HIDDEN_KEY, "yes");
-      this.#setShown(false);
+      this.#setVisible(false);
     });
   }
 
@@ -41,12 +41,12 @@ export class Checklist {
       row.classList.toggle("done", steps[row.dataset.step ?? ""]);
     }
     const isComplete = Object.values(steps).every(Boolean);
-    this.#setShown(this.#isAdmin && !isComplete && !browserStorage.get(HIDDEN_KEY));
+    this.#setVisible(this.#isAdmin && !isComplete && !browserStorage.get(HIDDEN_KEY));
   }
 
-  /** @param {boolean} shown */
-  #setShown(shown) {
-    this.#element.hidden = !shown;
-    byId("empty-pane", HTMLElement).classList.toggle("with-checklist", shown);
+  /** @param {boolean} visible */
+  #setVisible(visible) {
+    this.#element.hidden = !visible;
+    byId("empty-pane", HTMLElement).classList.toggle("with-checklist", visible);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Shows the selected customer's profile and whether they are blocked. Data signed by the site is
- * listed separately from unverified data.
+ * in `proven`, and is listed separately from the unverified data in `said`.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Details} Details
@@ -10,7 +10,7 @@
  * @typedef {[string, string | Node]} Row label and value
  */
 
-import { fullTime } from "./relative-time.js";
+import { formatFullTime } from "./relative-time.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/confirm.js";
@@ -24,26 +24,26 @@ const MAX_EARLIER = 5;
 
 export class CustomerDetails {
   #api;
-  #changed;
+  #onChanged;
   #onCase;
   #container = byId("customer-details", HTMLElement);
-  #block = byId("customer-block", HTMLButtonElement);
+  #blockButton = byId("customer-block", HTMLButtonElement);
   #name = "";
-  #shownName = "";
+  #displayName = "";
   /** @type {Details | null} */
   #details = null;
-  #reading = new CoalescedLoad(() => this.#read());
+  #loader = new CoalescedLoad(() => this.#load());
 
   /**
    * @param {Api} api
-   * @param {() => void} changed called when data has loaded
+   * @param {() => void} onChanged called when data has loaded
    * @param {(change: CaseChange) => void} onCase
    */
-  constructor(api, changed, onCase) {
+  constructor(api, onChanged, onCase) {
     this.#api = api;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     this.#onCase = onCase;
-    this.#block.addEventListener("click", () => this.#toggleBlock());
+    this.#blockButton.addEventListener("click", () => this.#toggleBlock());
   }
 
   /** The language of the customer's browser, "" if unknown. */
@@ -54,61 +54,64 @@ export class CustomerDetails {
   /** @param {string} name the open conversation's name */
   open(name) {
     [this.#name, this.#details] = [name, null];
-    return this.#reading.request();
+    return this.#loader.request();
   }
 
   /** @param {string} name the customer whose profile changed */
   async onProfileChanged(name) {
-    if (name === this.#name) await this.#reading.request();
+    if (name === this.#name) await this.#loader.request();
   }
 
   /**
-   * @param {string} shownName
+   * @param {string} displayName
    * @param {boolean} isOnline
    * @param {CaseEntry[]} earlier the entries that closed earlier conversations
    */
-  show(shownName, isOnline, earlier) {
-    this.#shownName = shownName;
+  show(displayName, isOnline, earlier) {
+    this.#displayName = displayName;
     const details = this.#details;
-    this.#block.hidden = details === null;
-    this.#showNoMail(isOnline ? "" : emailOf(details));
+    this.#blockButton.hidden = details === null;
+    this.#showEmailPrompt(isOnline ? "" : getEmail(details));
     const isBlocked = details?.blocked ?? false;
     setText(byId("customer-blocked", HTMLElement), isBlocked ? t("details.blocked") : "");
-    setText(this.#block, t(isBlocked ? "details.unblock" : "details.block"));
+    setText(this.#blockButton, t(isBlocked ? "details.unblock" : "details.block"));
     const parts = details === null ? [] : makeSections(details, isOnline, earlier);
     // Replace only on a change: the agent may be selecting text to copy.
-    const shown = [...this.#container.children];
-    const isSame = parts.every((part, at) => part.isEqualNode(shown[at]));
-    if (!isSame || parts.length !== shown.length) this.#container.replaceChildren(...parts);
+    const rendered = [...this.#container.children];
+    const isSame = parts.every((part, at) => part.isEqualNode(rendered[at]));
+    if (!isSame || parts.length !== rendered.length) this.#container.replaceChildren(...parts);
   }
 
   /**
    * Without a mail server, prompt the agent to e-mail an offline customer manually.
    * @param {string} email "" hides the prompt
    */
-  #showNoMail(email) {
+  #showEmailPrompt(email) {
     const container = byId("no-mail", HTMLElement);
     container.hidden = email === "" || container.dataset["sends"] === "yes";
-    const text = make("p", "", `${t("details.no_mail")} `, mailTo(email));
+    const text = make("p", "", `${t("details.no_mail")} `, mailtoLink(email));
     if (!text.isEqualNode(container.firstChild)) container.replaceChildren(text);
   }
 
-  async #read() {
+  async #load() {
     const name = this.#name;
-    const details = await nullIfNotFound(this.#api.customer(name));
+    const details = await nullIfNotFound(this.#api.getCustomer(name));
     if (name !== this.#name) return;
     this.#details = details;
-    this.#changed();
+    this.#onChanged();
   }
 
   async #toggleBlock() {
     const [name, isBlocked] = [this.#name, this.#details?.blocked];
-    const question = t("details.block_question", { name: this.#shownName });
+    const question = t("details.block_question", { name: this.#displayName });
     const answers = { yes: t("details.block_yes"), no: t("details.block_no") };
     if (!isBlocked && !(await confirmDialog(question, answers))) return;
     try {
       const act = isBlocked ? "unblock" : "block";
-      this.#onCase({ conversation: name, ...(await this.#api.act(name, { act, seen: null })) });
+      this.#onCase({
+        conversation: name,
+        ...(await this.#api.updateCase(name, { act, seen: null })),
+      });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
       showError(describeError(error));
@@ -124,21 +127,25 @@ export class CustomerDetails {
 function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnline, earlier) {
   const { title, address = "", site = "", language = "", browser = "", system = "" } = visit;
   const device = browser && system ? t("details.on", { browser, system }) : browser || system;
-  const ended = earlier.slice(0, MAX_EARLIER).map(({ createTime, agent }) => {
-    return make("div", "", t("details.done_by", { day: fullTime(new Date(createTime)), agent }));
+  const closedRows = earlier.slice(0, MAX_EARLIER).map(({ createTime, agent }) => {
+    return make(
+      "div",
+      "",
+      t("details.done_by", { day: formatFullTime(new Date(createTime)), agent }),
+    );
   });
   return [
     ...makeSection("", [
-      [t("details.email"), mailTo(email)],
+      [t("details.email"), mailtoLink(email)],
       [t(isOnline ? "details.on_page" : "details.was_on_page"), pageLink(title || address, address)],
       [t("details.site"), site],
       [t("details.language"), languageName(language)],
       [t("details.device"), device],
-      [t("details.time"), timeIn(visit.timeZone ?? "")],
-      [t("details.earlier"), ended.length ? make("div", "", ...ended) : ""],
+      [t("details.time"), formatLocalTime(visit.timeZone ?? "")],
+      [t("details.earlier"), closedRows.length ? make("div", "", ...closedRows) : ""],
     ]),
-    ...makeSection(t("details.proven"), factRows(proven)),
-    ...makeSection(t("details.said"), factRows(said)),
+    ...makeSection(t("details.proven"), siteDetailRows(proven)),
+    ...makeSection(t("details.said"), siteDetailRows(said)),
   ];
 }
 
@@ -147,30 +154,30 @@ function makeSections({ email = "", visit = {}, said = {}, proven = {} }, isOnli
  * @param {Row[]} rows
  */
 function makeSection(title, rows) {
-  const known = rows.filter(([, value]) => value !== "");
-  if (known.length === 0) return [];
+  const filledRows = rows.filter(([, value]) => value !== "");
+  if (filledRows.length === 0) return [];
   const list = make("dl");
-  for (const [label, value] of known) {
+  for (const [label, value] of filledRows) {
     list.append(make("div", "", make("dt", "", label), make("dd", "", value)));
   }
   return title ? [make("h3", "", title), list] : [list];
 }
 
 /**
- * @param {SiteDetails} facts
+ * @param {SiteDetails} details
  * @returns {Row[]}
  */
-function factRows({ email = "", fields = {} }) {
-  return [[t("details.email"), mailTo(email)], ...Object.entries(fields)];
+function siteDetailRows({ email = "", fields = {} }) {
+  return [[t("details.email"), mailtoLink(email)], ...Object.entries(fields)];
 }
 
 /** @param {Details | null} details */
-function emailOf(details) {
+function getEmail(details) {
   return details?.email || details?.proven?.email || details?.said?.email || "";
 }
 
 /** @param {string} email */
-function mailTo(email) {
+function mailtoLink(email) {
   if (!email) return "";
   const link = make("a", "", email);
   link.href = `mailto:${encodeURIComponent(email)}`;
@@ -189,7 +196,7 @@ function pageLink(text, address) {
 }
 
 /** @param {string} timeZone such as "Europe/Zurich"; untrusted */
-function timeIn(timeZone) {
+function formatLocalTime(timeZone) {
   /** @type {Intl.DateTimeFormatOptions} */
   const options = { weekday: "short", hour: "numeric", minute: "numeric", timeZone };
   return timeZone && tryFormat(() => new Date().toLocaleTimeString(currentLocale(), options));

@@ -6,7 +6,7 @@
  * @typedef {import("./roster.js").Summary} Summary
  */
 
-import { fullTime, showTime } from "./relative-time.js";
+import { formatFullTime, showTime } from "./relative-time.js";
 import { typingText } from "../chat/typing-text.js";
 import { byId, setText } from "../ui/dom.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
@@ -14,7 +14,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { t } from "../i18n.js";
 
 /** @type {Readonly<Record<"online" | "unknown" | "offline", import("../i18n.js").Key>>} */
-const PRESENCE = Object.freeze({
+const PRESENCE_KEYS = Object.freeze({
   online: "presence.online",
   unknown: "presence.unknown",
   offline: "presence.offline",
@@ -23,11 +23,11 @@ const PRESENCE = Object.freeze({
 export class CustomerPanel {
   #api;
   #sources;
-  #changed;
+  #onChanged;
   #avatar = makeAvatar();
   #name = "";
   /** @type {Message | null} the oldest stored message */
-  #oldest = null;
+  #oldestMessage = null;
   #isRequested = false;
 
   /**
@@ -36,13 +36,13 @@ export class CustomerPanel {
    * @param {import("./roster.js").Roster} sources.roster
    * @param {import("./presence.js").Presence} sources.presence
    * @param {import("../ui/display-names.js").DisplayNames} sources.names
-   * @param {import("../chat/typing.js").TypingTracker} sources.hints
-   * @param {() => void} changed called when data has loaded
+   * @param {import("../chat/typing.js").TypingTracker} sources.typingTracker
+   * @param {() => void} onChanged called when data has loaded
    */
-  constructor(api, sources, changed) {
+  constructor(api, sources, onChanged) {
     this.#api = api;
     this.#sources = sources;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     byId("customer-face", HTMLElement).append(this.#avatar);
   }
 
@@ -50,29 +50,29 @@ export class CustomerPanel {
   show(name) {
     byId("customer-known", HTMLElement).hidden = name === null;
     if (name === null) return;
-    const { names, hints, roster } = this.#sources;
-    const shownName = names.get(name);
+    const { names, typingTracker, roster } = this.#sources;
+    const displayName = names.get(name);
     const presence = this.#sources.presence.people.get(name) ?? "offline";
     const summary = roster.summary(name);
-    const colleagues = hints.get(name).filter(({ user }) => user !== name);
+    const colleagues = typingTracker.get(name).filter(({ user }) => user !== name);
     const activity = typingText(colleagues, name);
     this.#loadOldest(name, summary);
-    updateAvatar(this.#avatar, { account: name, shownName });
+    updateAvatar(this.#avatar, { account: name, displayName });
     byId("customer-face", HTMLElement).dataset.presence = presence;
-    setText(byId("customer-name", HTMLElement), shownName);
-    setText(byId("customer-presence", HTMLElement), t(PRESENCE[presence]));
+    setText(byId("customer-name", HTMLElement), displayName);
+    setText(byId("customer-presence", HTMLElement), t(PRESENCE_KEYS[presence]));
     setText(byId("customer-account", HTMLElement), name);
     setText(byId("customer-doing", HTMLElement), activity || t("customer.nobody_else"));
-    this.#showMessages(summary);
+    this.#showMessageStats(summary);
   }
 
   /** @param {Summary} summary */
-  #showMessages({ lastSeq, lastTime }) {
-    const { createTime: firstTime = "", seq: firstSeq = 1 } = this.#oldest ?? {};
+  #showMessageStats({ lastSeq, lastTime }) {
+    const { createTime: firstTime = "", seq: firstSeq = 1 } = this.#oldestMessage ?? {};
     const first = /** @type {HTMLTimeElement} */ (byId("customer-first", HTMLElement));
     const last = /** @type {HTMLTimeElement} */ (byId("customer-last", HTMLElement));
-    showTime(first, firstTime, fullTime);
-    showTime(last, lastSeq > 0 ? lastTime : "", fullTime);
+    showTime(first, firstTime, formatFullTime);
+    showTime(last, lastSeq > 0 ? lastTime : "", formatFullTime);
     const isPurged = firstSeq > 1;
     setText(
       byId("customer-first-label", HTMLElement),
@@ -93,7 +93,7 @@ export class CustomerPanel {
   async #loadOldest(name, { lastSeq }) {
     if (name !== this.#name) {
       this.#name = name;
-      this.#oldest = null;
+      this.#oldestMessage = null;
       this.#isRequested = false;
     }
     if (this.#isRequested || lastSeq === 0) return;
@@ -101,8 +101,8 @@ export class CustomerPanel {
     try {
       const { messages } = await this.#api.history(name, { after: 0 }, 1);
       if (name !== this.#name) return;
-      this.#oldest = messages[0] ?? null;
-      this.#changed();
+      this.#oldestMessage = messages[0] ?? null;
+      this.#onChanged();
     } catch (error) {
       // The thread makes a similar request and reports the error. Reopening it retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;

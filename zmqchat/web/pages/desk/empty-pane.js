@@ -15,8 +15,8 @@ export function showEmptyPane({ isOpen, isNew, waiting }) {
   if (isOpen) setText(byId("hidden-notice", HTMLElement), "");
   pane.classList.toggle("has-waiting", waiting > 0);
   byId("first-steps", HTMLElement).hidden = !isNew;
-  const other = t(isNew ? "first.title" : "desk.choose");
-  const text = waiting ? t("desk.waiting_count", { count: waiting }) : other;
+  const idleText = t(isNew ? "first.title" : "desk.choose");
+  const text = waiting ? t("desk.waiting_count", { count: waiting }) : idleText;
   setText(byId("empty-pane-text", HTMLElement), text);
   byId("open-waiting", HTMLElement).hidden = waiting === 0;
 }

@@ -42,10 +42,10 @@ const REASONS = Object.freeze({
 
 /**
  * @param {CaseEntry} entry
- * @param {NameLookup} nameOf
+ * @param {NameLookup} getName
  */
-export function entryText({ kind, agent, to, team, reason }, nameOf) {
-  const names = { agent, name: nameOf.agent(to ?? ""), team: team ? nameOf.team(team) : "" };
+export function entryText({ kind, agent, to, team, reason }, getName) {
+  const names = { agent, name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
   if (reason) return t(to ? (REASONS[reason] ?? "entry.auto") : "entry.auto_released", names);
   if (team) return t(to ? "entry.give_both" : "entry.give_team", names);
   if (team === "" && !to) return t("entry.no_team", names);
@@ -54,8 +54,8 @@ export function entryText({ kind, agent, to, team, reason }, nameOf) {
 
 export class CaseEntries {
   #api;
-  #nameOf;
-  #changed;
+  #getName;
+  #onChanged;
   #onNotFound;
   #name = "";
   #count = 0; // total according to the case, including purged entries
@@ -63,18 +63,18 @@ export class CaseEntries {
   case = null;
   /** @type {CaseEntry[]} */
   #entries = [];
-  #reading = new CoalescedLoad(() => this.#read());
+  #loader = new CoalescedLoad(() => this.#load());
 
   /**
    * @param {Api} api
-   * @param {NameLookup} nameOf
-   * @param {() => void} changed
+   * @param {NameLookup} getName
+   * @param {() => void} onChanged
    * @param {(conversation: string) => void} onNotFound called if the agent has no access
    */
-  constructor(api, nameOf, changed, onNotFound) {
+  constructor(api, getName, onChanged, onNotFound) {
     this.#api = api;
-    this.#nameOf = nameOf;
-    this.#changed = changed;
+    this.#getName = getName;
+    this.#onChanged = onChanged;
     this.#onNotFound = onNotFound;
   }
 
@@ -83,34 +83,34 @@ export class CaseEntries {
     this.#name = name ?? "";
     this.case = null;
     this.#entries = [];
-    return name === null ? Promise.resolve() : this.#reading.request();
+    return name === null ? Promise.resolve() : this.#loader.request();
   }
 
   /** @param {CaseChange} change */
-  async onCaseChange({ conversation, case: changed, entry }) {
+  async onCaseChange({ conversation, case: updated, entry }) {
     if (conversation !== this.#name) return;
-    if (changed.version > (this.case?.version ?? -1)) this.case = changed;
-    const known = this.#entries;
-    const before = entry && known.find(({ id }) => id === entry.id);
+    if (updated.version > (this.case?.version ?? -1)) this.case = updated;
+    const loaded = this.#entries;
+    const existing = entry && loaded.find(({ id }) => id === entry.id);
     // A changed rating counts as another entry.
-    if (entry && (before?.kind !== entry.kind || before.msg !== entry.msg)) {
+    if (entry && (existing?.kind !== entry.kind || existing.msg !== entry.msg)) {
       this.#count += 1;
-      const others = known.filter((other) => other !== before);
+      const others = loaded.filter((other) => other !== existing);
       this.#entries = [...others, entry].sort((left, right) => left.id - right.id);
-      this.#changed();
+      this.#onChanged();
     }
-    if (changed.entries > this.#count) await this.#reading.request();
+    if (updated.entries > this.#count) await this.#loader.request();
   }
 
   /** @returns {CaseEntry[]} the entries that closed earlier conversations, newest first */
-  get earlier() {
+  get earlierClosures() {
     /** @type {CaseEntry[]} */
-    const ended = [];
+    const closures = [];
     for (const entry of this.#entries) {
-      if (entry.kind === "done") ended.unshift(entry);
-      else if (entry.kind === "reopen") ended.shift(); // the same conversation continued
+      if (entry.kind === "done") closures.unshift(entry);
+      else if (entry.kind === "reopen") closures.shift(); // the same conversation continued
     }
-    return this.case?.status === "done" ? ended.slice(1) : ended;
+    return this.case?.status === "done" ? closures.slice(1) : closures;
   }
 
   /** @returns {ExtraRow[]} the entries as thread rows, oldest first */
@@ -118,21 +118,21 @@ export class CaseEntries {
     return this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (entry.kind === "note" ? "note" : "act"),
-      title: entryText(entry, this.#nameOf),
+      title: entryText(entry, this.#getName),
       text: entry.msg,
       date: new Date(entry.createTime),
     }));
   }
 
-  async #read() {
+  async #load() {
     const name = this.#name;
     if (name === "") return;
-    const found = await nullIfNotFound(this.#api.entries(name));
+    const result = await nullIfNotFound(this.#api.listEntries(name));
     if (name !== this.#name) return;
-    if (found === null) return this.#onNotFound(name);
-    this.#entries = found.entries;
-    this.case = found.case;
-    this.#count = found.case?.entries ?? 0;
-    this.#changed();
+    if (result === null) return this.#onNotFound(name);
+    this.#entries = result.entries;
+    this.case = result.case;
+    this.#count = result.case?.entries ?? 0;
+    this.#onChanged();
   }
 }

@@ -1,24 +1,24 @@
 /** The name filter above the lists. It ignores text that an IME is still composing. */
 
 import { watchComposition } from "../ui/ime.js";
-import { matcher, wordsOf } from "../ui/search-text.js";
+import { matcher, tokenize } from "../ui/search-text.js";
 
 export class Filter {
   #field;
   #query = "";
   #matches = matcher("");
-  #changed;
+  #onChanged;
 
   /**
    * @param {HTMLInputElement} field
-   * @param {object} parts
-   * @param {() => void} parts.changed
-   * @param {() => void} parts.onDown moves the focus to the list
-   * @param {() => void} parts.onEnter selects the first row
+   * @param {object} options
+   * @param {() => void} options.onChanged
+   * @param {() => void} options.onDown moves the focus to the list
+   * @param {() => void} options.onEnter selects the first row
    */
-  constructor(field, { changed, onDown, onEnter }) {
+  constructor(field, { onChanged, onDown, onEnter }) {
     this.#field = field;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     const isComposing = watchComposition(field);
     field.addEventListener("input", (event) => {
       if (!(event instanceof InputEvent && event.isComposing)) this.#update();
@@ -49,10 +49,10 @@ export class Filter {
   }
 
   #update() {
-    const query = wordsOf(this.#field.value).join(" ");
+    const query = tokenize(this.#field.value).join(" ");
     if (query === this.#query) return;
     this.#query = query;
     this.#matches = matcher(query);
-    this.#changed();
+    this.#onChanged();
   }
 }

@@ -3,16 +3,16 @@
 import { make } from "../ui/dom.js";
 import { matchRanges } from "../ui/search-text.js";
 
-const BEFORE_CHARS = 30; // characters of context before the first match
+const CONTEXT_CHARS = 30; // characters of context before the first match
 
 /**
  * @param {string} text
  * @param {string} query
  * @returns {[number, number][]} start and end of each hit, sorted and without overlaps
  */
-export function hitsIn(text, query) {
-  const found = matchRanges(text, query).sort(([left], [right]) => left - right);
-  return found.filter(([begin], number) => number === 0 || begin >= found[number - 1][1]);
+export function findHits(text, query) {
+  const ranges = matchRanges(text, query).sort(([left], [right]) => left - right);
+  return ranges.filter(([begin], index) => index === 0 || begin >= ranges[index - 1][1]);
 }
 
 /**
@@ -22,21 +22,29 @@ export function hitsIn(text, query) {
  * @returns {(string | HTMLElement)[]} the text around the first hit, with the hits marked
  */
 export function excerpt(text, query, maxChars) {
-  const hits = hitsIn(text, query);
+  const hits = findHits(text, query);
   const first = hits[0]?.[0] ?? 0;
-  const from = first > BEFORE_CHARS ? first - BEFORE_CHARS : 0;
+  const from = first > CONTEXT_CHARS ? first - CONTEXT_CHARS : 0;
   const to = Math.min(text.length, from + maxChars);
   const parts = [];
-  let at = from;
+  let offset = from;
   for (const [begin, end] of hits.filter(([, end]) => end <= to)) {
-    parts.push(flatten(text.slice(at, begin)), make("mark", "", flatten(text.slice(begin, end))));
-    at = end;
+    parts.push(
+      toSingleLine(text.slice(offset, begin)),
+      make("mark", "", toSingleLine(text.slice(begin, end))),
+    );
+    offset = end;
   }
-  return [from > 0 ? "…" : "", ...parts, flatten(text.slice(at, to)), to < text.length ? "…" : ""];
+  return [
+    from > 0 ? "…" : "",
+    ...parts,
+    toSingleLine(text.slice(offset, to)),
+    to < text.length ? "…" : "",
+  ];
 }
 
 /** @param {string} text */
-function flatten(text) {
+function toSingleLine(text) {
   const wellFormed = text.replace(/^[\udc00-\udfff]|[\ud800-\udbff]$/g, ""); // split surrogates
   return wellFormed.replace(/\s+/g, " ");
 }

@@ -14,39 +14,39 @@ import { CoalescedLoad } from "../net/coalesced-load.js";
 const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;
 const CATCH_UP_PAGE_SIZE = 50; // rows likely to contain the missing data
-const MAX_CATCH_UP_ROWS = 1000; // the same limit as for RESUME
+const MAX_CATCH_UP_ROWS = 1000; // matches the RESUME limit
 
 export class Inbox {
   #api;
   #roster;
   #names;
-  #changed;
+  #onChanged;
   #onRemoved;
-  #depth = BATCH_SIZE; // number of conversations to load
+  #targetCount = BATCH_SIZE; // number of conversations to load
   #count = 0;
   /** @type {string | undefined} where the next page begins */
   #cursor;
   #atEnd = false; // no older conversations exist
-  #fromStart = true;
+  #needsRestart = true;
   /** @type {("waiting" | "mine")[]} lists to load completely before the rest */
   #priorityLists = [];
   #isFullLoad = false; // a full load is in progress
   #discardOld = false;
-  #reading = new CoalescedLoad(() => this.#read());
-  #catchingUp = new CoalescedLoad(() => this.#catchUp());
+  #loader = new CoalescedLoad(() => this.#load());
+  #catchUpLoader = new CoalescedLoad(() => this.#catchUp());
 
   /**
    * @param {Api} api
    * @param {Roster} roster
    * @param {DisplayNames} names
-   * @param {() => void} changed
+   * @param {() => void} onChanged
    * @param {(conversations: string[]) => void} [onRemoved] called if a full load removes rows
    */
-  constructor(api, roster, names, changed, onRemoved) {
+  constructor(api, roster, names, onChanged, onRemoved) {
     this.#api = api;
     this.#roster = roster;
     this.#names = names;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     this.#onRemoved = onRemoved;
   }
 
@@ -54,10 +54,10 @@ export class Inbox {
    * Start a full load.
    * @param {boolean} [discardOld] whether to discard the data loaded earlier
    */
-  readAll(discardOld = false) {
-    this.#fromStart = true;
+  reload(discardOld = false) {
+    this.#needsRestart = true;
     this.#discardOld ||= discardOld;
-    return this.#reading.request();
+    return this.#loader.request();
   }
 
   /** Whether older conversations remain to be loaded. */
@@ -71,40 +71,40 @@ export class Inbox {
   }
 
   /** Load older conversations. */
-  readMore() {
-    this.#depth = this.#count + BATCH_SIZE;
-    return this.#reading.request();
+  loadMore() {
+    this.#targetCount = this.#count + BATCH_SIZE;
+    return this.#loader.request();
   }
 
   /** Load the newest rows, to complete conversations known only from events. */
   catchUp() {
-    return this.#catchingUp.request();
+    return this.#catchUpLoader.request();
   }
 
-  async #read() {
-    if (this.#fromStart) this.#startFullLoad();
+  async #load() {
+    if (this.#needsRestart) this.#startFullLoad();
     while (this.#priorityLists.length > 0) {
-      await this.#readAllPages(this.#priorityLists[0]);
-      if (this.#fromStart) return; // a new full load follows
+      await this.#loadAllPages(this.#priorityLists[0]);
+      if (this.#needsRestart) return; // a new full load follows
       this.#priorityLists.shift();
     }
-    while (!this.#atEnd && this.#count < this.#depth) {
+    while (!this.#atEnd && this.#count < this.#targetCount) {
       const page = await this.#api.conversations(this.#cursor, PAGE_SIZE);
-      if (this.#fromStart) return; // a new full load follows
+      if (this.#needsRestart) return; // a new full load follows
       this.#merge(page);
       this.#count += page.heads.length;
       this.#cursor = page.heads[page.heads.length - 1]?.cursor;
       this.#atEnd = !page.hasMore;
     }
     if (this.#isFullLoad) this.#finishFullLoad();
-    this.#changed();
+    this.#onChanged();
   }
 
   /**
    * Load every page of a list, so that waiting customers appear however old their conversation is.
    * @param {"waiting" | "mine"} list
    */
-  async #readAllPages(list) {
+  async #loadAllPages(list) {
     /** @type {string | undefined} */
     let cursor;
     for (;;) {
@@ -118,7 +118,7 @@ export class Inbox {
 
   #startFullLoad() {
     this.#roster.startFullLoad(this.#discardOld);
-    this.#fromStart = this.#atEnd = false;
+    this.#needsRestart = this.#atEnd = false;
     this.#isFullLoad = true;
     this.#priorityLists = ["waiting", "mine"];
     this.#cursor = undefined;
@@ -148,6 +148,6 @@ export class Inbox {
   #merge({ heads, displayNames }) {
     for (const head of heads) this.#roster.merge(head);
     this.#names.update(displayNames);
-    this.#changed();
+    this.#onChanged();
   }
 }

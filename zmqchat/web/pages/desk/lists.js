@@ -41,34 +41,34 @@ export class Lists {
   /** @type {Record<ListName, PeopleList>} */
   #lists;
   /** @type {Record<ListName, string[]>} the rows of each list */
-  #shown = { waiting: [], mine: [], online: [], all: [] };
+  #rows = { waiting: [], mine: [], online: [], all: [] };
 
   /**
    * @param {object} sources
    * @param {Roster} sources.roster
    * @param {Presence} sources.presence
    * @param {DisplayNames} sources.names
-   * @param {TypingTracker} sources.hints
+   * @param {TypingTracker} sources.typingTracker
    * @param {Team | null} sources.team null if all agents share one account
    * @param {import("./team-directory.js").TeamDirectory | null} sources.directory
    * @param {Mentions | null} sources.mentions null if all agents share one account
-   * @param {object} parts
-   * @param {string} parts.desk the desk's account
-   * @param {boolean} parts.isReadOnly whether the agent is an auditor
-   * @param {(name: string) => boolean} parts.hasDraft whether a reply is drafted
-   * @param {(name: string, byPointer?: boolean) => void} parts.onSelect
-   * @param {() => void} parts.onMore loads older conversations
-   * @param {() => void} parts.changed requests a render
+   * @param {object} options
+   * @param {string} options.desk the desk's account
+   * @param {boolean} options.isReadOnly whether the agent is an auditor
+   * @param {(name: string) => boolean} options.hasDraft whether a reply is drafted
+   * @param {(name: string, byPointer?: boolean) => void} options.onSelect
+   * @param {() => void} options.onMore loads older conversations
+   * @param {() => void} options.onChanged requests a render
    */
-  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onMore, changed }) {
+  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onMore, onChanged }) {
     this.#sources = sources;
     this.#desk = desk;
     this.#hasDraft = hasDraft;
     this.#onSelect = onSelect;
-    const parts = { onSelect, onMore, onRelease: changed };
+    const parts = { onSelect, onMore, onRelease: onChanged };
     const list = (/** @type {ListName} */ name) => {
-      const personOf = (/** @type {string} */ person) => this.#person(person, name);
-      return new PeopleList(byId(`${name}-panel`, HTMLElement), { ...parts, personOf });
+      const getPerson = (/** @type {string} */ person) => this.#buildRow(person, name);
+      return new PeopleList(byId(`${name}-panel`, HTMLElement), { ...parts, getPerson });
     };
     this.#lists = {
       waiting: list("waiting"),
@@ -78,9 +78,9 @@ export class Lists {
     };
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
     this.#filter = new Filter(byId("filter", HTMLInputElement), {
-      changed: () => {
+      onChanged: () => {
         this.reset();
-        changed();
+        onChanged();
       },
       onDown: () => this.focus(),
       onEnter: () => this.#selectFirst(),
@@ -90,7 +90,7 @@ export class Lists {
 
   /** @returns {string[]} the accounts in the current list, in order */
   get shown() {
-    return this.#shown[this.#currentList];
+    return this.#rows[this.#currentList];
   }
 
   /**
@@ -99,32 +99,32 @@ export class Lists {
    */
   show(selected, hasMore) {
     const { roster, presence, names } = this.#sources;
-    const { people, known } = presence;
+    const { people, isLoaded } = presence;
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
-    const { waiting, others } = this.#waiting();
-    const left = others > 0 ? t("desk.with_colleagues", { count: others }) : "";
+    const { waiting, others } = this.#findWaiting();
+    const othersText = others > 0 ? t("desk.with_colleagues", { count: others }) : "";
     const empty = {
-      waiting: `${t("desk.nobody_waits")} ${left}`,
+      waiting: `${t("desk.nobody_waits")} ${othersText}`,
       mine: t("desk.nothing_mine"),
-      online: known ? t("desk.nobody_online") : "",
+      online: isLoaded ? t("desk.nobody_online") : "",
       all: t("desk.nobody_wrote"),
     };
     const unfiltered = this.#buildLists(waiting);
     const accepts = (/** @type {string} */ name) =>
       this.#filter.accepts(names.get(name), name, this.#teamName(name));
     for (const name of LISTS) {
-      this.#shown[name] = unfiltered[name].filter(accepts);
+      this.#rows[name] = unfiltered[name].filter(accepts);
       const more = hasMore && name === "all";
       const notFound = t(more ? "people.none_found_yet" : "people.none_found");
       const emptyText = this.#filter.isEmpty ? empty[name] : notFound;
-      const below = name === "waiting" ? left : "";
-      const footer = this.#shown[name].length > 0 ? below : emptyText;
-      this.#lists[name].show(this.#shown[name], { selected, footer, hasMore: more });
+      const below = name === "waiting" ? othersText : "";
+      const footer = this.#rows[name].length > 0 ? below : emptyText;
+      this.#lists[name].show(this.#rows[name], { selected, footer, hasMore: more });
       const count = `${unfiltered[name].length}${more ? "+" : ""}`;
       setText(byId(`${name}-count`, HTMLElement), count);
     }
-    this.#showMineWaiting(this.mineWaiting);
+    this.#showWaitingBadge(this.myWaitingCount);
   }
 
   /** Release the frozen row order, after a filter change or an erasure. */
@@ -133,7 +133,7 @@ export class Lists {
   }
 
   /** @param {number} count */
-  #showMineWaiting(count) {
+  #showWaitingBadge(count) {
     const badge = byId("mine-waiting", HTMLElement);
     const [number, label] = /** @type {HTMLElement[]} */ ([...badge.children]);
     badge.hidden = count === 0;
@@ -171,7 +171,7 @@ export class Lists {
 
   /** @returns {string[]} customers waiting for this agent or any agent, longest wait first */
   get waiting() {
-    return this.#waiting().waiting;
+    return this.#findWaiting().waiting;
   }
 
   /**
@@ -184,7 +184,7 @@ export class Lists {
     const after = waiting.indexOf(current ?? "") + 1;
     const others = [...waiting.slice(after), ...waiting.slice(0, after)];
     const isFree = (/** @type {string} */ name) =>
-      name !== current && (this.#isMine(name) || this.#colleaguesAt(name).length === 0);
+      name !== current && (this.#isMine(name) || this.#colleagueActivity(name).length === 0);
     const { roster, directory } = this.#sources;
     const isOwn = (/** @type {string} */ name) =>
       this.#isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
@@ -195,19 +195,19 @@ export class Lists {
   /** @param {string} name */
   #teamName(name) {
     const { roster, directory } = this.#sources;
-    return directory?.nameOf(roster.summary(name).case?.team) ?? "";
+    return directory?.getName(roster.summary(name).case?.team) ?? "";
   }
 
   /**
    * @param {string} name
    * @returns {import("../chat/typing.js").UserActivity[]} the activity of colleagues in the conversation
    */
-  #colleaguesAt(name) {
-    return this.#sources.hints.get(name).filter(({ user }) => user !== name);
+  #colleagueActivity(name) {
+    return this.#sources.typingTracker.get(name).filter(({ user }) => user !== name);
   }
 
   /** @returns {number} the number of this agent's waiting customers */
-  get mineWaiting() {
+  get myWaitingCount() {
     return this.waiting.filter((name) => this.#isMine(name)).length;
   }
 
@@ -218,7 +218,7 @@ export class Lists {
   }
 
   /** Return the waiting customers, and how many more are waiting for available colleagues. */
-  #waiting() {
+  #findWaiting() {
     const { roster, team } = this.#sources;
     const since = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? "";
     const all = roster.names.filter((name) => since(name) !== "");
@@ -236,8 +236,8 @@ export class Lists {
   #buildLists(waiting) {
     const { roster, presence, names, mentions } = this.#sources;
     const { compare } = new Intl.Collator(currentLocale());
-    const silent = [...presence.people.keys()].filter((name) => !roster.has(name));
-    silent.sort((left, right) => compare(names.get(left), names.get(right)));
+    const withoutMessages = [...presence.people.keys()].filter((name) => !roster.has(name));
+    withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
     const waits = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? null;
@@ -253,7 +253,11 @@ export class Lists {
           ...mine.filter((name) => waits(name) === null),
         ]),
       ],
-      online: [...online.filter((name) => !isDone(name)), ...silent, ...online.filter(isDone)],
+      online: [
+        ...online.filter((name) => !isDone(name)),
+        ...withoutMessages,
+        ...online.filter(isDone),
+      ],
       all: roster.names,
     };
   }
@@ -271,8 +275,8 @@ export class Lists {
   #countNames(accounts) {
     this.#nameCounts.clear();
     for (const name of accounts) {
-      const shownName = this.#sources.names.get(name);
-      this.#nameCounts.set(shownName, (this.#nameCounts.get(shownName) ?? 0) + 1);
+      const displayName = this.#sources.names.get(name);
+      this.#nameCounts.set(displayName, (this.#nameCounts.get(displayName) ?? 0) + 1);
     }
   }
 
@@ -281,30 +285,30 @@ export class Lists {
    * @param {ListName} list the list that shows the row
    * @returns {import("./people.js").Person}
    */
-  #person(name, list) {
-    const { roster, presence, names, hints, team, mentions } = this.#sources;
-    const shownName = names.get(name);
-    const { newest, lastTime, case: known } = roster.summary(name);
+  #buildRow(name, list) {
+    const { roster, presence, names, typingTracker, team, mentions } = this.#sources;
+    const displayName = names.get(name);
+    const { newest, lastTime, case: caseState } = roster.summary(name);
     const mine = list === "waiting" ? t("case.is_mine") : ""; // as opposed to unassigned
-    const assignee = this.#isMine(name) ? mine : (team?.assigneeName(known) ?? "");
-    const viewing = this.#colleaguesAt(name).filter((hint) => !hint.typing);
-    const typing = hints.get(name).filter((hint) => hint.typing);
+    const assignee = this.#isMine(name) ? mine : (team?.assigneeName(caseState) ?? "");
+    const viewing = this.#colleagueActivity(name).filter((hint) => !hint.typing);
+    const typing = typingTracker.get(name).filter((hint) => hint.typing);
     return {
       name,
-      shownName,
+      displayName,
       hasDuplicateName: this.hasDuplicateName(name),
       presence: presence.people.get(name) ?? "offline",
-      unread: roster.unread(name),
+      unread: roster.unreadCount(name),
       selected: name === this.#selected,
       line: newest ? this.#preview(newest) : "",
       isFile: Boolean(newest?.file),
       time: lastTime,
-      waitingSince: known?.waitingSince ?? "",
-      isDone: known?.status === "done",
-      isUrgent: known?.urgent ?? false,
+      waitingSince: caseState?.waitingSince ?? "",
+      isDone: caseState?.status === "done",
+      isUrgent: caseState?.urgent ?? false,
       assignee: assignee || typingText(viewing, name),
       teamName: this.#teamName(name),
-      from: mentions?.authorOf(name) ?? "",
+      from: mentions?.getAuthor(name) ?? "",
       hasDraft: this.#hasDraft(name),
       typingLabel: typingText(typing, name),
     };

@@ -18,7 +18,7 @@ import { browserStorage } from "../ui/storage.js";
 import { isUserActive, isPageVisible, watchUserInput } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
-import { mentionsIn } from "./note-form.js";
+import { parseMentions } from "./note-form.js";
 
 const PREFIX = "zmqchat-opened/";
 
@@ -26,50 +26,50 @@ export class Mentions {
   #api;
   #account;
   #colleagues;
-  #shown;
-  #changed;
+  #getVisibleConversation;
+  #onChanged;
   #key;
   /** @type {Map<string, CaseEntry[]>} mentions by conversation, oldest first */
   #unopened = new Map();
-  #last = ""; // the open conversation, if it had a mention
-  #isCurrent = false;
+  #openConversation = ""; // the open conversation, if it had a mention
+  #isUpToDate = false;
   #badge = byId("mentions", HTMLElement);
-  #reading = new CoalescedLoad(() => this.#read());
+  #loader = new CoalescedLoad(() => this.#load());
 
   /**
    * @param {Api} api
    * @param {Account} account the signed-in agent
-   * @param {object} parts
-   * @param {() => Colleague[]} parts.colleagues
-   * @param {() => string | null} parts.shown the conversation on the screen
-   * @param {() => void} parts.changed
+   * @param {object} options
+   * @param {() => Colleague[]} options.colleagues
+   * @param {() => string | null} options.shown the conversation on the screen
+   * @param {() => void} options.onChanged
    */
-  constructor(api, account, { colleagues, shown, changed }) {
+  constructor(api, account, { colleagues, shown, onChanged }) {
     this.#api = api;
     this.#account = account;
     this.#colleagues = colleagues;
-    this.#shown = shown;
-    this.#changed = changed;
+    this.#getVisibleConversation = shown;
+    this.#onChanged = onChanged;
     this.#key = `${PREFIX}${encodeURIComponent(account.user)}`;
     addEventListener("storage", ({ key }) => {
-      if (key === this.#key) this.#drop(this.#opened()); // in another tab
+      if (key === this.#key) this.#drop(this.#loadOpenedIds()); // in another tab
     });
     watchUserInput(() => this.#openIfViewed());
   }
 
   /** Handle a new connection: events may have been missed. */
   connected() {
-    this.#isCurrent = false;
+    this.#isUpToDate = false;
   }
 
   /** Load the list if events may have been missed. Call after the colleagues' names have loaded. */
   async update() {
-    if (!this.#isCurrent) await this.#reading.request();
+    if (!this.#isUpToDate) await this.#loader.request();
   }
 
   /** Reload after a missed entry. */
   reload() {
-    return this.#reading.request();
+    return this.#loader.request();
   }
 
   /**
@@ -79,36 +79,40 @@ export class Mentions {
    */
   add(conversation, entry) {
     if (entry.author === this.#account.user) this.open(conversation); // perhaps on another device
-    if (entry.kind === "done" && conversation === this.#last) this.#last = "";
+    if (entry.kind === "done" && conversation === this.#openConversation) {
+      this.#openConversation = "";
+    }
     if (!this.#isForAgent(entry)) return false;
-    const known = this.#unopened.get(conversation) ?? [];
-    if (known.some(({ id }) => id === entry.id)) return true;
-    this.#unopened.set(conversation, [...known, entry]);
+    const existing = this.#unopened.get(conversation) ?? [];
+    if (existing.some(({ id }) => id === entry.id)) return true;
+    this.#unopened.set(conversation, [...existing, entry]);
     this.#openIfViewed();
     return true;
   }
 
   /** Mark the visible conversation as opened if the agent is active. */
   #openIfViewed() {
-    const shown = this.#shown();
+    const shown = this.#getVisibleConversation();
     if (shown !== null && isPageVisible() && isUserActive()) this.open(shown);
   }
 
   /** @param {string} conversation the conversation that the agent is viewing */
   open(conversation) {
     const entries = this.#unopened.get(conversation);
-    if (conversation !== this.#last) this.#last = entries ? conversation : "";
+    if (conversation !== this.#openConversation) {
+      this.#openConversation = entries ? conversation : "";
+    }
     if (entries === undefined) return;
     this.#unopened.delete(conversation);
-    this.#saveOpened([...this.#opened(), ...entries.map(({ id }) => id)]);
-    this.#changed();
+    this.#saveOpenedIds([...this.#loadOpenedIds(), ...entries.map(({ id }) => id)]);
+    this.#onChanged();
   }
 
   /**
    * @param {string} conversation
    * @returns {string} display name of the author of the latest unopened mention, or ""
    */
-  authorOf(conversation) {
+  getAuthor(conversation) {
     return this.#unopened.get(conversation)?.slice(-1)[0].agent ?? "";
   }
 
@@ -118,7 +122,7 @@ export class Mentions {
    *   true until it is closed or the agent opens another conversation
    */
   isListed(conversation) {
-    return this.#unopened.has(conversation) || conversation === this.#last;
+    return this.#unopened.has(conversation) || conversation === this.#openConversation;
   }
 
   /** Show a badge on the "mine" tab while there are unopened mentions. */
@@ -134,17 +138,18 @@ export class Mentions {
     this.#unopened.delete(conversation);
   }
 
-  async #read() {
-    this.#isCurrent = true;
-    const found = (await nullIfNotFound(this.#api.mentions())) ?? []; // older nodes lack the route
-    const oldest = found[0]?.entry.id ?? 0; // older entries are never listed again
-    const opened = this.#opened();
-    const kept = opened.filter((id) => id >= oldest);
-    if (kept.length < opened.length) this.#saveOpened(kept);
-    for (const { conversation, entry } of found) {
+  async #load() {
+    this.#isUpToDate = true;
+    // Older nodes lack the route.
+    const mentions = (await nullIfNotFound(this.#api.listMentions())) ?? [];
+    const oldest = mentions[0]?.entry.id ?? 0; // older entries are never listed again
+    const opened = this.#loadOpenedIds();
+    const retained = opened.filter((id) => id >= oldest);
+    if (retained.length < opened.length) this.#saveOpenedIds(retained);
+    for (const { conversation, entry } of mentions) {
       if (!opened.includes(entry.id)) this.add(conversation, entry);
     }
-    this.#changed();
+    this.#onChanged();
   }
 
   /** @param {CaseEntry} entry */
@@ -154,26 +159,26 @@ export class Mentions {
     if (kind === "give") return to === this.#account.user;
     if (kind !== "note") return false;
     const others = this.#colleagues().filter(({ user }) => user !== author);
-    return mentionsIn(msg, [this.#account, ...others]).mentioned.includes(this.#account);
+    return parseMentions(msg, [this.#account, ...others]).mentioned.includes(this.#account);
   }
 
   /** @param {number[]} ids */
   #drop(ids) {
     for (const [conversation, entries] of this.#unopened) {
-      const left = entries.filter(({ id }) => !ids.includes(id));
-      if (left.length > 0) this.#unopened.set(conversation, left);
+      const remaining = entries.filter(({ id }) => !ids.includes(id));
+      if (remaining.length > 0) this.#unopened.set(conversation, remaining);
       else this.#unopened.delete(conversation);
     }
-    this.#changed();
+    this.#onChanged();
   }
 
   /** @returns {number[]} the ids of the opened entries */
-  #opened() {
+  #loadOpenedIds() {
     return browserStorage.get(this.#key).split(" ").filter(Boolean).map(Number);
   }
 
   /** @param {number[]} ids */
-  #saveOpened(ids) {
+  #saveOpenedIds(ids) {
     browserStorage.set(this.#key, ids.join(" "));
   }
 }

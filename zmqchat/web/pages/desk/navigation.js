@@ -7,21 +7,21 @@ import { t } from "../i18n.js";
 const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 
 export class Navigation {
-  #parts;
-  #next = byId("case-next", HTMLButtonElement);
+  #components;
+  #nextButton = byId("case-next", HTMLButtonElement);
 
   /**
-   * @param {object} parts
-   * @param {import("../chat/chat.js").Chat} parts.chat
-   * @param {import("./lists.js").Lists} parts.lists
-   * @param {import("./panes.js").Panes} parts.panes
-   * @param {import("./search.js").Search} parts.search
-   * @param {(name: string, from?: number) => void} parts.select opens a conversation
+   * @param {object} components
+   * @param {import("../chat/chat.js").Chat} components.chat
+   * @param {import("./lists.js").Lists} components.lists
+   * @param {import("./panes.js").Panes} components.panes
+   * @param {import("./search.js").Search} components.search
+   * @param {(name: string, from?: number) => void} components.select opens a conversation
    */
-  constructor(parts) {
-    this.#parts = parts;
-    for (const button of [this.#next, byId("open-waiting", HTMLButtonElement)]) {
-      button.addEventListener("click", () => this.chooseWaiting());
+  constructor(components) {
+    this.#components = components;
+    for (const button of [this.#nextButton, byId("open-waiting", HTMLButtonElement)]) {
+      button.addEventListener("click", () => this.openNextWaiting());
     }
   }
 
@@ -29,9 +29,9 @@ export class Navigation {
    * @param {string} name
    * @param {boolean} [byPointer]
    */
-  choose(name, byPointer = false) {
-    this.#parts.select(name);
-    this.#parts.panes.showChat();
+  open(name, byPointer = false) {
+    this.#components.select(name);
+    this.#components.panes.showChat();
     if (byPointer) focusComposer();
   }
 
@@ -40,9 +40,9 @@ export class Navigation {
    * @param {string} name
    */
   goTo(name) {
-    this.#parts.search.close();
-    this.choose(name);
-    this.#parts.lists.reveal(name);
+    this.#components.search.close();
+    this.open(name);
+    this.#components.lists.reveal(name);
   }
 
   /**
@@ -50,27 +50,27 @@ export class Navigation {
    * @param {number} seq the message to show; 0 for the default position
    */
   jump(name, seq) {
-    const { chat, panes, select } = this.#parts;
+    const { chat, panes, select } = this.#components;
     if (name === chat.name && seq > 0) chat.goTo(seq);
     else select(name, seq);
     panes.showChat();
   }
 
-  /** @param {1 | -1} by offset in the current list */
-  step(by) {
-    const { shown } = this.#parts.lists;
-    const at = shown.indexOf(this.#parts.chat.name ?? "");
-    const name = at < 0 ? shown[0] : shown[at + by];
+  /** @param {1 | -1} delta offset in the current list */
+  moveSelection(delta) {
+    const { shown } = this.#components.lists;
+    const index = shown.indexOf(this.#components.chat.name ?? "");
+    const name = index < 0 ? shown[0] : shown[index + delta];
     if (name !== undefined) this.goTo(name);
   }
 
   /** Open the next waiting customer that no colleague is viewing, longest wait first. */
-  chooseWaiting() {
-    const name = this.#parts.lists.nextWaiting(this.#parts.chat.name);
+  openNextWaiting() {
+    const name = this.#components.lists.nextWaiting(this.#components.chat.name);
     if (name !== null) {
       this.goTo(name);
       focusComposer();
-    } else if (!this.#next.disabled) {
+    } else if (!this.#nextButton.disabled) {
       showToast(t("desk.all_viewed"), "bad");
     }
   }

@@ -10,7 +10,7 @@
  *   or more than one.
  */
 
-import { Drafts, NOTES } from "../compose/drafts.js";
+import { Drafts, NOTE_PREFIX } from "../compose/drafts.js";
 import { newClientId } from "../compose/client-id.js";
 import { describeError } from "../net/failures.js";
 import { byId, setText } from "../ui/dom.js";
@@ -21,12 +21,12 @@ import { showToast, showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 
 const LETTER = /[^\P{L}\p{Script=Han}]|\p{N}/u; // Chinese has no spaces between words
-const ADDRESS = /[^\P{L}\p{Script=Han}]|[\p{N}_.+-]/u; // before the @ of an e-mail address
+const EMAIL_CHAR = /[^\P{L}\p{Script=Han}]|[\p{N}_.+-]/u; // before the @ of an e-mail address
 
 export class NoteForm {
   #api;
   #colleagues;
-  #changed;
+  #onChanged;
   #field = byId("note-text", HTMLTextAreaElement);
   #name = "";
   #drafts;
@@ -37,42 +37,42 @@ export class NoteForm {
    * @param {string} user the signed-in agent's account
    * @param {Api} api
    * @param {() => Colleague[]} colleagues
-   * @param {(change: CaseChange) => void} changed
+   * @param {(change: CaseChange) => void} onChanged
    */
-  constructor(user, api, colleagues, changed) {
-    this.#drafts = new Drafts(user, NOTES);
-    this.#drafts.watch((conversation, before, now) => {
-      if (conversation === this.#name && this.#field.value === before) this.#field.value = now;
+  constructor(user, api, colleagues, onChanged) {
+    this.#drafts = new Drafts(user, NOTE_PREFIX);
+    this.#drafts.watch((conversation, before, current) => {
+      if (conversation === this.#name && this.#field.value === before) this.#field.value = current;
     });
     this.#api = api;
     this.#colleagues = colleagues;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     byId("note", HTMLFormElement).addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#add();
+      this.#submit();
     });
     this.#field.addEventListener("input", () => {
       this.#drafts.save(this.#name, this.#field.value);
-      this.#check();
+      this.#checkMentions();
     });
     const isComposing = watchComposition(this.#field);
     this.#field.addEventListener("keydown", (event) => {
       if (!isSendKey(event) || isComposing(event)) return;
       event.preventDefault();
-      this.#add();
+      this.#submit();
     });
   }
 
   /** @param {string} name the open conversation's name */
   open(name) {
     this.#name = name;
-    this.#field.value = this.#draftOf(name);
-    this.#hint();
+    this.#field.value = this.#getDraft(name);
+    this.#showHint();
   }
 
   /** @param {string} name */
   hasDraft(name) {
-    return name !== this.#name && this.#draftOf(name).trim() !== "";
+    return name !== this.#name && this.#getDraft(name).trim() !== "";
   }
 
   /** @param {string} conversation the erased customer's account */
@@ -86,21 +86,21 @@ export class NoteForm {
   }
 
   /** @param {string} name */
-  #draftOf(name) {
+  #getDraft(name) {
     return this.#drafts.get(name, (clientId) => this.#pending.has(clientId));
   }
 
-  async #add() {
+  async #submit() {
     const [conversation, msg] = [this.#name, this.#field.value.trim()];
     if (msg === "") return this.#field.focus();
     const clientId = newClientId();
     this.#pending.add(clientId);
-    this.#drafts.sent(conversation, msg, clientId);
+    this.#drafts.markSent(conversation, msg, clientId);
     this.#field.value = "";
     try {
-      const noted = await this.#api.note(conversation, { msg, clientId });
-      this.#drafts.settled(conversation, clientId);
-      this.#changed({ conversation, ...noted });
+      const result = await this.#api.addNote(conversation, { msg, clientId });
+      this.#drafts.removeSent(conversation, clientId);
+      this.#onChanged({ conversation, ...result });
       this.#confirm(conversation, msg);
     } catch (error) {
       showError(describeError(error));
@@ -115,7 +115,7 @@ export class NoteForm {
    * @param {string} msg
    */
   #restoreDraft(conversation, msg) {
-    const text = [msg, this.#draftOf(conversation)].filter(Boolean).join("\n");
+    const text = [msg, this.#getDraft(conversation)].filter(Boolean).join("\n");
     this.#drafts.save(conversation, text);
     if (conversation === this.#name) this.#field.value = text;
   }
@@ -126,30 +126,32 @@ export class NoteForm {
    * @param {string} msg
    */
   #confirm(conversation, msg) {
-    const { mentioned, unresolved } = mentionsIn(msg, this.#colleagues());
+    const { mentioned, unresolved } = parseMentions(msg, this.#colleagues());
     const here = mentioned.filter((person) => person.here);
     const away = mentioned.filter((person) => !person.here);
     /** @type {[string, "good" | "bad"][]} */
     const results = unresolved.map((mention) => [warningText(mention), "bad"]);
-    if (here.length > 0) results.push([t("note.told", { names: namesOf(here) }), "good"]);
-    if (away.length > 0) results.push([t("note.away", { names: namesOf(away) }), "bad"]);
+    if (here.length > 0) results.push([t("note.told", { names: joinNames(here) }), "good"]);
+    if (away.length > 0) results.push([t("note.away", { names: joinNames(away) }), "bad"]);
     for (const [text, kind] of results) showToast(text, kind);
     if (conversation !== this.#name) return;
-    this.#hint(t("note.added"), ...results.map(([text]) => text));
+    this.#showHint(t("note.added"), ...results.map(([text]) => text));
   }
 
   /** Warn about unknown or ambiguous mentions while the note can still be edited. */
-  #check() {
+  #checkMentions() {
     const text = this.#field.value;
     const finished = text.replace(/[^\s@＠]+$/, ""); // the last word is being typed
     const colleagues = this.#colleagues();
-    const [now, before] = [text, finished].map((part) => mentionsIn(part, colleagues).unresolved);
+    const [current, before] = [text, finished].map(
+      (part) => parseMentions(part, colleagues).unresolved,
+    );
     const names = before.map(({ name }) => name);
-    this.#hint(...now.filter(({ name }) => names.includes(name)).map(warningText));
+    this.#showHint(...current.filter(({ name }) => names.includes(name)).map(warningText));
   }
 
   /** @param {...string} sentences empty to show the default hint */
-  #hint(...sentences) {
+  #showHint(...sentences) {
     const text = sentences.length > 0 ? sentences.join(" ") : t("note.hint");
     setText(byId("note-hint", HTMLElement), text);
   }
@@ -162,7 +164,7 @@ export class NoteForm {
  * @param {Person[]} people the author's colleagues
  * @returns {{mentioned: Person[], unresolved: Unresolved[]}}
  */
-export function mentionsIn(msg, people) {
+export function parseMentions(msg, people) {
   /** @type {Set<Person>} */
   const mentioned = new Set();
   /** @type {Unresolved[]} */
@@ -170,7 +172,7 @@ export function mentionsIn(msg, people) {
   for (const { index = 0 } of msg.matchAll(/[@＠]/g)) {
     const text = msg.slice(index + 1);
     const [name] = /^[^\s@＠,.;:!?，。！？；：、]*/.exec(text) ?? [""];
-    if (name === "" || ADDRESS.test(fold(msg.slice(0, index)).slice(-1))) continue;
+    if (name === "" || EMAIL_CHAR.test(fold(msg.slice(0, index)).slice(-1))) continue;
     const exact = longestMatches(text, people, ({ user, displayName }) => [user, displayName]);
     const found = exact.length > 0 ? exact : longestMatches(text, people, firstName);
     if (exact.length > 0 || found.length === 1) for (const person of found) mentioned.add(person);
@@ -183,18 +185,18 @@ export function mentionsIn(msg, people) {
  * @template {{user: string, displayName: string}} Person
  * @param {string} text
  * @param {Person[]} people
- * @param {(one: Person) => string[]} getNames
+ * @param {(person: Person) => string[]} getNames
  * @returns {Person[]} the colleagues whose name is the longest prefix of the text
  */
 function longestMatches(text, people, getNames) {
   const folded = fold(text);
-  const begins = (/** @type {string} */ name) =>
+  const isPrefix = (/** @type {string} */ name) =>
     name !== "" && folded.startsWith(name) && !LETTER.test(folded.slice(name.length)[0] ?? "");
   const lengths = people.map((person) =>
-    Math.max(0, ...getNames(person).map(fold).filter(begins).map(({ length }) => length)),
+    Math.max(0, ...getNames(person).map(fold).filter(isPrefix).map(({ length }) => length)),
   );
   const longest = Math.max(1, ...lengths);
-  return people.filter((_one, index) => lengths[index] === longest);
+  return people.filter((_person, index) => lengths[index] === longest);
 }
 
 /** @param {{displayName: string}} colleague */
@@ -209,6 +211,6 @@ function warningText({ name, candidates }) {
 }
 
 /** @param {Colleague[]} colleagues */
-function namesOf(colleagues) {
+function joinNames(colleagues) {
   return colleagues.map(({ displayName }) => displayName).join(", ");
 }

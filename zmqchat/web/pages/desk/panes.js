@@ -8,7 +8,7 @@ export class Panes {
   #desk;
   #buttons;
   #focusList;
-  #changed;
+  #onChanged;
 
   /**
    * @param {HTMLElement} desk
@@ -16,15 +16,15 @@ export class Panes {
    * @param {HTMLButtonElement} buttons.back returns from the conversation to the lists
    * @param {HTMLButtonElement} buttons.details opens the customer panel
    * @param {HTMLButtonElement} buttons.close closes the customer panel
-   * @param {object} parts
-   * @param {() => void} parts.focusList
-   * @param {() => void} parts.changed called when another pane is shown
+   * @param {object} options
+   * @param {() => void} options.focusList
+   * @param {() => void} options.onChanged called when another pane is shown
    */
-  constructor(desk, buttons, { focusList, changed }) {
+  constructor(desk, buttons, { focusList, onChanged }) {
     this.#desk = desk;
     this.#buttons = buttons;
     this.#focusList = focusList;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
     if (this.savedConversation !== null) desk.dataset.pane = history.state.pane;
     buttons.back.addEventListener("click", () => this.showLists());
     buttons.details.addEventListener("click", () => this.#switchTo("customer", buttons.close));
@@ -72,6 +72,6 @@ export class Panes {
   #show(pane) {
     this.#desk.dataset.pane = pane;
     this.saveConversation(this.savedConversation);
-    this.#changed();
+    this.#onChanged();
   }
 }

@@ -3,7 +3,7 @@
  *
  * @typedef {object} Person
  * @property {string} name the customer's account
- * @property {string} shownName
+ * @property {string} displayName
  * @property {boolean} hasDuplicateName whether another customer has the same display name
  * @property {"online" | "unknown" | "offline"} presence
  * @property {number} unread
@@ -22,7 +22,7 @@
  * @property {string} typingLabel text of the typing indicator
  */
 
-import { showTime, waitingTime } from "./relative-time.js";
+import { showTime, formatWaitTime } from "./relative-time.js";
 import { makeFileMarker, updateFileMarker } from "../chat/attachment.js";
 import { make, setText } from "../ui/dom.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
@@ -37,26 +37,26 @@ export class PeopleList {
   #list;
   #order;
   #footer = make("p", "empty");
-  #more = make("button", "more");
+  #moreButton = make("button", "more");
 
   /**
    * @param {HTMLElement} panel
-   * @param {object} parts
-   * @param {(name: string) => Person} parts.personOf
-   * @param {(name: string, byPointer: boolean) => void} parts.onSelect
-   * @param {() => void} parts.onMore loads more rows
-   * @param {() => void} parts.onRelease called when rows may be reordered again
+   * @param {object} options
+   * @param {(name: string) => Person} options.getPerson
+   * @param {(name: string, byPointer: boolean) => void} options.onSelect
+   * @param {() => void} options.onMore loads more rows
+   * @param {() => void} options.onRelease called when rows may be reordered again
    */
-  constructor(panel, { personOf, onSelect, onMore, onRelease }) {
+  constructor(panel, { getPerson, onSelect, onMore, onRelease }) {
     const list = make("ul", "people");
-    this.#more.type = "button";
-    panel.append(list, this.#footer, this.#more);
+    this.#moreButton.type = "button";
+    panel.append(list, this.#footer, this.#moreButton);
     this.#order = new StableOrder(panel, onRelease);
     this.#list = new VirtualList(panel, list, {
       make: makeRow,
-      update: (item, name) => updateRow(item, personOf(name)),
+      update: (item, name) => updateRow(item, getPerson(name)),
     });
-    this.#more.addEventListener("click", onMore);
+    this.#moreButton.addEventListener("click", onMore);
     list.addEventListener("click", (event) => {
       const row = /** @type {HTMLElement} */ (event.target).closest("button");
       if (row?.dataset.name !== undefined) onSelect(row.dataset.name, event.detail > 0);
@@ -65,18 +65,18 @@ export class PeopleList {
 
   /**
    * @param {string[]} names account names in display order
-   * @param {object} how
-   * @param {string | null} how.selected
-   * @param {string} how.footer text below the rows
-   * @param {boolean} how.hasMore whether more rows can be loaded
+   * @param {object} options
+   * @param {string | null} options.selected
+   * @param {string} options.footer text below the rows
+   * @param {boolean} options.hasMore whether more rows can be loaded
    */
   show(names, { selected, footer, hasMore }) {
     const shown = this.#order.arrange(names);
     this.#list.show(shown, selected);
-    const isEmptySoon = names.length === 0 && shown.length > 0; // frozen rows are still visible
-    setText(this.#footer, isEmptySoon ? "" : footer);
-    setText(this.#more, t("people.more"));
-    this.#more.hidden = !hasMore;
+    const hasFrozenRows = names.length === 0 && shown.length > 0; // frozen rows are still visible
+    setText(this.#footer, hasFrozenRows ? "" : footer);
+    setText(this.#moreButton, t("people.more"));
+    this.#moreButton.hidden = !hasMore;
   }
 
   /** @param {string} name account to scroll into view */
@@ -95,14 +95,14 @@ export class PeopleList {
 }
 
 function makeRow() {
-  const who = make("span", "who", make("bdi", "name"), make("bdi", "account"));
-  who.append(make("bdi", "team-name"));
+  const nameBlock = make("span", "who", make("bdi", "name"), make("bdi", "account"));
+  nameBlock.append(make("bdi", "team-name"));
   const unread = make("span", "unread", make("span", "number"), make("span", "unseen"));
   const row = make(
     "button",
     "person",
     make("span", "face", makeAvatar(), make("span", "presence")),
-    make("span", "first", who, make("time", "when")),
+    make("span", "first", nameBlock, make("time", "when")),
     make("span", "second", makeFileMarker(), make("bdi", "line"), make("bdi", "tag"), unread),
   );
   row.type = "button";
@@ -136,10 +136,10 @@ function updateRow(item, person) {
  * @param {HTMLElement} portrait
  * @param {Person} person
  */
-function updatePresence(portrait, { name, shownName, presence }) {
+function updatePresence(portrait, { name, displayName, presence }) {
   const [avatar, mark] = /** @type {HTMLElement[]} */ ([...portrait.children]);
   const label = PRESENCE_KEYS[presence];
-  updateAvatar(avatar, { account: name, shownName });
+  updateAvatar(avatar, { account: name, displayName });
   setText(mark, label === null ? "" : t(label));
 }
 
@@ -148,23 +148,23 @@ function updatePresence(portrait, { name, shownName, presence }) {
  * @param {Person} person
  */
 function updateFirstLine(line, person) {
-  const { name, shownName, hasDuplicateName, teamName, time, waitingSince } = person;
-  const [who, when] = /** @type {HTMLElement[]} */ ([...line.children]);
-  const [shown, account, team] = /** @type {HTMLElement[]} */ ([...who.children]);
-  setText(shown, shownName);
+  const { name, displayName, hasDuplicateName, teamName, time, waitingSince } = person;
+  const [nameBlock, timeLabel] = /** @type {HTMLElement[]} */ ([...line.children]);
+  const [shown, account, team] = /** @type {HTMLElement[]} */ ([...nameBlock.children]);
+  setText(shown, displayName);
   setText(account, hasDuplicateName ? name : "");
   setText(team, teamName);
-  const waitsMs = waitingSince === "" ? 0 : Date.now() - new Date(waitingSince).getTime();
-  when.dataset.waits = waitsMs > LONG_WAIT_MS ? "long" : waitingSince === "" ? "" : "yes";
-  const shownTime = /** @type {HTMLTimeElement} */ (when);
-  if (waitingSince === "") showTime(shownTime, time);
-  else showTime(shownTime, waitingSince, waitingTime);
+  const waitedMs = waitingSince === "" ? 0 : Date.now() - new Date(waitingSince).getTime();
+  timeLabel.dataset.waits = waitedMs > LONG_WAIT_MS ? "long" : waitingSince === "" ? "" : "yes";
+  const timeElement = /** @type {HTMLTimeElement} */ (timeLabel);
+  if (waitingSince === "") showTime(timeElement, time);
+  else showTime(timeElement, waitingSince, formatWaitTime);
 }
 
 /** @param {Person} person */
 function tagText({ isUrgent, from, hasDraft, isDone, assignee }) {
-  const own = hasDraft ? t("people.draft") : isDone ? t("people.done") : assignee;
-  const state = from ? t("people.from", { name: from }) : own;
+  const status = hasDraft ? t("people.draft") : isDone ? t("people.done") : assignee;
+  const state = from ? t("people.from", { name: from }) : status;
   return [isUrgent ? t("case.urgent") : "", state].filter(Boolean).join(" · ");
 }
 

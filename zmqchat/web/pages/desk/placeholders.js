@@ -6,7 +6,7 @@
  */
 
 const PLACEHOLDER = /[{｛]+\s*(name|agent)\s*[}｝]+/giu;
-const GENERATED = /^\p{L}+ ?\d{4,6}$/u; // a generated name such as "Visitor 469315"
+const GENERATED_NAME = /^\p{L}+ ?\d{4,6}$/u; // a generated name such as "Visitor 469315"
 
 /**
  * Matches `{name}` at the start of a line, with any salutation before it and punctuation after it.
@@ -20,15 +20,15 @@ const INLINE_NAME = /[,，]?[ \t]*[{｛]+\s*name\s*[}｝]+/giu;
  * @param {{name: string, agent: string}} names `name` is "" if unknown
  */
 export function fillPlaceholders(text, { name, agent }) {
-  const isKnown = name !== "" && !GENERATED.test(name);
-  const template = isKnown ? text : withoutName(text);
+  const isKnown = name !== "" && !GENERATED_NAME.test(name);
+  const template = isKnown ? text : removeName(text);
   return template.replace(PLACEHOLDER, (_match, /** @type {string} */ key) =>
     key.toLowerCase() === "name" ? name : agent,
   );
 }
 
 /** @param {string} text */
-function withoutName(text) {
+function removeName(text) {
   return text
     .replace(LEADING_NAME, (_match, indent, next) => indent + next.toUpperCase())
     .replace(INLINE_NAME, "");

@@ -18,26 +18,26 @@ import { CoalescedLoad } from "../net/coalesced-load.js";
 export class Presence {
   /** Status by account: "online", or "unknown" if its node may be down. */
   people = /** @type {Map<string, "online" | "unknown">} */ (new Map());
-  known = false; // whether the list has been loaded at least once
+  isLoaded = false; // whether the list has been loaded at least once
   #node = "";
   /** @type {number | null} the version of `people`; null while the list is loading */
   #version = null;
   /** @type {PresenceChange[]} */
   #buffered = [];
-  #readList;
+  #fetchList;
   #names;
-  #changed;
-  #reading = new CoalescedLoad(() => this.#read());
+  #onChanged;
+  #loader = new CoalescedLoad(() => this.#load());
 
   /**
-   * @param {(node: string) => Promise<OnlineList>} readList
+   * @param {(node: string) => Promise<OnlineList>} fetchList
    * @param {import("../ui/display-names.js").DisplayNames} names receives display names
-   * @param {() => void} changed
+   * @param {() => void} onChanged
    */
-  constructor(readList, names, changed) {
-    this.#readList = readList;
+  constructor(fetchList, names, onChanged) {
+    this.#fetchList = fetchList;
     this.#names = names;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
   }
 
   /**
@@ -61,7 +61,7 @@ export class Presence {
       this.#buffered.push(change);
     } else if (change.listVersion === this.#version + 1) {
       this.#apply(change);
-      this.#changed();
+      this.#onChanged();
     } else if (change.listVersion > this.#version) {
       await this.#reload([change]);
     }
@@ -76,23 +76,23 @@ export class Presence {
   #reload(buffered) {
     this.#version = null;
     this.#buffered = buffered;
-    return this.#reading.request();
+    return this.#loader.request();
   }
 
-  async #read() {
+  async #load() {
     const node = this.#node;
-    const { names, unknown, displayNames, listVersion } = await this.#readList(node);
+    const { names, unknown, displayNames, listVersion } = await this.#fetchList(node);
     if (node !== this.#node) return; // switched nodes; another load follows
     this.#names.update(displayNames);
     this.people = new Map(names.map((name) => [name, "online"]));
     for (const name of unknown) this.people.set(name, "unknown");
-    this.known = true;
+    this.isLoaded = true;
     this.#version = listVersion;
     for (const change of this.#buffered) {
       if (change.listVersion > this.#version) this.#apply(change);
     }
     this.#buffered = [];
-    this.#changed();
+    this.#onChanged();
   }
 
   /** @param {PresenceChange} change */

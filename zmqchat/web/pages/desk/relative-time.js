@@ -7,9 +7,9 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const REFRESH_MS = 30_000;
 
-const day = dateFormatter({ month: "short", day: "numeric" });
-const dayOfAnotherYear = dateFormatter({ year: "numeric", month: "numeric", day: "numeric" });
-const dayAndTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
+const formatDay = dateFormatter({ month: "short", day: "numeric" });
+const formatDayWithYear = dateFormatter({ year: "numeric", month: "numeric", day: "numeric" });
+const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
 
 /**
  * @param {Date} date
@@ -21,11 +21,11 @@ export function relativeTime(date, now = Date.now()) {
   if (elapsedMs < HOUR_MS) return t("ago.minutes", { count: Math.floor(elapsedMs / MINUTE_MS) });
   if (elapsedMs < DAY_MS) return t("ago.hours", { count: Math.floor(elapsedMs / HOUR_MS) });
   const sameYear = date.getFullYear() === new Date(now).getFullYear();
-  return sameYear ? day(date) : dayOfAnotherYear(date);
+  return sameYear ? formatDay(date) : formatDayWithYear(date);
 }
 
 /** @param {Date} since */
-export function waitingTime(since) {
+export function formatWaitTime(since) {
   const isNow = Date.now() - since.getTime() < MINUTE_MS;
   return isNow ? relativeTime(since) : t("ago.waits", { time: relativeTime(since) });
 }
@@ -39,14 +39,14 @@ export function showTime(element, time, format = relativeTime) {
   const date = new Date(time);
   const isKnown = time !== "";
   element.dateTime = time;
-  element.title = isKnown ? dayAndTime(date) : "";
+  element.title = isKnown ? formatDateTime(date) : "";
   const text = isKnown ? format(date) : "";
   if (element.textContent !== text) element.textContent = text;
 }
 
 /** @param {Date} date */
-export function fullTime(date) {
-  return dayAndTime(date);
+export function formatFullTime(date) {
+  return formatDateTime(date);
 }
 
 /** @param {() => void} update called periodically to refresh relative times */

@@ -7,45 +7,45 @@ import { byId, setText } from "../ui/dom.js";
 import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 
-export class Removal {
-  #parts;
+export class ErasureHandler {
+  #components;
   #close;
-  #changed;
+  #onChanged;
 
   /**
-   * @param {object} parts
-   * @param {import("../chat/chat.js").Chat} parts.chat
-   * @param {import("./inbox.js").Inbox} parts.inbox
-   * @param {import("./lists.js").Lists} parts.lists
-   * @param {import("./mentions.js").Mentions | null} parts.mentions
-   * @param {import("../ui/display-names.js").DisplayNames} parts.names
-   * @param {import("./note-form.js").NoteForm} parts.noteForm
-   * @param {import("./presence.js").Presence} parts.presence
-   * @param {import("./roster.js").Roster} parts.roster
-   * @param {import("./search.js").Search} parts.search
+   * @param {object} components
+   * @param {import("../chat/chat.js").Chat} components.chat
+   * @param {import("./inbox.js").Inbox} components.inbox
+   * @param {import("./lists.js").Lists} components.lists
+   * @param {import("./mentions.js").Mentions | null} components.mentions
+   * @param {import("../ui/display-names.js").DisplayNames} components.names
+   * @param {import("./note-form.js").NoteForm} components.noteForm
+   * @param {import("./presence.js").Presence} components.presence
+   * @param {import("./roster.js").Roster} components.roster
+   * @param {import("./search.js").Search} components.search
    * @param {object} callbacks
    * @param {() => void} callbacks.close closes the open conversation
-   * @param {() => void} callbacks.changed
+   * @param {() => void} callbacks.onChanged
    */
-  constructor(parts, { close, changed }) {
-    this.#parts = parts;
+  constructor(components, { close, onChanged }) {
+    this.#components = components;
     this.#close = close;
-    this.#changed = changed;
+    this.#onChanged = onChanged;
   }
 
   /** @param {string} conversation */
   onErased(conversation) {
-    const { chat, names, noteForm, presence, roster } = this.#parts;
+    const { chat, names, noteForm, presence, roster } = this.#components;
     if (chat.name === conversation) this.#close();
     for (const part of [chat, names, noteForm, presence, roster]) part.forget(conversation);
-    this.unlist([conversation]);
+    this.removeFromLists([conversation]);
   }
 
   /** Reload everything: a customer was erased, and the node does not know which one. */
   async onUnknownErased() {
-    const { chat, inbox, lists, presence } = this.#parts;
+    const { chat, inbox, lists, presence } = this.#components;
     chat.reopen();
-    await inbox.readAll(true);
+    await inbox.reload(true);
     await presence.reload();
     lists.reset();
   }
@@ -53,8 +53,8 @@ export class Removal {
   /** @param {string} conversation */
   onHidden(conversation) {
     this.closeHidden(conversation);
-    this.#parts.roster.hide(conversation);
-    this.unlist([conversation]);
+    this.#components.roster.hide(conversation);
+    this.removeFromLists([conversation]);
   }
 
   /**
@@ -62,7 +62,7 @@ export class Removal {
    * @param {string} conversation
    */
   closeHidden(conversation) {
-    const { chat, noteForm } = this.#parts;
+    const { chat, noteForm } = this.#components;
     if (chat.name !== conversation) return;
     const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation);
     const text = t(hasDraft ? "desk.hidden_with_draft" : "desk.hidden");
@@ -70,17 +70,17 @@ export class Removal {
     this.#close();
     setText(notice, text);
     if (notice.offsetParent === null) showError(text); // a phone now shows only the lists
-    this.#changed();
+    this.#onChanged();
   }
 
   /** @param {string[]} conversations the conversations that were removed from the roster */
-  unlist(conversations) {
-    const { lists, mentions, search } = this.#parts;
+  removeFromLists(conversations) {
+    const { lists, mentions, search } = this.#components;
     for (const conversation of conversations) {
       search.forget(conversation);
       mentions?.forget(conversation);
     }
     lists.reset();
-    this.#changed();
+    this.#onChanged();
   }
 }

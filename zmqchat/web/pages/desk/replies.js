@@ -20,32 +20,33 @@ const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
 export class ReplyPicker {
   #api;
   #field;
-  #put;
+  #setText;
   #names;
   #customer;
   #list = byId("replies", HTMLElement);
   /** @type {Reply[]} */
-  #all = [];
+  #replies = [];
   /** @type {Reply[]} */
-  #found = [];
+  #matches = [];
   #activeIndex = 0;
-  #isReading = false;
-  #isRead = false;
+  #isLoading = false;
+  #isLoaded = false;
   #isComposing;
 
   /**
    * @param {Api} api
    * @param {HTMLTextAreaElement} field
-   * @param {object} parts
-   * @param {(text: string) => void} parts.put sets the composer's text
-   * @param {() => {name: string, agent: string}} parts.names placeholder values
-   * @param {() => {message: string, language: string}} parts.customer returns the customer's latest
+   * @param {object} options
+   * @param {(text: string) => void} options.put sets the composer's text
+   * @param {() => {name: string, agent: string}} options.names placeholder values
+   * @param {() => {message: string, language: string}} options.customer returns the customer's
+   *   latest
    *   message and browser language
    */
   constructor(api, field, { put, names, customer }) {
     this.#api = api;
     this.#field = field;
-    this.#put = put;
+    this.#setText = put;
     this.#names = names;
     this.#customer = customer;
     this.#isComposing = watchComposition(field);
@@ -66,50 +67,57 @@ export class ReplyPicker {
   }
 
   async #onInput() {
-    this.#find();
+    this.#applyFilter();
     const text = this.#field.value;
-    if (!SLASH.test(text) || (text.length > 1 && this.#isRead)) return;
-    this.#isReading = true;
-    await this.#read();
-    this.#isReading = false;
-    this.#find();
+    if (!SLASH.test(text) || (text.length > 1 && this.#isLoaded)) return;
+    this.#isLoading = true;
+    await this.#load();
+    this.#isLoading = false;
+    this.#applyFilter();
   }
 
-  #find() {
+  #applyFilter() {
     if (!SLASH.test(this.#field.value)) return this.#hide();
     const query = this.#field.value.slice(1).trim();
     const matches = matcher(query);
-    this.#found = this.#all.filter(({ name, texts }) => matches(name, ...Object.values(texts)));
+    this.#matches = this.#replies.filter(
+      ({ name, texts }) => matches(name, ...Object.values(texts)),
+    );
     const matchesName = (/** @type {Reply} */ { name }) => matches(name);
-    this.#found.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
+    this.#matches.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
     this.#activeIndex = 0;
-    if (this.#found.length === 0 && query !== "") this.#hide(); // a text that begins with a slash
+    if (this.#matches.length === 0 && query !== "") this.#hide(); // a text that begins with a slash
     else this.#show();
   }
 
-  async #read() {
+  async #load() {
     try {
-      this.#all = await this.#api.replies();
-      this.#isRead = true;
+      this.#replies = await this.#api.replies();
+      this.#isLoaded = true;
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }
 
   #show() {
-    const options = this.#found.map(({ name, texts }, index) => {
-      const option = make("li", "", make("b", "", name), make("span", "", this.#textOf(texts)));
+    const options = this.#matches.map(({ name, texts }, index) => {
+      const option = make(
+        "li",
+        "",
+        make("b", "", name),
+        make("span", "", this.#pickTranslation(texts)),
+      );
       option.id = `reply-${index}`;
       option.setAttribute("role", "option");
       option.setAttribute("aria-selected", String(index === this.#activeIndex));
       return option;
     });
-    const isFirst = this.#isRead && this.#all.length === 0;
-    const last = make("li", "edit", t(isFirst ? "replies.none" : "replies.edit"));
-    last.id = `reply-${options.length}`;
-    last.setAttribute("role", "option");
-    last.setAttribute("aria-selected", String(this.#activeIndex === options.length));
-    this.#list.replaceChildren(...options, last);
+    const hasNoReplies = this.#isLoaded && this.#replies.length === 0;
+    const editOption = make("li", "edit", t(hasNoReplies ? "replies.none" : "replies.edit"));
+    editOption.id = `reply-${options.length}`;
+    editOption.setAttribute("role", "option");
+    editOption.setAttribute("aria-selected", String(this.#activeIndex === options.length));
+    this.#list.replaceChildren(...options, editOption);
     this.#list.hidden = false;
     this.#field.setAttribute("aria-activedescendant", `reply-${this.#activeIndex}`);
     this.#list.children[this.#activeIndex].scrollIntoView({ block: "nearest" });
@@ -123,12 +131,12 @@ export class ReplyPicker {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     if (this.#isComposing(event)) return;
-    if (this.#isReading && event.key === "Enter" && this.#all.length === 0) {
+    if (this.#isLoading && event.key === "Enter" && this.#replies.length === 0) {
       event.preventDefault();
       return event.stopImmediatePropagation(); // do not send the filter text
     }
     if (this.#list.hidden) return;
-    const count = this.#found.length + 1;
+    const count = this.#matches.length + 1;
     /** @type {Readonly<Record<string, () => void>>} */
     const actions = {
       ArrowDown: () => this.#move((this.#activeIndex + 1) % count),
@@ -153,17 +161,17 @@ export class ReplyPicker {
   /** @param {number} index */
   #choose(index) {
     this.#hide();
-    const reply = this.#found[index];
+    const reply = this.#matches[index];
     if (reply === undefined) {
-      this.#put("");
+      this.#setText("");
       this.edit();
       return;
     }
-    this.#put(fillPlaceholders(this.#textOf(reply.texts), this.#names()));
+    this.#setText(fillPlaceholders(this.#pickTranslation(reply.texts), this.#names()));
   }
 
   /** @param {Record<string, string>} texts */
-  #textOf(texts) {
+  #pickTranslation(texts) {
     return chooseText(texts, this.#customer());
   }
 }

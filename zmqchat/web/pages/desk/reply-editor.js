@@ -12,7 +12,7 @@ import { currentLanguage, t } from "../i18n.js";
 import { ReplyTexts } from "./reply-texts.js";
 
 /** @type {Readonly<Reply>} */
-const NEW = Object.freeze({ name: "", texts: {} });
+const EMPTY_REPLY = Object.freeze({ name: "", texts: {} });
 
 /**
  * @param {Api} api
@@ -23,17 +23,17 @@ const NEW = Object.freeze({ name: "", texts: {} });
 export async function editReplies(api, initial, languages = []) {
   const problem = make("p", "problem");
   problem.setAttribute("role", "alert");
-  const saved = make("p");
-  saved.setAttribute("role", "status");
-  const choice = make("select");
-  choice.setAttribute("aria-label", t("replies.title"));
+  const status = make("p");
+  status.setAttribute("role", "status");
+  const replyMenu = make("select");
+  replyMenu.setAttribute("aria-label", t("replies.title"));
   const texts = new ReplyTexts();
   const name = make("input");
   name.maxLength = 64;
   name.required = true;
-  const save = button(t("replies.save"), "");
-  const remove = button(t("replies.delete"), "light");
-  const close = button(t("replies.close"), "light");
+  const save = makeButton(t("replies.save"), "");
+  const remove = makeButton(t("replies.delete"), "light");
+  const close = makeButton(t("replies.close"), "light");
   close.type = "button";
   remove.type = "button";
   const form = make(
@@ -41,64 +41,64 @@ export async function editReplies(api, initial, languages = []) {
     "reply-editor",
     make("h2", "", t("replies.title")),
     make("p", "", t("replies.hint", { name: "{name}", agent: "{agent}" })),
-    choice,
+    replyMenu,
     make("label", "", make("span", "", t("replies.name")), name),
     texts.element,
     problem,
-    saved,
+    status,
     make("div", "answers", remove, close, save),
   );
   const dialog = make("dialog", "", form);
   dialog.setAttribute("aria-label", t("replies.title"));
   /** @type {Reply[]} */
   let replies = [];
-  let shown = NEW;
+  let current = EMPTY_REPLY;
   const snapshot = () => JSON.stringify([name.value, texts.value]);
-  let unchanged = snapshot();
+  let savedSnapshot = snapshot();
 
   /** Whether there are no unsaved changes, or the user agrees to discard them. */
-  const mayLeave = async () => {
-    const isSaved = snapshot() === unchanged;
+  const confirmDiscard = async () => {
+    const isSaved = snapshot() === savedSnapshot;
     const answers = { yes: t("replies.discard"), no: t("chat.stay") };
     return isSaved || (await confirmDialog(t("replies.unsaved"), answers));
   };
   const leave = async () => {
-    if (await mayLeave()) dialog.close();
+    if (await confirmDiscard()) dialog.close();
   };
   const show = () => {
-    shown = replies[Number(choice.value)] ?? NEW;
-    name.value = shown.name;
+    current = replies[Number(replyMenu.value)] ?? EMPTY_REPLY;
+    name.value = current.name;
     const inUse = [...languages, ...replies.flatMap((reply) => Object.keys(reply.texts))];
-    texts.show(shown.texts, inUse.length > 0 ? inUse : [currentLanguage()]);
-    unchanged = snapshot();
-    remove.hidden = shown === NEW;
+    texts.show(current.texts, inUse.length > 0 ? inUse : [currentLanguage()]);
+    savedSnapshot = snapshot();
+    remove.hidden = current === EMPTY_REPLY;
   };
   /** @param {string} [selected] */
-  const read = async (selected) => {
+  const reload = async (selected) => {
     replies = await api.replies();
     const rows = [t("replies.new"), ...replies.map((reply) => reply.name)];
     const options = rows.map((label, index) => new Option(label, String(index - 1)));
-    choice.replaceChildren(...options);
-    choice.value = String(replies.findIndex((reply) => reply.name === selected));
+    replyMenu.replaceChildren(...options);
+    replyMenu.value = String(replies.findIndex((reply) => reply.name === selected));
     show();
   };
   /**
    * @param {() => Promise<void>} action
    * @param {string} [selected] name of the reply to show afterwards
    */
-  const attempt = async (action, selected) => {
-    problem.textContent = saved.textContent = "";
+  const runAndReload = async (action, selected) => {
+    problem.textContent = status.textContent = "";
     try {
       await action();
-      await read(selected);
+      await reload(selected);
     } catch (error) {
       problem.textContent = describeError(error);
     }
   };
 
-  choice.addEventListener("change", async () => {
-    if (await mayLeave()) show();
-    else choice.value = String(replies.indexOf(shown));
+  replyMenu.addEventListener("change", async () => {
+    if (await confirmDiscard()) show();
+    else replyMenu.value = String(replies.indexOf(current));
   });
   close.addEventListener("click", leave);
   dialog.addEventListener("keydown", (event) => {
@@ -111,25 +111,27 @@ export async function editReplies(api, initial, languages = []) {
     leave();
   });
   remove.addEventListener("click", () =>
-    attempt(() => api.saveReply({ ...NEW, name: replies[Number(choice.value)].name })),
+    runAndReload(
+      () => api.saveReply({ ...EMPTY_REPLY, name: replies[Number(replyMenu.value)].name }),
+    ),
   );
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     const edited = { name: name.value, texts: texts.value };
-    const insteadOf = replies[Number(choice.value)]?.name;
+    const previousName = replies[Number(replyMenu.value)]?.name;
     const isTaken = replies.some((reply) => reply.name === edited.name.trim());
     const isEmpty = Object.keys(edited.texts).length === 0;
-    saved.textContent = "";
+    status.textContent = "";
     problem.textContent = isEmpty ? t("replies.empty") : "";
-    if (isTaken && edited.name.trim() !== insteadOf) problem.textContent = t("replies.taken");
+    if (isTaken && edited.name.trim() !== previousName) problem.textContent = t("replies.taken");
     if (problem.textContent) return;
-    attempt(async () => {
-      await api.saveReply({ ...edited, insteadOf });
-      saved.textContent = t("replies.saved", { name: name.value });
+    runAndReload(async () => {
+      await api.saveReply({ ...edited, insteadOf: previousName });
+      status.textContent = t("replies.saved", { name: name.value });
     }, edited.name.trim());
   });
   document.body.append(dialog);
-  await attempt(async () => {}, initial); // load the replies before the user types
+  await runAndReload(async () => {}, initial); // load the replies before the user types
   show();
   dialog.showModal();
   name.focus();
@@ -141,6 +143,6 @@ export async function editReplies(api, initial, languages = []) {
  * @param {string} label
  * @param {string} className
  */
-function button(label, className) {
+function makeButton(label, className) {
   return make("button", className, label);
 }

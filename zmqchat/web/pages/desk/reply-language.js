@@ -22,26 +22,26 @@ const SCRIPTS = [
 export function chooseText(texts, { message, language }) {
   const all = Object.keys(texts);
   const scripts = SCRIPTS.find(([letters]) => letters.test(message))?.[1] ?? [];
-  const readable = all.filter((tag) => scripts.includes(scriptOf(tag)));
+  const readable = all.filter((tag) => scripts.includes(getScript(tag)));
   const tags = readable.length > 0 ? readable : all;
-  return texts[closest(tags, language) ?? closest(tags, "en") ?? tags[0]] ?? "";
+  return texts[findClosest(tags, language) ?? findClosest(tags, "en") ?? tags[0]] ?? "";
 }
 
 /**
  * @param {string[]} tags
- * @param {string} wanted
+ * @param {string} preferred
  */
-function closest(tags, wanted) {
-  const related = tags.filter((tag) => baseOf(tag) === baseOf(wanted)).sort();
-  return related.find((tag) => tag.toLowerCase() === wanted.toLowerCase()) ?? related.shift();
+function findClosest(tags, preferred) {
+  const related = tags.filter((tag) => baseLanguage(tag) === baseLanguage(preferred)).sort();
+  return related.find((tag) => tag.toLowerCase() === preferred.toLowerCase()) ?? related.shift();
 }
 
 /** @param {string} tag */
-function baseOf(tag) {
+function baseLanguage(tag) {
   return tag.split("-")[0].toLowerCase();
 }
 
 /** @param {string} tag */
-function scriptOf(tag) {
-  return new Intl.Locale(baseOf(tag)).maximize().script ?? "";
+function getScript(tag) {
+  return new Intl.Locale(baseLanguage(tag)).maximize().script ?? "";
 }

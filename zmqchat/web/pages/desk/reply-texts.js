@@ -7,8 +7,8 @@ import { t } from "../i18n.js";
 export class ReplyTexts {
   /** @type {Map<string, HTMLTextAreaElement>} text fields by language tag */
   #fields = new Map();
-  #adder = make("div", "add-language");
-  element = make("div", "reply-texts", this.#adder);
+  #addLanguageRow = make("div", "add-language");
+  element = make("div", "reply-texts", this.#addLanguageRow);
 
   constructor() {
     const label = t("replies.other_language");
@@ -19,10 +19,10 @@ export class ReplyTexts {
     const add = make("button", "light", t("replies.add_language"));
     add.type = "button";
     add.addEventListener("click", () => {
-      (menu.value ? this.#fieldFor(menu.value) : menu).focus();
+      (menu.value ? this.#ensureField(menu.value) : menu).focus();
       menu.value = "";
     });
-    this.#adder.append(menu, add);
+    this.#addLanguageRow.append(menu, add);
   }
 
   /** @returns {Record<string, string>} the texts that are not blank, by language tag */
@@ -37,20 +37,20 @@ export class ReplyTexts {
    */
   show(texts, offered) {
     this.#fields.clear();
-    this.element.replaceChildren(this.#adder);
+    this.element.replaceChildren(this.#addLanguageRow);
     for (const tag of new Set([...offered, ...Object.keys(texts)])) {
-      this.#fieldFor(tag).value = texts[tag] ?? "";
+      this.#ensureField(tag).value = texts[tag] ?? "";
     }
   }
 
   /** @param {string} tag */
-  #fieldFor(tag) {
+  #ensureField(tag) {
     let field = this.#fields.get(tag);
     if (field === undefined) {
       field = Object.assign(make("textarea"), { lang: tag, dir: "auto" });
       this.#fields.set(tag, field);
       const label = t("replies.text", { language: languageName(tag) });
-      this.#adder.before(make("label", "", make("span", "", label), field));
+      this.#addLanguageRow.before(make("label", "", make("span", "", label), field));
     }
     return field;
   }

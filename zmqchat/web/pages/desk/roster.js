@@ -15,7 +15,7 @@
  * @property {number | null} deskReadSeq null until a list or a read marker provides it
  * @property {string} lastTime ISO 8601
  * @property {Message | null} newest the newest known message
- * @property {number} newestOf the value of `lastSeq` when `newest` was recorded
+ * @property {number} newestAtSeq the value of `lastSeq` when `newest` was recorded
  * @property {Case | null} case null until known
  */
 
@@ -25,7 +25,7 @@ const EMPTY = Object.freeze({
   deskReadSeq: null,
   lastTime: "",
   newest: null,
-  newestOf: 0,
+  newestAtSeq: 0,
   case: null,
 });
 
@@ -55,13 +55,13 @@ export class Roster {
    * @returns {string[]} the removed conversations
    */
   finishFullLoad() {
-    const [known, received] = [this.#summaries, this.#received ?? this.#summaries];
-    const removed = [...known.keys()].filter((name) => !received.has(name));
+    const [current, received] = [this.#summaries, this.#received ?? this.#summaries];
+    const removed = [...current.keys()].filter((name) => !received.has(name));
     this.#summaries = received;
     this.#received = null;
     this.#sorted = null;
     if (!this.#discardOld) {
-      for (const name of received.keys()) this.#update(name, known.get(name) ?? EMPTY);
+      for (const name of received.keys()) this.#update(name, current.get(name) ?? EMPTY);
     }
     return removed;
   }
@@ -91,9 +91,9 @@ export class Roster {
   merge(head) {
     const { conversation, lastSeq, deskReadSeq, lastMessage, updatedAt } = head;
     const lastTime = lastMessage?.createTime ?? updatedAt;
-    const newest = { newest: lastMessage, newestOf: lastSeq };
-    const isAnswer = lastMessage !== null && isByDesk(lastMessage);
-    const read = { deskReadSeq: isAnswer ? lastSeq : deskReadSeq };
+    const newest = { newest: lastMessage, newestAtSeq: lastSeq };
+    const isReply = lastMessage !== null && isByDesk(lastMessage);
+    const read = { deskReadSeq: isReply ? lastSeq : deskReadSeq };
     this.#update(conversation, { lastSeq, ...read, lastTime, ...newest, case: head.case });
   }
 
@@ -117,7 +117,7 @@ export class Roster {
     this.unhide(conversation);
     const before = seq === 1 ? 0 : null; // nothing precedes the first message
     const deskReadSeq = isByDesk(message) ? seq : before;
-    const newest = { newest: message, newestOf: seq };
+    const newest = { newest: message, newestAtSeq: seq };
     this.#update(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
   }
 
@@ -125,7 +125,7 @@ export class Roster {
    * @param {string} conversation
    * @param {number} seq
    */
-  readByDesk(conversation, seq) {
+  markReadByDesk(conversation, seq) {
     if (this.has(conversation)) this.#update(conversation, { deskReadSeq: seq });
   }
 
@@ -141,14 +141,14 @@ export class Roster {
 
   /** @param {string} name */
   isUnread(name) {
-    return this.unread(name) > 0;
+    return this.unreadCount(name) > 0;
   }
 
   /**
    * @param {string} name
    * @returns {number} the desk's unread count; 1 until the read mark is known
    */
-  unread(name) {
+  unreadCount(name) {
     const { lastSeq, deskReadSeq } = this.summary(name);
     if (deskReadSeq === null) return Math.min(lastSeq, 1);
     return Math.max(0, lastSeq - deskReadSeq);
@@ -157,7 +157,7 @@ export class Roster {
   /** Whether any conversation lacks data that only the list provides. */
   get hasGaps() {
     const summaries = [...this.#summaries.values()];
-    return summaries.some((row) => row.deskReadSeq === null || row.newestOf < row.lastSeq);
+    return summaries.some((row) => row.deskReadSeq === null || row.newestAtSeq < row.lastSeq);
   }
 
   /** @returns {string[]} sorted by latest message, newest first */
@@ -174,9 +174,9 @@ export class Roster {
    */
   #update(name, summary) {
     if (this.#hidden.has(name)) return;
-    this.#summaries.set(name, merged(this.summary(name), summary));
+    this.#summaries.set(name, mergeSummaries(this.summary(name), summary));
     if (this.#received) {
-      this.#received.set(name, merged(this.#received.get(name) ?? EMPTY, summary));
+      this.#received.set(name, mergeSummaries(this.#received.get(name) ?? EMPTY, summary));
     }
     this.#sorted = null;
   }
@@ -191,20 +191,22 @@ function isByDesk({ receiver, conversation }) {
 }
 
 /**
- * @param {Summary} known
+ * @param {Summary} current
  * @param {Partial<Summary>} summary
  * @returns {Summary}
  */
-function merged(known, summary) {
-  const all = { ...EMPTY, ...summary };
-  const { lastSeq, deskReadSeq, lastTime, newest, newestOf } = all;
+function mergeSummaries(current, summary) {
+  const incoming = { ...EMPTY, ...summary };
+  const { lastSeq, deskReadSeq, lastTime, newest, newestAtSeq } = incoming;
   return {
-    lastSeq: Math.max(known.lastSeq, lastSeq),
-    deskReadSeq: maxOrNull(known.deskReadSeq, deskReadSeq),
-    lastTime: known.lastTime > lastTime ? known.lastTime : lastTime,
-    newest: newestOf > known.newestOf ? newest : known.newest,
-    newestOf: Math.max(known.newestOf, newestOf),
-    case: (all.case?.version ?? -1) > (known.case?.version ?? -1) ? all.case : known.case,
+    lastSeq: Math.max(current.lastSeq, lastSeq),
+    deskReadSeq: maxOrNull(current.deskReadSeq, deskReadSeq),
+    lastTime: current.lastTime > lastTime ? current.lastTime : lastTime,
+    newest: newestAtSeq > current.newestAtSeq ? newest : current.newest,
+    newestAtSeq: Math.max(current.newestAtSeq, newestAtSeq),
+    case: (incoming.case?.version ?? -1) > (current.case?.version ?? -1)
+      ? incoming.case
+      : current.case,
   };
 }
 

@@ -18,10 +18,10 @@ import { t, watchLanguage } from "../i18n.js";
 
 const EXCERPT_CHARS = 140;
 
-/** @type {Readonly<Record<string, (at: number, count: number) => number>>} */
+/** @type {Readonly<Record<string, (index: number, count: number) => number>>} */
 const MOVES = Object.freeze({
-  ArrowDown: (at, count) => Math.min(at + 1, count - 1),
-  ArrowUp: (at) => at - 1, // moving up from the first result focuses the search field
+  ArrowDown: (index, count) => Math.min(index + 1, count - 1),
+  ArrowUp: (index) => index - 1, // moving up from the first result focuses the search field
 });
 
 export class Search {
@@ -33,15 +33,15 @@ export class Search {
   #result = byId("found", HTMLElement);
   #status = byId("found-status", HTMLElement);
   #list = byId("found-list", HTMLElement);
-  #more = byId("found-more", HTMLButtonElement);
+  #moreButton = byId("found-more", HTMLButtonElement);
   #query = "";
   #requestId = 0; // identifies the latest request
   #count = 0;
   #isComplete = true;
   /** @type {string | null} */
-  #next = null;
+  #nextCursor = null;
   /** @type {unknown} the last error, or null */
-  #failure = null;
+  #error = null;
 
   /**
    * @param {object} parts
@@ -66,8 +66,8 @@ export class Search {
         if (!isComposing(event)) this.#onKey(event);
       });
     }
-    byId("found-close", HTMLButtonElement).addEventListener("click", () => this.#leave());
-    this.#more.addEventListener("click", () => this.#loadMore());
+    byId("found-close", HTMLButtonElement).addEventListener("click", () => this.#dismiss());
+    this.#moreButton.addEventListener("click", () => this.#loadMore());
     this.#list.addEventListener("click", ({ target }) => this.#jump(target));
     watchLanguage(() => this.#showStatus());
   }
@@ -87,16 +87,16 @@ export class Search {
 
   #start() {
     this.#query = this.#field.value.trim();
-    if (this.#query === "") return this.#leave();
+    if (this.#query === "") return this.#dismiss();
     const matches = this.#findByName(this.#query);
-    this.#list.replaceChildren(...matches.map((name) => this.#person(name, name)));
+    this.#list.replaceChildren(...matches.map((name) => this.#makeCustomerRow(name, name)));
     this.#count = 0;
-    this.#next = null;
-    this.#show(true);
+    this.#nextCursor = null;
+    this.#setVisible(true);
     return this.#loadMore();
   }
 
-  #leave() {
+  #dismiss() {
     this.close();
     this.#field.focus();
   }
@@ -106,11 +106,11 @@ export class Search {
     this.#requestId += 1;
     this.#field.value = "";
     this.#list.replaceChildren();
-    this.#show(false);
+    this.#setVisible(false);
   }
 
   /** @param {boolean} shown */
-  #show(shown) {
+  #setVisible(shown) {
     this.#result.hidden = !shown;
     byId("people", HTMLElement).hidden = shown;
   }
@@ -118,22 +118,22 @@ export class Search {
   async #loadMore() {
     this.#requestId += 1;
     const requestId = this.#requestId;
-    this.#failure = null;
+    this.#error = null;
     this.#result.setAttribute("aria-busy", "true");
     setText(this.#status, t("search.running"));
     try {
-      const page = await this.#api.search(this.#query, this.#next ?? undefined);
+      const page = await this.#api.search(this.#query, this.#nextCursor ?? undefined);
       if (requestId !== this.#requestId) return;
       this.#names.update(page.displayNames);
       this.#showCustomers(page.customers);
-      this.#list.append(...page.hits.map((hit) => this.#item(hit)));
+      this.#list.append(...page.hits.map((hit) => this.#makeMessageRow(hit)));
       this.#count += page.hits.length;
-      this.#next = page.next;
+      this.#nextCursor = page.next;
       this.#isComplete = page.complete;
     } catch (error) {
       if (requestId !== this.#requestId) return;
       describeError(error); // rethrows anything but a request error
-      this.#failure = error;
+      this.#error = error;
     }
     this.#result.setAttribute("aria-busy", "false");
     this.#showStatus();
@@ -146,12 +146,12 @@ export class Search {
     const people = this.#list.childElementCount - count;
     const others = people > 0 ? t("search.customers", { count: people }) : t("search.nothing");
     const found = count > 0 ? t("search.found", { count }) : others;
-    const soFar = this.#next === null ? found : t("search.found_so_far", { count });
-    const text = this.#isComplete ? soFar : `${soFar} ${t("search.incomplete")}`;
-    setText(this.#status, this.#failure ? searchErrorText(this.#failure) : text);
-    this.#status.classList.toggle("problem", this.#failure !== null);
-    this.#more.hidden = this.#next === null && this.#failure === null;
-    setText(this.#more, this.#failure ? t("message.retry") : t("people.more"));
+    const summary = this.#nextCursor === null ? found : t("search.found_so_far", { count });
+    const text = this.#isComplete ? summary : `${summary} ${t("search.incomplete")}`;
+    setText(this.#status, this.#error ? searchErrorText(this.#error) : text);
+    this.#status.classList.toggle("problem", this.#error !== null);
+    this.#moreButton.hidden = this.#nextCursor === null && this.#error === null;
+    setText(this.#moreButton, this.#error ? t("message.retry") : t("people.more"));
   }
 
   /**
@@ -161,31 +161,33 @@ export class Search {
   #showCustomers(customers) {
     const shown = [...this.#list.querySelectorAll("button")].map((hit) => hit.dataset.conversation);
     const others = customers.filter(({ user }) => !shown.includes(user));
-    this.#list.append(...others.map(({ user, email }) => this.#person(user, email || user)));
+    this.#list.append(
+      ...others.map(({ user, email }) => this.#makeCustomerRow(user, email || user)),
+    );
   }
 
   /**
    * @param {string} name the customer's account
    * @param {string} detail distinguishes customers with the same name
    */
-  #person(name, detail) {
+  #makeCustomerRow(name, detail) {
     const shown = make("span", "first", make("bdi", "name", this.#names.get(name)));
     return makeHit(name, 0, shown, make("bdi", "by", detail));
   }
 
   /** @param {Hit} hit */
-  #item({ message, conversation }) {
+  #makeMessageRow({ message, conversation }) {
     const { seq, createTime, msg, sender, agent, file } = message;
     const fileIcon = makeFileMarker();
     updateFileMarker(fileIcon, Boolean(file));
     const time = make("time", "when");
     showTime(time, createTime);
-    const by = sender === conversation ? "" : (agent ?? t("people.desk"));
+    const author = sender === conversation ? "" : (agent ?? t("people.desk"));
     return makeHit(
       conversation,
       seq,
       make("span", "first", make("bdi", "name", this.#names.get(conversation)), time),
-      make("bdi", "by", by),
+      make("bdi", "by", author),
       make("bdi", "text", fileIcon, ...excerpt(msg, this.#query, EXCERPT_CHARS)),
     );
   }
@@ -204,14 +206,14 @@ export class Search {
   #onKey(event) {
     if (event.key === "Escape" && !(this.#result.hidden && this.#field.value === "")) {
       event.preventDefault();
-      this.#leave();
+      this.#dismiss();
     }
     const hits = [...this.#list.querySelectorAll("button")];
     const move = MOVES[event.key];
     if (move === undefined || hits.length === 0) return;
     event.preventDefault();
-    const at = hits.findIndex((hit) => hit === document.activeElement);
-    (hits[move(at, hits.length)] ?? this.#field).focus();
+    const index = hits.findIndex((hit) => hit === document.activeElement);
+    (hits[move(index, hits.length)] ?? this.#field).focus();
   }
 }
 

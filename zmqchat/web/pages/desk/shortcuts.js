@@ -28,7 +28,7 @@ const ACTIONS = Object.freeze({
 const FIELDS = ["input", "textarea", "select", "[contenteditable]"].join();
 
 /** @type {() => [string[], string][]} rows of the help dialog: keys and description */
-const HELP = () => [
+const helpRows = () => [
   [["Alt", "J"], t("shortcuts.next")],
   [["Alt", "K"], t("shortcuts.previous")],
   [["Alt", "U"], t("shortcuts.waiting")],
@@ -45,21 +45,21 @@ const enabled = new Switch("shortcuts", true);
 /** @param {Record<Exclude<Action, "help">, () => void>} actions */
 export function activateShortcuts(actions) {
   /** @type {Record<Action, () => void>} */
-  const all = { ...actions, help: showHelp };
+  const handlers = { ...actions, help: showHelp };
   const isComposing = watchComposition(document.documentElement);
   enabled.bind("shortcuts");
   byId("shortcuts-help", HTMLButtonElement).addEventListener("click", showHelp);
   document.addEventListener("keydown", (event) => {
     if (!enabled.isOn || isComposing(event) || document.querySelector("dialog[open]")) return;
-    const action = ACTIONS[combination(event)];
+    const action = ACTIONS[getKeyCombo(event)];
     if (action === undefined) return;
     event.preventDefault();
-    all[action]();
+    handlers[action]();
   });
 }
 
 /** @param {KeyboardEvent} event */
-function combination({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) {
+function getKeyCombo({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) {
   const isPlain = !(altKey || ctrlKey || metaKey);
   const isInField = target instanceof Element && target.matches(FIELDS);
   if (isPlain) return !isInField && (key === "?" || key === "？") ? "?" : "";
@@ -73,7 +73,7 @@ function showHelp() {
   const title = make("h2", "", t("shortcuts.title"));
   title.id = "shortcuts-title";
   const state = make("p", "", enabled.isOn ? t("shortcuts.on") : t("shortcuts.off"));
-  const rows = HELP().map(([keys, label]) => row(keys, label));
+  const rows = helpRows().map(([keys, label]) => makeRow(keys, label));
   const form = make("form", "shortcuts", title, make("dl", "", ...rows), state, close);
   form.method = "dialog";
   const dialog = make("dialog", "", form);
@@ -87,13 +87,13 @@ function showHelp() {
  * @param {string[]} keys
  * @param {string} label
  */
-function row(keys, label) {
+function makeRow(keys, label) {
   const term = make("dt", "");
-  for (const [number, key] of keys.entries()) {
-    if (number > 0) term.append(" + ");
-    const cap = make("kbd");
-    setText(cap, key);
-    term.append(cap);
+  for (const [index, key] of keys.entries()) {
+    if (index > 0) term.append(" + ");
+    const keycap = make("kbd");
+    setText(keycap, key);
+    term.append(keycap);
   }
   return make("div", "", term, make("dd", "", label));
 }

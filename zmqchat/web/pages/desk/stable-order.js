@@ -3,10 +3,10 @@
  * click. New rows are appended.
  */
 
-const HELD_MS = 60_000; // idle time after which the order is released
+const FREEZE_MS = 60_000; // idle time after which the order is released
 
 export class StableOrder {
-  #heldUntil = -Infinity;
+  #frozenUntil = -Infinity;
   /** @type {number | undefined} */
   #timer;
   #onRelease;
@@ -22,21 +22,21 @@ export class StableOrder {
     this.#onRelease = onRelease;
     panel.addEventListener("pointermove", ({ pointerType }) => {
       this.#isMouseOver = pointerType === "mouse";
-      if (this.#isMouseOver) this.#hold(HELD_MS);
+      if (this.#isMouseOver) this.#freeze(FREEZE_MS);
     });
     document.addEventListener("keydown", () => {
-      if (this.#isMouseOver) this.#hold(HELD_MS); // the mouse rests there during typing
+      if (this.#isMouseOver) this.#freeze(FREEZE_MS); // the mouse rests there during typing
     });
-    panel.addEventListener("pointerdown", () => this.#hold(Infinity));
+    panel.addEventListener("pointerdown", () => this.#freeze(Infinity));
     for (const name of /** @type {const} */ (["pointerup", "pointercancel"])) {
       panel.addEventListener(name, ({ pointerType }) => {
         // A tap fires its click after this event, and rows must not move until then.
-        this.#hold(pointerType === "mouse" ? HELD_MS : 0);
+        this.#freeze(pointerType === "mouse" ? FREEZE_MS : 0);
       });
     }
     panel.addEventListener("pointerleave", () => {
       this.#isMouseOver = false;
-      this.#hold(0);
+      this.#freeze(0);
     });
   }
 
@@ -45,11 +45,11 @@ export class StableOrder {
    * @returns {string[]} in display order
    */
   arrange(keys) {
-    if (this.#order.length === 0 || performance.now() >= this.#heldUntil) {
+    if (this.#order.length === 0 || performance.now() >= this.#frozenUntil) {
       this.#order = keys;
     } else {
-      const known = new Set(this.#order);
-      this.#order = [...this.#order, ...keys.filter((key) => !known.has(key))];
+      const existing = new Set(this.#order);
+      this.#order = [...this.#order, ...keys.filter((key) => !existing.has(key))];
     }
     return this.#order;
   }
@@ -57,14 +57,14 @@ export class StableOrder {
   /** Release the frozen order, after a filter change or an erasure. */
   reset() {
     clearTimeout(this.#timer);
-    this.#heldUntil = -Infinity;
+    this.#frozenUntil = -Infinity;
     this.#order = [];
   }
 
-  /** @param {number} forMs */
-  #hold(forMs) {
+  /** @param {number} durationMs */
+  #freeze(durationMs) {
     clearTimeout(this.#timer);
-    this.#heldUntil = performance.now() + forMs;
-    if (forMs < Infinity) this.#timer = setTimeout(this.#onRelease, forMs);
+    this.#frozenUntil = performance.now() + durationMs;
+    if (durationMs < Infinity) this.#timer = setTimeout(this.#onRelease, durationMs);
   }
 }

@@ -1,11 +1,11 @@
 /** Accessible tabs: one is in the tab order, and arrow keys move between them. */
 
-/** @type {Readonly<Record<string, (at: number, count: number) => number>>} */
+/** @type {Readonly<Record<string, (index: number, count: number) => number>>} */
 const MOVES = Object.freeze({
-  ArrowLeft: (at, count) => (at + count - 1) % count,
-  ArrowRight: (at, count) => (at + 1) % count,
+  ArrowLeft: (index, count) => (index + count - 1) % count,
+  ArrowRight: (index, count) => (index + 1) % count,
   Home: () => 0,
-  End: (_at, count) => count - 1,
+  End: (_index, count) => count - 1,
 });
 
 /**
@@ -14,8 +14,8 @@ const MOVES = Object.freeze({
  */
 export function activateTabs(tabList) {
   const tabs = /** @type {HTMLElement[]} */ ([...tabList.querySelectorAll("[role=tab]")]);
-  const before = tabs.find((tab) => tab.id === history.state?.tab); // restored after a reload
-  if (before && !before.hidden) select(tabs, before);
+  const savedTab = tabs.find((tab) => tab.id === history.state?.tab); // restored after a reload
+  if (savedTab && !savedTab.hidden) select(tabs, savedTab);
   tabList.addEventListener("click", (event) => {
     const clicked = /** @type {HTMLElement} */ (event.target).closest("[role=tab]");
     if (clicked) select(tabs, /** @type {HTMLElement} */ (clicked));
@@ -24,9 +24,9 @@ export function activateTabs(tabList) {
     const move = MOVES[event.key];
     if (move === undefined) return;
     event.preventDefault();
-    const shown = tabs.filter((tab) => !tab.hidden);
-    const at = shown.findIndex((tab) => tab === document.activeElement);
-    const next = shown[move(at, shown.length)];
+    const visibleTabs = tabs.filter((tab) => !tab.hidden);
+    const index = visibleTabs.findIndex((tab) => tab === document.activeElement);
+    const next = visibleTabs[move(index, visibleTabs.length)];
     select(tabs, next);
     next.focus();
   });
@@ -35,16 +35,16 @@ export function activateTabs(tabList) {
 /**
  * Select a tab, and fire `change` on the tab list if the selection changed.
  * @param {HTMLElement[]} tabs
- * @param {HTMLElement} chosen
+ * @param {HTMLElement} selected
  */
-function select(tabs, chosen) {
-  const isOther = chosen.ariaSelected !== "true";
-  history.replaceState({ ...history.state, tab: chosen.id }, "");
+function select(tabs, selected) {
+  const hasChanged = selected.ariaSelected !== "true";
+  history.replaceState({ ...history.state, tab: selected.id }, "");
   for (const tab of tabs) {
     const panel = document.getElementById(tab.getAttribute("aria-controls") ?? "");
-    tab.setAttribute("aria-selected", String(tab === chosen));
-    tab.tabIndex = tab === chosen ? 0 : -1;
-    if (panel) panel.hidden = tab !== chosen;
+    tab.setAttribute("aria-selected", String(tab === selected));
+    tab.tabIndex = tab === selected ? 0 : -1;
+    if (panel) panel.hidden = tab !== selected;
   }
-  if (isOther) chosen.closest("[role=tablist]")?.dispatchEvent(new Event("change"));
+  if (hasChanged) selected.closest("[role=tablist]")?.dispatchEvent(new Event("change"));
 }

@@ -21,13 +21,13 @@ export class TeamDirectory {
   /**
    * @param {string} own the signed-in agent's account
    * @param {import("../net/api.js").Api} api
-   * @param {() => void} changed
+   * @param {() => void} onChanged
    */
-  constructor(own, api, changed) {
+  constructor(own, api, onChanged) {
     this.#own = own;
     this.#loader = new CoalescedLoad(async () => {
       this.all = await api.teams();
-      changed();
+      onChanged();
     });
   }
 
@@ -51,7 +51,7 @@ export class TeamDirectory {
    * @param {string | null} [id]
    * @returns {string} "" if there is no such team
    */
-  nameOf(id) {
+  getName(id) {
     return this.#find(id)?.name ?? "";
   }
 

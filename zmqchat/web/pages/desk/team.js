@@ -14,32 +14,32 @@ export class Team {
   /** @type {Map<string, Colleague>} colleagues by account */
   #colleagues = new Map();
   /** @type {Set<string>} */
-  #here = new Set();
+  #available = new Set();
   /** @type {Set<string>} agents who are available or left only recently */
-  #holders = new Set();
-  #own;
+  #recentlyActive = new Set();
+  #ownUser;
   #names;
-  #read;
-  #changed;
+  #fetchTeam;
+  #onChanged;
 
   /**
-   * @param {string} own the signed-in agent's account
+   * @param {string} ownUser the signed-in agent's account
    * @param {import("../ui/display-names.js").DisplayNames} names receives bots and pictures
-   * @param {() => Promise<Colleague[]>} read
-   * @param {() => void} changed
+   * @param {() => Promise<Colleague[]>} fetchTeam
+   * @param {() => void} onChanged
    */
-  constructor(own, names, read, changed) {
-    this.#own = own;
+  constructor(ownUser, names, fetchTeam, onChanged) {
+    this.#ownUser = ownUser;
     this.#names = names;
-    this.#read = read;
-    this.#changed = changed;
+    this.#fetchTeam = fetchTeam;
+    this.#onChanged = onChanged;
   }
 
   /** @returns {Colleague[]} all except this agent and bots, available ones first */
   get others() {
     return [...this.#colleagues.values()]
-      .filter(({ user, role }) => user !== this.#own && role !== "bot")
-      .map((colleague) => ({ ...colleague, here: this.#here.has(colleague.user) }))
+      .filter(({ user, role }) => user !== this.#ownUser && role !== "bot")
+      .map((colleague) => ({ ...colleague, here: this.#available.has(colleague.user) }))
       .sort((left, right) => Number(right.here) - Number(left.here));
   }
 
@@ -48,47 +48,51 @@ export class Team {
    * @param {string[]} gone agents who left recently and still hold their conversations
    */
   async onTeamEvent(here, gone) {
-    this.#here = new Set(here);
-    this.#holders = new Set([...here, ...gone]);
-    this.#changed();
-    const known = this.#colleagues;
-    if (here.every((user) => known.has(user)) && known.size > 0) return;
+    this.#available = new Set(here);
+    this.#recentlyActive = new Set([...here, ...gone]);
+    this.#onChanged();
+    const loaded = this.#colleagues;
+    if (here.every((user) => loaded.has(user)) && loaded.size > 0) return;
     await this.reload();
   }
 
   async reload() {
-    for (const colleague of await this.#read()) this.#colleagues.set(colleague.user, colleague);
+    for (const colleague of await this.#fetchTeam()) {
+      this.#colleagues.set(colleague.user, colleague);
+    }
     this.#names.setTeam([...this.#colleagues.values()]);
-    this.#changed();
+    this.#onChanged();
   }
 
   /** @param {string} user */
-  nameOf(user) {
+  getName(user) {
     return this.#names.agentLabel(this.#colleagues.get(user)?.displayName ?? user);
   }
 
-  /** @param {Case | null} known */
-  isMine(known) {
-    return known?.assignee === this.#own;
+  /** @param {Case | null} caseState */
+  isMine(caseState) {
+    return caseState?.assignee === this.#ownUser;
   }
 
   /**
-   * @param {Case | null} known
+   * @param {Case | null} caseState
    * @returns {string | null} the colleague it is reserved for, null if this agent may take it
    */
-  reservedFor(known) {
-    const assignee = known?.assignee ?? null;
-    return assignee === this.#own || !this.#holders.has(assignee ?? "") ? null : assignee;
+  reservedFor(caseState) {
+    const assignee = caseState?.assignee ?? null;
+    return assignee === this.#ownUser || !this.#recentlyActive.has(assignee ?? "")
+      ? null
+      : assignee;
   }
 
   /**
-   * @param {Case | null} known
+   * @param {Case | null} caseState
    * @returns {string} the name of the assigned colleague, available or away; "" if there is none
    */
-  assigneeName(known) {
-    const assignee = known?.assignee ?? "";
-    if (assignee === this.#own || !this.#colleagues.has(assignee)) return "";
-    const name = this.nameOf(assignee);
-    return this.#holders.has(assignee) ? name : t("case.away", { name });
+  assigneeName(caseState) {
+    const assignee = caseState?.assignee ?? "";
+    if (assignee === this.#ownUser || !this.#colleagues.has(assignee)) return "";
+    const name = this.getName(assignee);
+    return this.#recentlyActive.has(assignee) ? name : t("case.away", { name });
   }
 }

@@ -28,10 +28,10 @@ export class VirtualList {
   #keys = [];
   /** @type {Map<string, number>} */
   #indexes = new Map();
-  #current = ""; // key of the row that is in the tab order
+  #activeKey = ""; // key of the row that is in the tab order
   #range = ""; // the rendered index range
   /** @type {string[]} */
-  #drawn = [];
+  #renderedKeys = [];
 
   /**
    * @param {HTMLElement} panel the scrolling element
@@ -45,7 +45,7 @@ export class VirtualList {
     this.#list = list;
     /** @type {KeyedList<string>} */
     this.#rows = new KeyedList(list, {
-      keyOf: (key) => key,
+      getKey: (key) => key,
       make,
       update: (item, key) => {
         update(item, key);
@@ -60,21 +60,21 @@ export class VirtualList {
 
   /**
    * @param {string[]} keys all row keys, in display order
-   * @param {string | null} chosen the row that gets the focus first
+   * @param {string | null} selected the row that gets the focus first
    */
-  show(keys, chosen) {
+  show(keys, selected) {
     const hadFocus = this.#list.contains(document.activeElement);
-    const shift = this.#shiftTo(keys);
-    const at = this.#indexes.get(this.#current) ?? 0;
+    const shift = this.#computeShift(keys);
+    const at = this.#indexes.get(this.#activeKey) ?? 0;
     this.#keys = keys;
     this.#indexes = new Map(keys.map((key, index) => [key, index]));
-    if (!hadFocus) this.#current = chosen ?? "";
-    if (!this.#indexes.has(this.#current)) {
-      this.#current = keys[Math.min(at, keys.length - 1)] ?? "";
+    if (!hadFocus) this.#activeKey = selected ?? "";
+    if (!this.#indexes.has(this.#activeKey)) {
+      this.#activeKey = keys[Math.min(at, keys.length - 1)] ?? "";
     }
     this.#list.style.height = `${keys.length * ROW_REM}rem`;
-    if (shift !== 0) this.#panel.scrollTop += shift * rowPx();
-    this.#draw();
+    if (shift !== 0) this.#panel.scrollTop += shift * rowHeightPx();
+    this.#render();
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#focus();
   }
 
@@ -82,39 +82,39 @@ export class VirtualList {
   reveal(key) {
     const index = this.#indexes.get(key);
     if (index === undefined || this.#panel.clientHeight === 0) return;
-    const [top, height] = [index * rowPx(), rowPx()];
+    const [top, height] = [index * rowHeightPx(), rowHeightPx()];
     const { scrollTop, clientHeight } = this.#panel;
     if (top < scrollTop) this.#panel.scrollTop = top;
     else if (top + height > scrollTop + clientHeight) {
       this.#panel.scrollTop = top + height - clientHeight;
     }
-    this.#draw();
+    this.#render();
   }
 
   /** Focus the row that is in the tab order. */
   focus() {
-    this.reveal(this.#current);
+    this.reveal(this.#activeKey);
     this.#focus();
   }
 
   #focus() {
-    this.#button(this.#current)?.focus({ preventScroll: true });
+    this.#getButton(this.#activeKey)?.focus({ preventScroll: true });
   }
 
   /** @param {string} key */
-  #button(key) {
+  #getButton(key) {
     return this.#rows.child(key)?.querySelector("button");
   }
 
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     const move = event.altKey || event.ctrlKey || event.metaKey ? undefined : MOVES[event.key];
-    const at = this.#indexes.get(this.#current);
+    const at = this.#indexes.get(this.#activeKey);
     if (move === undefined || at === undefined) return;
     event.preventDefault();
-    const page = Math.max(1, Math.floor(this.#panel.clientHeight / rowPx()) - 1);
+    const page = Math.max(1, Math.floor(this.#panel.clientHeight / rowHeightPx()) - 1);
     const to = Math.max(0, Math.min(this.#keys.length - 1, move(at, page)));
-    this.#current = this.#keys[to];
+    this.#activeKey = this.#keys[to];
     this.focus();
   }
 
@@ -122,31 +122,31 @@ export class VirtualList {
   #onFocus(target) {
     const item = target instanceof HTMLElement ? target.closest("li") : null;
     const key = item?.dataset.key;
-    if (key === undefined || key === this.#current) return;
-    this.#current = key;
-    this.#draw();
+    if (key === undefined || key === this.#activeKey) return;
+    this.#activeKey = key;
+    this.#render();
   }
 
   #onViewportChange() {
-    if (this.#range !== this.#visibleRange().join()) this.#draw();
+    if (this.#range !== this.#visibleRange().join()) this.#render();
   }
 
-  #draw() {
+  #render() {
     const [first, end] = this.#visibleRange();
     this.#range = [first, end].join();
     if (end === 0) return this.#prune();
     const keys = this.#keys.slice(first, end);
-    const current = this.#indexes.get(this.#current) ?? first;
-    if (current < first) keys.unshift(this.#current);
-    if (current >= end) keys.push(this.#current);
+    const current = this.#indexes.get(this.#activeKey) ?? first;
+    if (current < first) keys.unshift(this.#activeKey);
+    if (current >= end) keys.push(this.#activeKey);
     this.#recycle(keys);
     this.#rows.show(keys);
   }
 
   /** While the list is hidden, only remove the rows that are no longer in it. */
   #prune() {
-    this.#drawn = this.#drawn.filter((key) => this.#indexes.has(key));
-    this.#rows.show(this.#drawn);
+    this.#renderedKeys = this.#renderedKeys.filter((key) => this.#indexes.has(key));
+    this.#rows.show(this.#renderedKeys);
   }
 
   /**
@@ -154,23 +154,23 @@ export class VirtualList {
    * @param {string[]} keys
    */
   #recycle(keys) {
-    const [drawn, wanted] = [new Set(this.#drawn), new Set(keys)];
+    const [rendered, wanted] = [new Set(this.#renderedKeys), new Set(keys)];
     const focused = document.activeElement; // reusing its row would move the focus to another key
-    const free = this.#drawn.filter(
+    const free = this.#renderedKeys.filter(
       (key) => !wanted.has(key) && !this.#rows.child(key)?.contains(focused),
     );
     for (const key of keys) {
       if (free.length === 0) break;
-      if (!drawn.has(key)) this.#rows.rename(/** @type {string} */ (free.pop()), key);
+      if (!rendered.has(key)) this.#rows.rename(/** @type {string} */ (free.pop()), key);
     }
-    this.#drawn = keys;
+    this.#renderedKeys = keys;
   }
 
   /** @returns {[number, number]} the index range to render, end exclusive */
   #visibleRange() {
     const { scrollTop, clientHeight } = this.#panel;
     if (clientHeight === 0) return [0, 0];
-    const height = rowPx();
+    const height = rowHeightPx();
     const first = Math.max(0, Math.floor(scrollTop / height) - OVERSCAN_ROWS);
     const end = Math.ceil((scrollTop + clientHeight) / height) + OVERSCAN_ROWS;
     return [first, Math.min(this.#keys.length, end)];
@@ -187,7 +187,7 @@ export class VirtualList {
     item.setAttribute("aria-posinset", String(index + 1));
     item.setAttribute("aria-setsize", String(this.#keys.length));
     const button = item.querySelector("button");
-    if (button) button.tabIndex = key === this.#current ? 0 : -1;
+    if (button) button.tabIndex = key === this.#activeKey ? 0 : -1;
   }
 
   /**
@@ -195,10 +195,10 @@ export class VirtualList {
    * scroll the list.
    * @param {string[]} keys the new order
    */
-  #shiftTo(keys) {
+  #computeShift(keys) {
     const { scrollTop, clientHeight } = this.#panel;
     if (scrollTop === 0 || clientHeight === 0) return 0;
-    const height = rowPx();
+    const height = rowHeightPx();
     const first = Math.floor(scrollTop / height);
     const visible = this.#keys.slice(first, first + Math.ceil(clientHeight / height));
     const wanted = new Set(visible);
@@ -209,11 +209,11 @@ export class VirtualList {
       const shift = index - (this.#indexes.get(key) ?? 0);
       votes.set(shift, (votes.get(shift) ?? 0) + 1);
     }
-    const [most] = [...votes].sort(([, left], [, right]) => right - left);
-    return most?.[0] ?? 0;
+    const [mostCommon] = [...votes].sort(([, left], [, right]) => right - left);
+    return mostCommon?.[0] ?? 0;
   }
 }
 
-function rowPx() {
+function rowHeightPx() {
   return ROW_REM * Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
 }

@@ -13,10 +13,10 @@
 
 import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
-import { idOf } from "./parts.js";
+import { ensureId } from "./parts.js";
 
 /** Input properties for addresses and other text that must not be autocorrected. */
-export const VERBATIM = Object.freeze({ spellcheck: false, autocapitalize: "none" });
+export const NO_AUTOCORRECT = Object.freeze({ spellcheck: false, autocapitalize: "none" });
 
 /**
  * Report a change that a script made on behalf of the user.
@@ -111,7 +111,7 @@ export function checklistControl(options) {
 function optionGroup(type, className, options) {
   const element = make("div", className);
   const boxes = options.map(([, label]) => {
-    const box = input({ type, name: idOf(element) });
+    const box = input({ type, name: ensureId(element) });
     element.append(make("label", "choice", box, make("span", "", label)));
     return box;
   });

@@ -2,7 +2,7 @@
 
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
-import { hint, idOf, liveRegion } from "./parts.js";
+import { hint, ensureId, liveRegion } from "./parts.js";
 
 const SAVED_MS = 3000;
 const INPUTS = "input,select,textarea";
@@ -10,7 +10,7 @@ const INPUTS = "input,select,textarea";
 export class Field {
   #control;
   #status = liveRegion("field-status");
-  #problem = liveRegion("field-problem", "alert");
+  #errorLabel = liveRegion("field-problem", "alert");
   /** @type {number | undefined} */
   #timer;
 
@@ -23,13 +23,13 @@ export class Field {
     this.#control = control;
     const label = make(control.matches(INPUTS) ? "label" : "span", "field-label", text);
     if (label instanceof HTMLLabelElement) {
-      label.htmlFor = idOf(control);
+      label.htmlFor = ensureId(control);
     } else {
       control.setAttribute("role", "group");
-      control.setAttribute("aria-labelledby", idOf(label));
+      control.setAttribute("aria-labelledby", ensureId(label));
     }
-    const notes = [this.#problem, ...(help ? [hint(help)] : [])];
-    control.setAttribute("aria-describedby", [this.#status, ...notes].map(idOf).join(" "));
+    const notes = [this.#errorLabel, ...(help ? [hint(help)] : [])];
+    control.setAttribute("aria-describedby", [this.#status, ...notes].map(ensureId).join(" "));
     this.element = make("div", "field", label, this.#status, control, ...notes);
   }
 
@@ -43,7 +43,7 @@ export class Field {
   }
 
   /** @param {...(string | Node)} message why the value is invalid */
-  showProblem(...message) {
+  showError(...message) {
     this.#show("invalid", t("form.not_saved"), ...message);
   }
 
@@ -77,7 +77,7 @@ export class Field {
     clearTimeout(this.#timer);
     this.element.dataset["state"] = state;
     setText(this.#status, status);
-    if (message[0] !== this.#problem.textContent) this.#problem.replaceChildren(...message);
+    if (message[0] !== this.#errorLabel.textContent) this.#errorLabel.replaceChildren(...message);
     this.#control.setAttribute("aria-invalid", String(state === "invalid"));
   }
 }

@@ -11,7 +11,7 @@ let lastId = 0;
  * Return the ID of an element, assigning one if necessary.
  * @param {Element} element
  */
-export function idOf(element) {
+export function ensureId(element) {
   return (element.id ||= `part-${++lastId}`);
 }
 

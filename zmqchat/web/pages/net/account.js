@@ -9,7 +9,7 @@ import { sendRequest } from "./rest.js";
 // Password hashing is deliberately slow, and other sign-ins may be queued.
 export const SIGN_IN_TIMEOUT_MS = 20_000;
 
-const SIGN_IN = "/sign-in";
+const SIGN_IN_PATH = "/sign-in";
 
 /**
  * @returns {Promise<Account>} the signed-in account
@@ -33,7 +33,7 @@ export function hasLeadAccess({ role, auditor = false, leads = [] }) {
  * @throws {import("./rest.js").Refused} if the credentials are invalid
  */
 export async function signIn(credentials) {
-  const request = { path: "/api/sign-in", body: credentials, deadlineMs: SIGN_IN_TIMEOUT_MS };
+  const request = { path: "/api/sign-in", body: credentials, timeoutMs: SIGN_IN_TIMEOUT_MS };
   return (await requestOwnNode(request)).data;
 }
 
@@ -43,7 +43,7 @@ export async function signIn(credentials) {
  * @throws {import("./rest.js").Refused} if the password is not acceptable
  */
 export async function setFirstPassword({ xsrf }, fields) {
-  const request = { path: "/api/me", body: fields, deadlineMs: SIGN_IN_TIMEOUT_MS };
+  const request = { path: "/api/me", body: fields, timeoutMs: SIGN_IN_TIMEOUT_MS };
   await requestOwnNode(request, { "X-XSRF-Token": xsrf });
 }
 
@@ -59,7 +59,7 @@ export async function signOut(xsrf) {
  */
 export function goToSignIn(isDisabled = false) {
   const next = `?next=${encodeURIComponent(location.pathname)}`;
-  location.replace(`${SIGN_IN}${next}${isDisabled ? "&disabled" : ""}`);
+  location.replace(`${SIGN_IN_PATH}${next}${isDisabled ? "&disabled" : ""}`);
 }
 
 /**

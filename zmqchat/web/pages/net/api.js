@@ -30,9 +30,9 @@ import {
   sendRequest,
 } from "./rest.js";
 
-const HISTORY_PAGE = 100;
-const LIST_PAGE = 500;
-const HITS_PAGE = 30;
+const HISTORY_PAGE_SIZE = 100;
+const LIST_PAGE_SIZE = 500;
+const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api {
@@ -64,7 +64,7 @@ export class Api {
    * @param {string} [site] the site being visited
    * @returns {Promise<Identity>}
    */
-  async newIdentity(displayName, site) {
+  async createIdentity(displayName, site) {
     const request = { path: "/api/identity", body: { displayName, site } };
     return (await this.#requestAny(request, () => NO_AUTH)).data;
   }
@@ -94,7 +94,7 @@ export class Api {
    * @returns {Promise<Identity | null>} the identity, if the action is `use`
    */
   async visitorCookie(act) {
-    const headers = this.#credentials.for(location.origin)?.headers ?? {};
+    const headers = this.#credentials.authFor(location.origin)?.headers ?? {};
     const request = { path: "/api/visitor-cookie", body: { act } };
     return (await sendRequest(location.origin, request, { credentials: "same-origin", headers })).data;
   }
@@ -114,7 +114,7 @@ export class Api {
    * @param {string} user
    * @returns {Promise<import("./protocol.js").Details>}
    */
-  async customer(user) {
+  async getCustomer(user) {
     return (await this.#request({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
   }
 
@@ -125,7 +125,7 @@ export class Api {
    * @param {number} [limit]
    * @returns {Promise<{messages: Message[], hasMore: boolean}>} oldest first
    */
-  async history(conversation, range = {}, limit = HISTORY_PAGE) {
+  async history(conversation, range = {}, limit = HISTORY_PAGE_SIZE) {
     const path = `/chatMsg/getHistoryChat/${encodeURIComponent(conversation)}`;
     const result = await this.#request({ path, query: { ...range, limit } });
     return { messages: result.data, hasMore: result.hasMore };
@@ -136,7 +136,7 @@ export class Api {
    * @returns {Promise<import("./protocol.js").ReadState>}
    */
   async readState(conversation) {
-    return (await this.#request({ path: pathOf(conversation) })).data;
+    return (await this.#request({ path: conversationPath(conversation) })).data;
   }
 
   /**
@@ -145,16 +145,16 @@ export class Api {
    * @returns {Promise<import("../desk/presence.js").OnlineList>} the combined list, with the lowest
    *   version among its pages
    */
-  async online(node) {
+  async listOnline(node) {
     const names = [];
     const unknown = [];
     /** @type {Names} */
     const displayNames = {};
     let listVersion = Infinity;
     for (let after = ""; ; after = names[names.length - 1]) {
-      const query = { after: after || undefined, limit: LIST_PAGE };
-      const auth = this.#credentials.for(new URL(node).origin);
-      if (auth === null) throw new Unreachable(`${node}: no way to prove who asks`);
+      const query = { after: after || undefined, limit: LIST_PAGE_SIZE };
+      const auth = this.#credentials.authFor(new URL(node).origin);
+      if (auth === null) throw new Unreachable(`${node}: no credentials for this node`);
       const result = await sendRequest(node, { path: "/api/online", query }, auth);
       names.push(...result.data);
       unknown.push(...result.unknown);
@@ -186,8 +186,8 @@ export class Api {
    *   `seen` is the assignee and `seq` the newest message, as known to this page
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
-  async act(conversation, body) {
-    return (await this.#request({ path: `${pathOf(conversation)}/case`, body })).data;
+  async updateCase(conversation, body) {
+    return (await this.#request({ path: `${conversationPath(conversation)}/case`, body })).data;
   }
 
   /**
@@ -195,16 +195,16 @@ export class Api {
    * @param {{msg: string, clientId: string}} body
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
-  async note(conversation, body) {
-    return (await this.#request({ path: `${pathOf(conversation)}/entries`, body })).data;
+  async addNote(conversation, body) {
+    return (await this.#request({ path: `${conversationPath(conversation)}/entries`, body })).data;
   }
 
   /**
    * @param {string} conversation
    * @returns {Promise<{entries: CaseEntry[], case: Case | null}>} the case entries, oldest first
    */
-  async entries(conversation) {
-    const result = await this.#request({ path: `${pathOf(conversation)}/entries` });
+  async listEntries(conversation) {
+    const result = await this.#request({ path: `${conversationPath(conversation)}/entries` });
     return { entries: result.data, case: result.case };
   }
 
@@ -233,7 +233,7 @@ export class Api {
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
-  async team() {
+  async listTeam() {
     return (await this.#request({ path: "/api/team" })).data;
   }
 
@@ -246,7 +246,7 @@ export class Api {
    * @returns {Promise<{conversation: string, entry: CaseEntry}[]>} last week's assignments to this
    *   agent and notes with mentions, oldest first
    */
-  async mentions() {
+  async listMentions() {
     return (await this.#request({ path: "/api/team/mentions" })).data;
   }
 
@@ -262,7 +262,7 @@ export class Api {
    */
   upload(payload, options) {
     return this.#withFailover(
-      (node) => this.#credentials.for(node),
+      (node) => this.#credentials.authFor(node),
       (node, auth) => upload(node, auth, payload, options),
       options.signal,
     );
@@ -273,9 +273,9 @@ export class Api {
    * @param {string} id
    * @returns {Promise<Blob>} the file's content
    */
-  file(conversation, id) {
+  downloadFile(conversation, id) {
     return this.#withFailover(
-      (node) => this.#credentials.for(node),
+      (node) => this.#credentials.authFor(node),
       (node, auth) => download(node, auth, conversation, id),
     );
   }
@@ -291,8 +291,8 @@ export class Api {
   async search(q, before) {
     const result = await this.#request({
       path: "/api/search",
-      query: { q, before, limit: HITS_PAGE },
-      deadlineMs: SEARCH_TIMEOUT_MS,
+      query: { q, before, limit: SEARCH_PAGE_SIZE },
+      timeoutMs: SEARCH_TIMEOUT_MS,
       timeoutCode: "too_common",
     });
     const { data, customers = [], displayNames = {}, next, complete } = result;
@@ -301,7 +301,7 @@ export class Api {
 
   /** @param {RestRequest} request */
   #request(request) {
-    return this.#requestAny(request, (node) => this.#credentials.for(node));
+    return this.#requestAny(request, (node) => this.#credentials.authFor(node));
   }
 
   /**
@@ -321,7 +321,7 @@ export class Api {
    */
   async #withFailover(authFor, attempt, signal) {
     /** @type {Error} */
-    let failure = new Unreachable("no node answers");
+    let failure = new Unreachable("no node is reachable");
     for (const node of this.#nodes.inOrder()) {
       const auth = authFor(node);
       if (auth === null) continue;
@@ -330,7 +330,7 @@ export class Api {
       } catch (error) {
         const affectsAllNodes = error instanceof RateLimited || error instanceof QueryTimeout;
         if (affectsAllNodes || signal?.aborted) throw error;
-        if (error instanceof Unreachable) this.#nodes.failed(node);
+        if (error instanceof Unreachable) this.#nodes.markFailed(node);
         else if (this.#canUseCookie(node, error)) failure = /** @type {Error} */ (error);
         else throw error;
       }
@@ -349,6 +349,6 @@ export class Api {
 }
 
 /** @param {string} conversation */
-function pathOf(conversation) {
+function conversationPath(conversation) {
   return `/api/conversations/${encodeURIComponent(conversation)}`;
 }

@@ -15,7 +15,7 @@
  * @property {number | null} commitP95
  * @property {number | null} deliveryP95
  * @property {number} messagesPerSecond
- * @property {Record<string, string>} hears
+ * @property {Record<string, string>} hears the state of each peer, as seen by this node
  * @property {Record<string, boolean>} forwarders
  *
  * @typedef {object} NodeReport
@@ -44,14 +44,14 @@
  * @property {string} since ISO 8601
  * @property {number} waitingBytes
  *
- * @typedef {object} Waiting Customers waiting for a reply.
+ * @typedef {object} QueueStats Customers waiting for a reply.
  * @property {number} waiting
  * @property {number | null} longestMs
  */
 
 import { sendRequest, NO_AUTH } from "./rest.js";
 
-export class Cluster {
+export class ClusterApi {
   #credentials;
 
   /** @param {Credentials} credentials */
@@ -69,8 +69,8 @@ export class Cluster {
     return this.#request({ path: "/api/cluster/sessions" });
   }
 
-  /** @returns {Promise<Waiting>} */
-  waiting() {
+  /** @returns {Promise<QueueStats>} */
+  queueStats() {
     const today = new Date().toISOString().slice(0, 10);
     return this.#request({ path: "/api/numbers", query: { from: today, to: today } });
   }
@@ -93,7 +93,7 @@ export class Cluster {
 
   /** @param {RestRequest} request */
   async #request(request) {
-    const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
+    const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
     return (await sendRequest(location.origin, request, auth)).data;
   }
 }

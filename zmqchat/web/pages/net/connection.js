@@ -1,7 +1,7 @@
 /**
  * A WebSocket to any live node, with address lookup, heartbeats and automatic reconnects.
  *
- * Handles only WELCOME, DRAIN and PING itself; all events except the last two go to `onEvent`.
+ * Handles only WELCOME, DRAIN and PING itself; all but DRAIN and PING go to `onEvent`.
  * There is at most one socket and one timer: each step replaces the previous timer. The `continue`
  * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a login
  * elsewhere.
@@ -44,13 +44,13 @@ export class Connection {
   #timer;
   #attempt = 0; // the current attempt; responses to older ones are ignored
   #failures = 0;
-  #badTickets = 0;
+  #rejectedTickets = 0;
   #onlineSince = 0;
-  #awaitsPong = false;
+  #isAwaitingPong = false;
   #pingIntervalMs = 0;
   #draining = false; // received DRAIN and waiting to reconnect
   /** @type {string | null} */
-  #continue = null; // proves that the next connection continues the same login
+  #continueToken = null; // proves that the next connection continues the same login
 
   /**
    * @param {object} options
@@ -71,7 +71,7 @@ export class Connection {
   /** Connect, and stay connected until `stop` or a terminal close code. */
   start() {
     this.#failures = 0;
-    this.#badTickets = 0;
+    this.#rejectedTickets = 0;
     this.#connect();
   }
 
@@ -82,14 +82,14 @@ export class Connection {
    */
   stop(cause, text = "") {
     this.#disconnect();
-    this.#continue = null;
+    this.#continueToken = null;
     this.#setState({ name: "closed", cause, text });
   }
 
   /** Reconnect immediately, or ping if online. Call when the page or the network wakes up. */
-  nudge() {
+  checkNow() {
     if (this.#state.name === "waiting" || this.#draining) this.#connect();
-    else if (this.#state.name === "online" && !this.#awaitsPong) this.#ping();
+    else if (this.#state.name === "online" && !this.#isAwaitingPong) this.#ping();
   }
 
   /**
@@ -119,7 +119,7 @@ export class Connection {
 
   /** @param {string} address */
   #open(address) {
-    const proof = this.#continue === null ? [] : [PROOF_PREFIX + this.#continue];
+    const proof = this.#continueToken === null ? [] : [PROOF_PREFIX + this.#continueToken];
     const socket = new WebSocket(address, [SUBPROTOCOL, ...proof]);
     socket.onmessage = (message) => this.#onMessage(JSON.parse(message.data));
     socket.onclose = (close) => this.#onClose(close.code, close.reason);
@@ -131,15 +131,15 @@ export class Connection {
   #onMessage(event) {
     if (event.key === KEY.DRAIN) return this.#onDrain(event.data);
     if (event.key === KEY.WELCOME) this.#onWelcome(event.data);
-    if (this.#awaitsPong) this.#schedulePing(); // any event counts as a heartbeat
+    if (this.#isAwaitingPong) this.#schedulePing(); // any event counts as a heartbeat
     if (event.key !== KEY.PING) this.#onEvent(event);
   }
 
   /** @param {import("./protocol.js").Welcome} welcome */
   #onWelcome(welcome) {
-    this.#badTickets = 0;
-    this.#nodes.learn(welcome.nodes);
-    this.#continue = welcome.continue;
+    this.#rejectedTickets = 0;
+    this.#nodes.promote(welcome.nodes);
+    this.#continueToken = welcome.continue;
     this.#onlineSince = Date.now();
     this.#pingIntervalMs = welcome.pingIntervalMs;
     this.#schedulePing();
@@ -151,26 +151,26 @@ export class Connection {
    * @param {{url: string, afterMs: number}} drain
    */
   #onDrain({ url, afterMs }) {
-    if (this.#socket) this.#nodes.failed(httpOrigin(this.#socket.url));
-    this.#nodes.learn([url]);
-    this.#awaitsPong = false;
+    if (this.#socket) this.#nodes.markFailed(httpOrigin(this.#socket.url));
+    this.#nodes.promote([url]);
+    this.#isAwaitingPong = false;
     this.#draining = true;
     this.#schedule(() => this.#connect(), afterMs);
   }
 
   #schedulePing() {
-    this.#awaitsPong = false;
+    this.#isAwaitingPong = false;
     this.#schedule(() => this.#ping(), this.#pingIntervalMs);
   }
 
   #ping() {
-    this.#awaitsPong = true;
+    this.#isAwaitingPong = true;
     this.send({ key: KEY.PING, data: {} });
     this.#schedule(() => this.#onPingTimeout(), RESPONSE_TIMEOUT_MS);
   }
 
   #onPingTimeout() {
-    if (this.#socket) this.#nodes.failed(httpOrigin(this.#socket.url));
+    if (this.#socket) this.#nodes.markFailed(httpOrigin(this.#socket.url));
     this.#retry();
   }
 
@@ -189,8 +189,8 @@ export class Connection {
    */
   #mayTryNewTicket(code) {
     if (code !== SIGN_IN_AGAIN || this.#state.name === "online") return false;
-    this.#badTickets += 1;
-    return this.#badTickets <= MAX_TICKET_RETRIES;
+    this.#rejectedTickets += 1;
+    return this.#rejectedTickets <= MAX_TICKET_RETRIES;
   }
 
   #retry() {
@@ -207,7 +207,7 @@ export class Connection {
   #disconnect() {
     this.#attempt += 1;
     this.#draining = false;
-    this.#awaitsPong = false;
+    this.#isAwaitingPong = false;
     clearTimeout(this.#timer);
     if (!this.#socket) return;
     this.#socket.onmessage = null;

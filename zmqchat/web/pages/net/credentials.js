@@ -11,13 +11,13 @@
 import { NO_AUTH } from "./rest.js";
 
 export class Credentials {
-  #needed;
+  #isRequired;
   #bearer = "";
   #xsrf = "";
 
-  /** @param {boolean} needed false in open mode */
-  constructor(needed) {
-    this.#needed = needed;
+  /** @param {boolean} isRequired false in open mode */
+  constructor(isRequired) {
+    this.#isRequired = isRequired;
   }
 
   /** @param {string} token an identity token or an agent's renewal token */
@@ -37,8 +37,8 @@ export class Credentials {
    * @param {string} origin the node's origin
    * @returns {Auth | null} null if there are no credentials for this node
    */
-  for(origin) {
-    if (!this.#needed) return NO_AUTH;
+  authFor(origin) {
+    if (!this.#isRequired) return NO_AUTH;
     if (this.#xsrf && origin === location.origin) {
       return { credentials: "same-origin", headers: { "X-XSRF-Token": this.#xsrf } };
     }

@@ -5,7 +5,7 @@
 import { RateLimited, Refused, QueryTimeout, Unreachable } from "./rest.js";
 import { t, translateIfKnown } from "../i18n.js";
 
-const INVALID = "bad_argument";
+const BAD_ARGUMENT = "bad_argument";
 
 /**
  * @param {unknown} error a REST error; anything else is rethrown
@@ -28,7 +28,7 @@ export function describeError(error) {
  */
 export function describeRefusal(code, text) {
   const message = translateIfKnown(`refused.${code}`);
-  if (code !== INVALID || message === null) return message ?? text;
+  if (code !== BAD_ARGUMENT || message === null) return message ?? text;
   const field = /(\w+): expected/.exec(text)?.[1]; // the first invalid field
   return translateIfKnown(`refused.${code}.${field}`) ?? (text ? `${message}: ${text}` : message);
 }
@@ -39,6 +39,6 @@ export function describeRefusal(code, text) {
  * @param {string} text the server's explanation, if any
  */
 export function describeClose(cause, text) {
-  const known = translateIfKnown(`closed.${cause}`) ?? translateIfKnown(`refused.${cause}`);
-  return known ?? (text || t("closed.other", { code: cause }));
+  const translation = translateIfKnown(`closed.${cause}`) ?? translateIfKnown(`refused.${cause}`);
+  return translation ?? (text || t("closed.other", { code: cause }));
 }

@@ -14,7 +14,7 @@
  * @property {string} type
  */
 
-import { wellFormed } from "./protocol.js";
+import { toWellFormed } from "./protocol.js";
 import { Unreachable, checkResponse } from "./rest.js";
 
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -31,10 +31,10 @@ const STALLED_MS = 30_000; // abort an upload that makes no progress for this lo
 export function upload(node, auth, payload, { onProgress, signal }) {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    const fail = () => reject(new Unreachable(`${node}: the upload did not arrive`));
-    const stall = watchdog(STALLED_MS, () => request.abort());
+    const fail = () => reject(new Unreachable(`${node}: upload failed`));
+    const stallTimer = watchdog(STALLED_MS, () => request.abort());
     request.upload.addEventListener("progress", ({ loaded, total }) => {
-      stall.reset();
+      stallTimer.reset();
       onProgress(total > 0 ? loaded / total : 0);
     });
     request.addEventListener("load", () => {
@@ -45,10 +45,10 @@ export function upload(node, auth, payload, { onProgress, signal }) {
       }
     });
     for (const type of ["error", "abort", "timeout"]) request.addEventListener(type, fail);
-    request.addEventListener("loadend", () => stall.stop());
+    request.addEventListener("loadend", () => stallTimer.stop());
     signal.addEventListener("abort", () => request.abort());
     request.open("POST", uploadUrl(node, payload));
-    const name = encodeURIComponent(wellFormed(payload.file.name));
+    const name = encodeURIComponent(toWellFormed(payload.file.name));
     const headers = { ...auth.headers, "Content-Type": payload.type, "X-File-Name": name };
     for (const [header, value] of Object.entries(headers)) request.setRequestHeader(header, value);
     request.send(payload.file);
@@ -63,13 +63,13 @@ export function upload(node, auth, payload, { onProgress, signal }) {
  * @returns {Promise<Blob>}
  */
 export async function download(node, auth, conversation, id) {
-  const url = new URL(`${pathOf(conversation)}/${encodeURIComponent(id)}`, node);
+  const url = new URL(`${filesPath(conversation)}/${encodeURIComponent(id)}`, node);
   const { credentials, headers } = auth;
-  const deadline = new AbortController();
-  const wait = watchdog(HEADERS_TIMEOUT_MS, () => deadline.abort());
+  const controller = new AbortController();
+  const timeout = watchdog(HEADERS_TIMEOUT_MS, () => controller.abort());
   try {
-    const response = await fetch(url, { credentials, headers, signal: deadline.signal });
-    wait.reset(BODY_TIMEOUT_MS);
+    const response = await fetch(url, { credentials, headers, signal: controller.signal });
+    timeout.reset(BODY_TIMEOUT_MS);
     if (response.ok) return await response.blob();
     return checkResponse(node, response.status, await response.json(), response.headers).data;
   } catch (error) {
@@ -78,7 +78,7 @@ export async function download(node, auth, conversation, id) {
     }
     throw error;
   } finally {
-    wait.stop();
+    timeout.stop();
   }
 }
 
@@ -87,13 +87,13 @@ export async function download(node, auth, conversation, id) {
  * @param {UploadRequest} payload
  */
 function uploadUrl(node, { conversation, uploader }) {
-  const url = new URL(pathOf(conversation), node);
+  const url = new URL(filesPath(conversation), node);
   url.searchParams.set("user", uploader);
   return url;
 }
 
 /** @param {string} conversation */
-function pathOf(conversation) {
+function filesPath(conversation) {
   return `/api/files/${encodeURIComponent(conversation)}`;
 }
 
@@ -104,10 +104,10 @@ function pathOf(conversation) {
 function parseResponse(node, request) {
   try {
     const body = JSON.parse(request.responseText);
-    return checkResponse(node, request.status, body, headersOf(request));
+    return checkResponse(node, request.status, body, parseHeaders(request));
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new Unreachable(`${node}: the answer is not from a node`);
+    throw new Unreachable(`${node}: invalid response`);
   }
 }
 
@@ -115,7 +115,7 @@ function parseResponse(node, request) {
  * Return the exposed headers. Requesting an unexposed one by name would log a console error.
  * @param {XMLHttpRequest} request
  */
-function headersOf(request) {
+function parseHeaders(request) {
   const lines = request.getAllResponseHeaders().split("\r\n").filter(Boolean);
   return new Headers(lines.map((line) => /** @type {[string, string]} */ (line.split(/: ?(.*)/, 2))));
 }

@@ -17,12 +17,12 @@ export class NodeList {
    * Put live nodes ahead of all others.
    * @param {string[]} urls the connected node first
    */
-  learn(urls) {
+  promote(urls) {
     this.#origins = unique([...urls, ...this.#origins]);
   }
 
   /** @param {string} origin a node that did not respond */
-  failed(origin) {
+  markFailed(origin) {
     this.#origins = [...this.#origins.filter((other) => other !== origin), origin];
   }
 

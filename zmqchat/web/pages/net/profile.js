@@ -17,12 +17,12 @@
 import { currentAccount, requestOwnNode, SIGN_IN_TIMEOUT_MS } from "./account.js";
 import { Refused } from "./rest.js";
 
-const PROFILE = "/api/profile";
-const RESET = "/api/password-reset";
+const PROFILE_PATH = "/api/profile";
+const RESET_PATH = "/api/password-reset";
 
 /** @returns {Promise<Profile>} */
-export function readProfile() {
-  return call(PROFILE);
+export function fetchProfile() {
+  return call(PROFILE_PATH);
 }
 
 /**
@@ -30,8 +30,8 @@ export function readProfile() {
  * @param {ProfileChange} changes
  * @returns {Promise<Profile>}
  */
-export function changeProfile(user, changes) {
-  return postAs(user, PROFILE, changes);
+export function updateProfile(user, changes) {
+  return postAs(user, PROFILE_PATH, changes);
 }
 
 /**
@@ -40,12 +40,12 @@ export function changeProfile(user, changes) {
  * @param {string} password
  */
 export async function changePassword(user, currentPassword, password) {
-  await postAs(user, `${PROFILE}/password`, { currentPassword, password });
+  await postAs(user, `${PROFILE_PATH}/password`, { currentPassword, password });
 }
 
 /** @returns {Promise<boolean>} */
 export async function canResetPassword() {
-  return (await call(RESET)).available;
+  return (await call(RESET_PATH)).available;
 }
 
 /**
@@ -53,7 +53,7 @@ export async function canResetPassword() {
  * @param {string} language the language to send the e-mail in
  */
 export async function requestResetLink(name, language) {
-  await call(RESET, { name, language });
+  await call(RESET_PATH, { name, language });
 }
 
 /**
@@ -61,7 +61,7 @@ export async function requestResetLink(name, language) {
  * @returns {Promise<string>} the account that the link is for
  */
 export async function checkResetLink(token) {
-  return (await call(`${RESET}/check`, { token })).user;
+  return (await call(`${RESET_PATH}/check`, { token })).user;
 }
 
 /**
@@ -71,7 +71,7 @@ export async function checkResetLink(token) {
  * @returns {Promise<import("./protocol.js").Account>}
  */
 export function resetPassword(token, password) {
-  return call(`${RESET}/complete`, { token, password });
+  return call(`${RESET_PATH}/complete`, { token, password });
 }
 
 /**
@@ -91,5 +91,5 @@ async function postAs(user, path, body) {
  * @param {Record<string, string>} [headers]
  */
 async function call(path, body, headers) {
-  return (await requestOwnNode({ path, body, deadlineMs: SIGN_IN_TIMEOUT_MS }, headers)).data;
+  return (await requestOwnNode({ path, body, timeoutMs: SIGN_IN_TIMEOUT_MS }, headers)).data;
 }

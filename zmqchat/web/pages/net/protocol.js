@@ -58,7 +58,7 @@
  * @property {number} upTo all messages up to this seq have been sent
  * @property {boolean} complete false if the conversation must be reloaded
  *
- * @typedef {object} Changed `data` of RESUME for the desk.
+ * @typedef {object} DeskChanges `data` of RESUME for the desk.
  * @property {ChangedHead[]} heads
  * @property {number} time the `since` for the next request
  * @property {boolean} complete false if the list must be reloaded
@@ -96,7 +96,7 @@
  * @property {Case} case
  * @property {CaseEntry | null} entry the entry that caused the change, if any
  *
- * @typedef {object} Rated `data` of RATE.
+ * @typedef {object} RatingState `data` of RATE.
  * @property {boolean} mayRate whether the customer may give or change a rating
  * @property {"good" | "bad" | null} rating the current rating
  * @property {string} msg
@@ -146,7 +146,7 @@
  * @property {string} displayName
  * @property {string | null} [picture] URL
  * @property {"agent" | "admin" | "bot"} role
- * @property {boolean} here
+ * @property {boolean} here whether the agent is available
  *
  * @typedef {object} TeamInfo
  * @property {string} id
@@ -266,7 +266,7 @@ export const CLOSE_KINDS = Object.freeze({
  * Replace lone surrogates, which nodes reject.
  * @param {string} text
  */
-export function wellFormed(text) {
+export function toWellFormed(text) {
   return text.replace(/\p{Surrogate}/gu, "\ufffd");
 }
 

@@ -14,7 +14,7 @@
  * @property {string} path
  * @property {Record<string, string | number | undefined>} [query]
  * @property {object} [body] if present, the request is a POST
- * @property {number} [deadlineMs]
+ * @property {number} [timeoutMs]
  * @property {string} [timeoutCode] on timeout, throw `Refused` with this code, so that failover
  *   does not add database load
  */
@@ -93,11 +93,11 @@ export function checkResponse(node, status, result, headers) {
  * @returns {Promise<[Response, any]>} the response and its parsed body
  */
 async function fetchJson(url, request, { credentials, headers }) {
-  const { body, deadlineMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
-  const deadline = new AbortController();
-  const timer = setTimeout(() => deadline.abort(), deadlineMs);
+  const { body, timeoutMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
+  const controller = new AbortController();
+  const timer = setTimeout(() => controller.abort(), timeoutMs);
   /** @type {RequestInit} */
-  const options = { credentials, headers, cache: "no-store", signal: deadline.signal };
+  const options = { credentials, headers, cache: "no-store", signal: controller.signal };
   if (body !== undefined) {
     options.method = "POST";
     options.body = JSON.stringify(body);
@@ -107,8 +107,8 @@ async function fetchJson(url, request, { credentials, headers }) {
     const response = await fetch(url, options);
     return [response, await response.json()];
   } catch (error) {
-    if (timeoutCode !== undefined && deadline.signal.aborted) {
-      throw new Refused(`${url.origin}: no answer in time`, timeoutCode);
+    if (timeoutCode !== undefined && controller.signal.aborted) {
+      throw new Refused(`${url.origin}: request timed out`, timeoutCode);
     }
     // Connection refused or reset, timeout, or invalid JSON: this node is unusable for now.
     throw new Unreachable(`${url.origin}: ${error}`);

@@ -43,7 +43,7 @@ import { sendRequest, NO_AUTH } from "./rest.js";
 const ACCOUNTS = "/api/team/accounts";
 const LOG_PAGE_SIZE = 30;
 
-export class Staff {
+export class StaffApi {
   #credentials;
 
   /** @param {Credentials} credentials */
@@ -52,7 +52,7 @@ export class Staff {
   }
 
   /** @returns {Promise<Colleague[]>} sorted by display name */
-  read() {
+  list() {
     return this.#request({ path: ACCOUNTS });
   }
 
@@ -69,16 +69,16 @@ export class Staff {
    * @param {Partial<AccountDetails> & {disabled?: boolean}} changes
    * @returns {Promise<Colleague>}
    */
-  change(user, changes) {
-    return this.#request({ path: pathOf(user), body: changes });
+  update(user, changes) {
+    return this.#request({ path: accountPath(user), body: changes });
   }
 
   /**
    * @param {string} user the account, whose password is reset
    * @returns {Promise<SignInLink>}
    */
-  newLink(user) {
-    return this.#request({ path: `${pathOf(user)}/link`, body: {} });
+  createLink(user) {
+    return this.#request({ path: `${accountPath(user)}/link`, body: {} });
   }
 
   /** @returns {Promise<TeamList>} */
@@ -112,12 +112,12 @@ export class Staff {
 
   /** @param {RestRequest} request */
   #send(request) {
-    const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
+    const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
     return sendRequest(location.origin, request, auth);
   }
 }
 
 /** @param {string} user */
-function pathOf(user) {
+function accountPath(user) {
   return `${ACCOUNTS}/${encodeURIComponent(user)}`;
 }

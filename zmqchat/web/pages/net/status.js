@@ -37,8 +37,8 @@ const SIGN_IN_LABELS = Object.freeze({
 
 export class StatusLine {
   #line;
-  #reconnect;
-  #problem;
+  #reconnectButton;
+  #errorLabel;
   #labels;
   /** @type {State} */
   #state = { name: "connecting" };
@@ -53,8 +53,8 @@ export class StatusLine {
    */
   constructor({ line, reconnect, problem, onReconnect, onSignIn }) {
     this.#line = line;
-    this.#reconnect = reconnect;
-    this.#problem = problem;
+    this.#reconnectButton = reconnect;
+    this.#errorLabel = problem;
     this.#labels = { ...RECONNECT_LABELS, ...(onSignIn ? SIGN_IN_LABELS : {}) };
     reconnect.addEventListener("click", () => {
       if (onSignIn && (this.#closeKind ?? "") in SIGN_IN_LABELS) onSignIn();
@@ -74,7 +74,7 @@ export class StatusLine {
 
   /** @param {string} text "" clears the error */
   showError(text) {
-    setText(this.#problem, text);
+    setText(this.#errorLabel, text);
   }
 
   /** The connection status as text. */
@@ -89,8 +89,8 @@ export class StatusLine {
 
   #render() {
     const reconnect = this.#closeKind === null ? null : this.#labels[this.#closeKind];
-    this.#reconnect.hidden = reconnect === null;
-    setText(this.#reconnect, reconnect === null ? "" : t(reconnect));
+    this.#reconnectButton.hidden = reconnect === null;
+    setText(this.#reconnectButton, reconnect === null ? "" : t(reconnect));
     setText(this.#line, this.text);
     this.#line.title = this.#state.name === "online" ? t("status.node", this.#state) : "";
   }

@@ -6,7 +6,7 @@
  * @typedef {import("../i18n.js").Key} Key
  */
 
-import { lineChart, network } from "../ui/charts.js";
+import { lineChart, networkGraph } from "../ui/charts.js";
 import { byId, make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
@@ -15,8 +15,8 @@ const MAX_SAMPLES = 120; // values per chart
 /** @type {{name: Key, values: number[], format: (value: number) => string}[]} */
 const charts = [
   { name: "ops.messages", values: [], format: (value) => value.toFixed(1) },
-  { name: "ops.message_takes", values: [], format: milliseconds },
-  { name: "ops.lag", values: [], format: milliseconds },
+  { name: "ops.message_takes", values: [], format: formatAsMs },
+  { name: "ops.lag", values: [], format: formatAsMs },
 ];
 
 /** @param {ClusterStatus} status */
@@ -35,20 +35,20 @@ export function recordSamples({ nodes: reports }) {
 
 /** @param {NodeReport[]} reports */
 export function showCharts(reports) {
-  byId("charts", HTMLElement).replaceChildren(...charts.map(chart));
-  showMap(reports);
+  byId("charts", HTMLElement).replaceChildren(...charts.map(makeChart));
+  showTopology(reports);
 }
 
 /** @param {typeof charts[number]} chart */
-function chart({ name, values, format }) {
+function makeChart({ name, values, format }) {
   const newest = format(values[values.length - 1] ?? 0);
-  const drawing = make("div", "line", lineChart(values, MAX_SAMPLES));
-  drawing.setAttribute("aria-hidden", "true");
-  return make("div", "chart", make("p", "", t(name), make("strong", "", newest)), drawing);
+  const plot = make("div", "line", lineChart(values, MAX_SAMPLES));
+  plot.setAttribute("aria-hidden", "true");
+  return make("div", "chart", make("p", "", t(name), make("strong", "", newest)), plot);
 }
 
 /** @param {NodeReport[]} reports */
-function showMap(reports) {
+function showTopology(reports) {
   const forwarders = new Map();
   const lines = [];
   for (const { name, status } of reports) {
@@ -58,17 +58,17 @@ function showMap(reports) {
     }
   }
   for (const { name, status } of reports) {
-    for (const [other, how] of Object.entries(status?.hears ?? {})) {
-      const isHealthy = how === "alive";
+    for (const [other, peerState] of Object.entries(status?.hears ?? {})) {
+      const isHealthy = peerState === "alive";
       if (forwarders.size === 0 || !isHealthy) lines.push({ from: name, to: other, isHealthy });
     }
   }
   const outer = reports.map(({ name, status }) => ({ name, isHealthy: status !== null }));
   const inner = [...forwarders].map(([name, isHealthy]) => ({ name, isHealthy }));
-  byId("map", HTMLElement).replaceChildren(network(outer, inner, lines));
+  byId("map", HTMLElement).replaceChildren(networkGraph(outer, inner, lines));
 }
 
 /** @param {number} seconds */
-export function milliseconds(seconds) {
+export function formatAsMs(seconds) {
   return seconds === 0 ? "–" : `${Math.ceil(1000 * seconds)} ms`;
 }

@@ -4,7 +4,7 @@
  * @typedef {{origin: string, seenAt: string}} Sighting
  */
 
-import { input, notifyChange, VERBATIM } from "../forms/controls.js";
+import { input, notifyChange, NO_AUTOCORRECT } from "../forms/controls.js";
 import { button, iconButton, labelled, row } from "../forms/parts.js";
 import { icon, make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
@@ -13,11 +13,11 @@ import { timeAgo } from "./formats.js";
 /**
  * @param {HTMLElement} line
  * @param {Sighting | undefined} sighting
- * @param {string} otherwise
+ * @param {string} fallback
  */
-export function showSighting(line, sighting, otherwise) {
+export function showSighting(line, sighting, fallback) {
   line.dataset["tone"] = sighting ? "good" : "";
-  setText(line, sighting ? t("website.seen", { time: timeAgo(sighting.seenAt) }) : otherwise);
+  setText(line, sighting ? t("website.seen", { time: timeAgo(sighting.seenAt) }) : fallback);
 }
 
 /**
@@ -33,12 +33,12 @@ export function addressesControl() {
   const add = button(t("website.add_address"), () => addRow().focus(), "quiet");
   add.prepend(icon("add"));
   const element = make("div", "", list, row(add));
-  const boxes = () => [...list.querySelectorAll("input")];
-  const get = () => boxes().map((box) => box.value.trim()).filter(Boolean);
+  const getInputs = () => [...list.querySelectorAll("input")];
+  const get = () => getInputs().map((box) => box.value.trim()).filter(Boolean);
   return { element, get, set, showSightings };
 
   function addRow() {
-    const box = input({ ...VERBATIM, inputMode: "url", placeholder: "www.shop.example" });
+    const box = input({ ...NO_AUTOCORRECT, inputMode: "url", placeholder: "www.shop.example" });
     const remove = iconButton("remove", t("website.remove_address"), () => {
       entry.remove();
       add.focus();
@@ -53,13 +53,13 @@ export function addressesControl() {
   /** @param {string[]} origins */
   function set(origins) {
     // Reuse the rows: a save often completes while the user is already in the next one.
-    const filled = boxes().filter((box) => box.value.trim());
+    const filled = getInputs().filter((box) => box.value.trim());
     for (const origin of origins) {
-      const box = filled.shift() ?? boxes().find(({ value }) => !value) ?? addRow();
+      const box = filled.shift() ?? getInputs().find(({ value }) => !value) ?? addRow();
       if (box.value !== origin) box.value = origin;
     }
     for (const box of filled) box.closest(".addresses>*")?.remove();
-    if (boxes().length === 0) addRow();
+    if (getInputs().length === 0) addRow();
   }
 
   /**
@@ -68,7 +68,7 @@ export function addressesControl() {
    */
   function showSightings(origins, sightings) {
     const lines = list.querySelectorAll("p");
-    boxes().forEach(({ value }, index) => {
+    getInputs().forEach(({ value }, index) => {
       const sighting = sightings.find(({ origin }) => origin === value);
       const unsaved = origins.length === 0 ? t("website.no_address") : "";
       showSighting(lines[index], sighting, origins.includes(value) ? t("website.unseen") : unsaved);

@@ -2,7 +2,7 @@
  * API client for the settings pages. Requests go to the node that served the page, with its cookie.
  */
 
-import { signedInAgent, staySignedIn } from "../desk/agent.js";
+import { requireSignIn, staySignedIn } from "../desk/agent.js";
 import { Credentials } from "../net/credentials.js";
 import { describeError } from "../net/failures.js";
 import { NO_AUTH, Refused, sendRequest, Unreachable } from "../net/rest.js";
@@ -13,7 +13,7 @@ export const TEST_TIMEOUT_MS = 60_000; // tests wait for a third-party server
 const TIMEOUT_MS = 15_000;
 const POLL_MS = 5000;
 
-export const account = await signedInAgent();
+export const account = await requireSignIn();
 export const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 staySignedIn(account, credentials);
@@ -26,9 +26,9 @@ let lastWrite = Promise.resolve();
  * @param {object} [body] if present, the request is a POST
  * @returns {Promise<any>} the response's data
  */
-export async function request(path, body, deadlineMs = TIMEOUT_MS) {
-  const auth = credentials.for(location.origin) ?? NO_AUTH;
-  return (await sendRequest(location.origin, { path, body, deadlineMs }, auth)).data;
+export async function request(path, body, timeoutMs = TIMEOUT_MS) {
+  const auth = credentials.authFor(location.origin) ?? NO_AUTH;
+  return (await sendRequest(location.origin, { path, body, timeoutMs }, auth)).data;
 }
 
 /**

@@ -37,16 +37,16 @@ export class Card {
     return `/api/settings/${this.section}/${encodeURIComponent(this.item)}`;
   }
 
-  /** @param {() => void} show called now and after each change */
-  watch(show) {
-    this.#watchers.push(show);
-    show();
+  /** @param {() => void} listener called now and after each change */
+  watch(listener) {
+    this.#watchers.push(listener);
+    listener();
   }
 
   /** @param {Partial<Card>} [data] */
   update(data) {
     Object.assign(this, data);
-    for (const show of this.#watchers) show();
+    for (const listener of this.#watchers) listener();
   }
 
   /**
@@ -95,11 +95,11 @@ export async function loadCards(problem) {
 }
 
 /** @param {string} section */
-export function cardsOf(section) {
+export function getCards(section) {
   return cards.filter((card) => card.section === section);
 }
 
 /** @param {string} section a section that always has exactly one card */
-export function cardOf(section) {
-  return cardsOf(section)[0];
+export function getCard(section) {
+  return getCards(section)[0];
 }

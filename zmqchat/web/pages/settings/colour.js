@@ -1,7 +1,7 @@
 /** A colour control: swatches, the browser's picker, and a field for any colour code. */
 
-import { input, VERBATIM } from "../forms/controls.js";
-import { idOf, labelled } from "../forms/parts.js";
+import { input, NO_AUTOCORRECT } from "../forms/controls.js";
+import { ensureId, labelled } from "../forms/parts.js";
 import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
@@ -21,12 +21,12 @@ const SWATCHES = {
 export function colourControl() {
   const element = make("div", "swatches");
   const swatches = Object.entries(SWATCHES).map(([value, key]) => {
-    const swatch = input({ type: "radio", name: idOf(element), value, title: t(key) });
+    const swatch = input({ type: "radio", name: ensureId(element), value, title: t(key) });
     swatch.style.backgroundColor = value;
     return labelled(swatch, t(key));
   });
   const picker = labelled(input({ type: "color", title: t("colour.other") }), t("colour.other"));
-  const code = labelled(input({ ...VERBATIM, placeholder: DEFAULT }), t("colour.code"));
+  const code = labelled(input({ ...NO_AUTOCORRECT, placeholder: DEFAULT }), t("colour.code"));
   element.append(...swatches, picker, code);
   for (const source of [...swatches, picker, code]) {
     source.addEventListener("input", () => set(source.value));

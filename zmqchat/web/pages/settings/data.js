@@ -5,13 +5,13 @@ import { formCard, hint } from "../forms/parts.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { t } from "../i18n.js";
 import { request } from "./api.js";
-import { cardOf } from "./cards.js";
+import { getCard } from "./cards.js";
 import { FILE_TYPES } from "./file-types.js";
-import { duration } from "./formats.js";
+import { formatDuration } from "./formats.js";
 import { settingField } from "./setting.js";
 
-const YEAR = 365;
-const PERIODS = [null, ...[10, 6, 3, 2, 1].map((years) => years * YEAR), 180, 90, 30, 7];
+const YEAR_DAYS = 365;
+const PERIODS = [null, ...[10, 6, 3, 2, 1].map((years) => years * YEAR_DAYS), 180, 90, 30, 7];
 /** @type {[mediaType: RegExp, label: import("../i18n.js").Key][]} */
 const FILE_KINDS = [
   [/^image/, "file_kind.picture"],
@@ -40,10 +40,10 @@ export function dataPage() {
   );
   const collection = formCard(
     t("data.collection"),
-    settingField(cardOf("support"), "visits", t("data.visits"), switchControl(), {
+    settingField(getCard("support"), "visits", t("data.visits"), switchControl(), {
       help: t("data.visits_hint"),
     }),
-    settingField(cardOf("files"), "types", t("data.types"), types, { help: t("data.types_hint") }),
+    settingField(getCard("files"), "types", t("data.types"), types, { help: t("data.types_hint") }),
   );
   return { cards: [retention, collection] };
 }
@@ -56,7 +56,7 @@ function periodField(kind, label) {
   const menu = menuControl(PERIODS, (days) => {
     return kind === "files" && days === null ? t("data.with_conversation") : describePeriod(days);
   });
-  return settingField(cardOf("retention"), `${kind}_days`, label, menu, { confirm });
+  return settingField(getCard("retention"), `${kind}_days`, label, menu, { confirm });
 
   /** @param {number | null} days */
   async function confirm(days) {
@@ -71,5 +71,5 @@ function periodField(kind, label) {
 /** @param {number | null} days */
 function describePeriod(days) {
   if (days === null) return t("data.for_ever");
-  return days % YEAR ? duration(days, "day") : duration(days / YEAR, "year");
+  return days % YEAR_DAYS ? formatDuration(days, "day") : formatDuration(days / YEAR_DAYS, "year");
 }

@@ -59,7 +59,7 @@ function rangeForm(add) {
     event.preventDefault();
     const start = Date.parse(first.value);
     const length = (Date.parse(last.value || first.value) - start) / DAY_MS + 1;
-    if (length < 1 || length > MAX_DAYS) return lastField.showProblem(t("days_off.bad_range"));
+    if (length < 1 || length > MAX_DAYS) return lastField.showError(t("days_off.bad_range"));
     const days = Array.from({ length }, (_, index) => new Date(start + index * DAY_MS));
     add(days.map((day) => day.toISOString().split("T")[0]));
     form.reset();

@@ -22,7 +22,7 @@ export function timeAgo(time) {
  * @param {number} count
  * @param {"second" | "minute" | "day" | "year"} unit
  */
-export function duration(count, unit) {
+export function formatDuration(count, unit) {
   return count.toLocaleString(currentLocale(), { style: "unit", unit, unitDisplay: "long" });
 }
 

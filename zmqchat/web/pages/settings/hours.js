@@ -11,7 +11,7 @@ import { button, formCard, hint, link, liveRegion, row } from "../forms/parts.js
 import { make, setText } from "../ui/dom.js";
 import { dateFormatter, t } from "../i18n.js";
 import { attempt, enqueue, poll } from "./api.js";
-import { cardOf, cardsOf } from "./cards.js";
+import { getCard, getCards } from "./cards.js";
 import { daysOffControl } from "./days-off.js";
 import { dayName } from "./formats.js";
 import { Setting, settingField } from "./setting.js";
@@ -23,19 +23,19 @@ import {
   hasHours,
   inheritedHours,
   initialZone,
-  WEEKDAYS,
+  WEEKDAYS_KEY,
   WORKDAYS,
-  ZONE,
+  ZONE_KEY,
 } from "./week.js";
 
 const FORECAST_LENGTH = 3;
 
-const dayAndTime = dateFormatter({ weekday: "long", hour: "numeric", minute: "2-digit" });
+const formatDayAndTime = dateFormatter({ weekday: "long", hour: "numeric", minute: "2-digit" });
 
 export function hoursPage() {
-  const [common, sites] = [cardOf("support"), cardsOf("site")];
-  const choices = sites.length > 1 || sites.some(hasHours) ? [common, ...sites] : [common];
-  const inUse = (sites.every(hasHours) && sites[0]) || common;
+  const [defaults, sites] = [getCard("support"), getCards("site")];
+  const choices = sites.length > 1 || sites.some(hasHours) ? [defaults, ...sites] : [defaults];
+  const inUse = (sites.every(hasHours) && sites[0]) || defaults;
   const card = choices.find(({ item }) => item === requestedSite()) ?? inUse;
   const { summary, forecast } = statusCards(card);
   const daysOff = settingField(card, "hours.closed", t("days_off.label"), daysOffControl());
@@ -51,14 +51,14 @@ function statusCards(card) {
     const { openings, agentAvailable } = status;
     const isOpen = openings.some(([start, end]) => start <= Date.now() && Date.now() < end);
     const text = agentAvailable ? t("here.now") : nextOpeningText(openings);
-    const isSet = hasHours(card) || hasHours(cardOf("support"));
+    const isSet = hasHours(card) || hasHours(getCard("support"));
     line.dataset["tone"] = isOpen ? "good" : "";
     setText(line, t(isSet ? summaryKey(isOpen, agentAvailable) : "hours.unset", { text }));
-    const later = openings.slice(0, FORECAST_LENGTH).map(([, end]) => {
-      const when = t("hours.starting", { time: dayAndTime(new Date(end)) });
+    const upcoming = openings.slice(0, FORECAST_LENGTH).map(([, end]) => {
+      const when = t("hours.starting", { time: formatDayAndTime(new Date(end)) });
       return forecastEntry(when, nextOpeningText(openings, end));
     });
-    list.replaceChildren(forecastEntry(t("hours.now"), text), ...later);
+    list.replaceChildren(forecastEntry(t("hours.now"), text), ...upcoming);
   });
   let { version } = card;
   card.watch(() => {
@@ -98,33 +98,33 @@ function weekCard(card) {
   const [monday, ...others] = days.slice(0, WORKDAYS.length);
   const editable = others.filter((day) => !day.isLocked);
   const copyMonday = async () => {
-    if (await monday.save()) for (const day of editable) day.enter(card.values[DAYS[0]]);
+    if (await monday.save()) for (const day of editable) day.setValue(card.values[DAYS[0]]);
   };
-  const same = row(button(t("hours.same"), copyMonday, "quiet"));
-  same.hidden = true;
-  monday.element.append(same);
-  monday.element.addEventListener("input", () => (same.hidden = editable.length === 0));
+  const copyRow = row(button(t("hours.same"), copyMonday, "quiet"));
+  copyRow.hidden = true;
+  monday.element.append(copyRow);
+  monday.element.addEventListener("input", () => (copyRow.hidden = editable.length === 0));
   const week = make("div", "week", ...days.map((day) => day.element));
-  const notes = card.section === "site" ? [commonHoursNote(card)] : [];
+  const notes = card.section === "site" ? [defaultHoursNote(card)] : [];
   return formCard(t("hours.week"), ...notes, week, hint(t("hours.break_hint")), zoneField(card));
 }
 
 /** @param {Card} card */
 function zoneField(card) {
-  const known = /** @type {any} */ (Intl).supportedValuesOf?.("timeZone") ?? [];
-  const menu = menuControl([...new Set([BROWSER_ZONE, "UTC", ...known])], (name) => {
+  const timeZones = /** @type {any} */ (Intl).supportedValuesOf?.("timeZone") ?? [];
+  const menu = menuControl([...new Set([BROWSER_ZONE, "UTC", ...timeZones])], (name) => {
     const zone = name.replaceAll("_", " ");
     return name === BROWSER_ZONE ? t("hours.own_zone", { zone }) : zone;
   });
-  const field = settingField(card, ZONE, t("hours.zone"), menu);
+  const field = settingField(card, ZONE_KEY, t("hours.zone"), menu);
   card.watch(() => (field.hidden = !hasHours(card))); // the first hours set the zone
   return field;
 }
 
 /** @param {Card} site */
-function commonHoursNote(site) {
+function defaultHoursNote(site) {
   const problem = liveRegion("problem", "alert");
-  const changes = Object.fromEntries([WEEKDAYS, ...DAYS].map((path) => [path, null]));
+  const changes = Object.fromEntries([WEEKDAYS_KEY, ...DAYS].map((path) => [path, null]));
   const reset = button(t("hours.use_common"), async () => {
     if (await attempt(problem, () => enqueue(() => site.save(changes)))) location.reload();
   });

@@ -1,20 +1,20 @@
 /** A logo control that accepts an uploaded picture or an image URL. */
 
-import { input, notifyChange, VERBATIM } from "../forms/controls.js";
+import { input, notifyChange, NO_AUTOCORRECT } from "../forms/controls.js";
 import { button, labelled, liveRegion, row } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { uploadPicture } from "../ui/picture-upload.js";
 import { t } from "../i18n.js";
 import { attempt } from "./api.js";
 
-const UPLOADED = "/api/pictures/";
+const UPLOAD_PREFIX = "/api/pictures/";
 
 /** @returns {import("../forms/controls.js").Control} */
 export function logoControl() {
-  let uploaded = "";
+  let uploadedPath = "";
   const picture = Object.assign(make("img", "logo-sample"), { alt: "" });
   const file = input({ type: "file", accept: "image/*" });
-  const address = input({ ...VERBATIM, inputMode: "url", placeholder: t("logo.address") });
+  const address = input({ ...NO_AUTOCORRECT, inputMode: "url", placeholder: t("logo.address") });
   const upload = button("", () => file.click());
   const remove = button(t("logo.remove"), () => choose(null), "quiet");
   const problem = liveRegion("problem", "alert");
@@ -32,14 +32,14 @@ export function logoControl() {
   return {
     element,
     set,
-    get: () => address.value.trim() || uploaded || null,
-    describe: (value) => (value?.startsWith(UPLOADED) ? t("logo.uploaded") : value),
+    get: () => address.value.trim() || uploadedPath || null,
+    describe: (value) => (value?.startsWith(UPLOAD_PREFIX) ? t("logo.uploaded") : value),
   };
 
   /** @param {string | null} value */
   function set(value) {
-    uploaded = value?.startsWith(UPLOADED) ? value : "";
-    address.value = uploaded ? "" : (value ?? "");
+    uploadedPath = value?.startsWith(UPLOAD_PREFIX) ? value : "";
+    address.value = uploadedPath ? "" : (value ?? "");
     picture.hidden = remove.hidden = !value;
     if (value) picture.src = value;
     setText(upload, t(value ? "logo.replace" : "logo.upload"));

@@ -5,16 +5,22 @@
  */
 
 import { guardUnload } from "../compose/unload-guard.js";
-import { input, menuControl, segmentedControl, textControl, VERBATIM } from "../forms/controls.js";
+import {
+  input,
+  menuControl,
+  segmentedControl,
+  textControl,
+  NO_AUTOCORRECT,
+} from "../forms/controls.js";
 import { Field } from "../forms/field.js";
 import { button, disclosure, formCard, hint, link, liveRegion, row } from "../forms/parts.js";
 import { Unreachable } from "../net/rest.js";
 import { make, setText } from "../ui/dom.js";
 import { currentLanguage, t } from "../i18n.js";
 import { enqueue, request, RETRY_MS, TEST_TIMEOUT_MS } from "./api.js";
-import { cardOf } from "./cards.js";
+import { getCard } from "./cards.js";
 import { colourControl } from "./colour.js";
-import { duration } from "./formats.js";
+import { formatDuration } from "./formats.js";
 import { deliveryResult, describeProblem } from "./problems.js";
 import { saveAll, settingField } from "./setting.js";
 
@@ -24,7 +30,7 @@ const DELAYS_S = [60, 300, 600, 1800, 3600];
 const SECURITY_BY_PORT = { 465: "tls", 587: "starttls" };
 
 export function mailPage() {
-  const card = cardOf("mail");
+  const card = getCard("mail");
   return { cards: [statusCard(card), serverCard(card), senderCard(card)], aside: testCard() };
 }
 
@@ -43,7 +49,7 @@ function statusCard(card) {
 
 /** @param {Card} card */
 function serverCard(card) {
-  const server = textControl({ ...VERBATIM, placeholder: "smtp.shop.example:587" });
+  const server = textControl({ ...NO_AUTOCORRECT, placeholder: "smtp.shop.example:587" });
   const security = segmentedControl([
     ["starttls", "STARTTLS"],
     ["tls", "SSL/TLS"],
@@ -51,8 +57,8 @@ function serverCard(card) {
   ]);
   /** @param {string | null} address */
   const implied = (address) => {
-    const usual = SECURITY_BY_PORT[address?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
-    return usual && !card.locked.includes("security") ? { security: usual } : {};
+    const portDefault = SECURITY_BY_PORT[address?.match(/:(\d+)$/)?.[1] ?? DEFAULT_PORT];
+    return portDefault && !card.locked.includes("security") ? { security: portDefault } : {};
   };
   const help = t("email.server_hint");
   return formCard(
@@ -61,7 +67,7 @@ function serverCard(card) {
     settingField(card, "security", t("email.security"), security, {
       help: t("email.security_hint"),
     }),
-    settingField(card, "user", t("email.user"), textControl(VERBATIM)),
+    settingField(card, "user", t("email.user"), textControl(NO_AUTOCORRECT)),
     passwordField(card),
   );
 }
@@ -88,7 +94,7 @@ function passwordField(card) {
         if (password === box.value) box.value = "";
         field.showSaved();
       } catch (error) {
-        if (!(error instanceof Unreachable)) return field.showProblem(describeProblem(error));
+        if (!(error instanceof Unreachable)) return field.showError(describeProblem(error));
         field.showPending(t("form.offline"));
         // Save the mail server first, because changing it deletes the password.
         setTimeout(() => saveAll().then(() => save(password)), RETRY_MS);
@@ -99,11 +105,15 @@ function passwordField(card) {
 
 /** @param {Card} card */
 function senderCard(card) {
-  const sender = textControl({ ...VERBATIM, inputMode: "email", placeholder: "chat@shop.example" });
+  const sender = textControl({
+    ...NO_AUTOCORRECT,
+    inputMode: "email",
+    placeholder: "chat@shop.example",
+  });
   const delay = menuControl(DELAYS_S, (seconds) =>
-    seconds % 60 ? duration(seconds, "second") : duration(seconds / 60, "minute"),
+    seconds % 60 ? formatDuration(seconds, "second") : formatDuration(seconds / 60, "minute"),
   );
-  const url = textControl({ ...VERBATIM, inputMode: "url" });
+  const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
   const fallback = { help: t("email.fallback_hint") };
   return formCard(
     t("email.sender_title"),

@@ -45,6 +45,8 @@ export function deliveryResult({ ok, status, response, reason }, title) {
   const text = title ?? explanation ?? t(ok ? "test.accepted" : "test.failed");
   const line = make("p", "state-line", text);
   line.dataset["tone"] = ok ? "good" : "bad";
-  const answer = !status || response.startsWith(`${status}`) ? response : `${status} ${response}`;
-  return make("div", "delivery", line, answer && !explanation ? codeBlock(answer) : "");
+  const responseText = !status || response.startsWith(`${status}`)
+    ? response
+    : `${status} ${response}`;
+  return make("div", "delivery", line, responseText && !explanation ? codeBlock(responseText) : "");
 }

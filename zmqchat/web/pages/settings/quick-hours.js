@@ -16,19 +16,19 @@ import {
   inheritedHours,
   initialZone,
   shiftControl,
-  USUAL_SHIFT,
+  DEFAULT_SHIFT,
   WORKDAYS,
 } from "./week.js";
 
 /** @param {import("./cards.js").Card} card */
 export function quickHours(card) {
-  const stored = (/** @type {string} */ day) => card.values[day] || inheritedHours(card, day);
-  const open = DAYS.filter((day) => stored(day) !== CLOSED);
+  const getHours = (/** @type {string} */ day) => card.values[day] || inheritedHours(card, day);
+  const openDays = DAYS.filter((day) => getHours(day) !== CLOSED);
   const days = checklistControl(DAYS.map((day, index) => [day, dayName(index, "short")]));
   const shift = shiftControl();
   days.element.className = "form-segments";
-  days.set(open.length > 0 ? open : WORKDAYS);
-  shift.set(open.length > 0 ? stored(open[0]).split(",")[0] : USUAL_SHIFT);
+  days.set(openDays.length > 0 ? openDays : WORKDAYS);
+  shift.set(openDays.length > 0 ? getHours(openDays[0]).split(",")[0] : DEFAULT_SHIFT);
   const note = liveRegion("form-hint");
   const controls = make("div", "form-stack", days.element, shift.element, note);
   const field = new Field(t("pages.hours"), controls, t("welcome.hours_hint"));
@@ -50,7 +50,7 @@ export function quickHours(card) {
       if (!hours.includes(",")) shift.set(hours);
       return true;
     } catch (error) {
-      field.showProblem(describeProblem(error));
+      field.showError(describeProblem(error));
       return false;
     }
   }

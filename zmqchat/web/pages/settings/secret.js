@@ -16,7 +16,7 @@ const STATES = /** @type {const} */ ({
 /** @param {import("./cards.js").Card} card */
 export function secretSection(card) {
   const state = hint();
-  const shown = make("div");
+  const output = make("div");
   const problem = liveRegion("problem", "alert");
   const action = button("", create);
   card.watch(() => {
@@ -24,7 +24,7 @@ export function secretSection(card) {
     setText(action, t(card.secret === "none" ? "secret.create" : "secret.replace"));
     action.hidden = card.secret === "file";
   });
-  return { element: make("div", "form-stack", shown, row(action, state), problem), create };
+  return { element: make("div", "form-stack", output, row(action, state), problem), create };
 
   async function create() {
     const answers = { yes: t("secret.replace"), no: t("form.cancel") };
@@ -32,7 +32,7 @@ export function secretSection(card) {
     await attempt(problem, async () => {
       const code = codeBlock(await enqueue(() => card.setSecret()));
       const copy = copyButton(t("secret.copy"), code);
-      shown.replaceChildren(panel(t("secret.once"), code, row(copy)));
+      output.replaceChildren(panel(t("secret.once"), code, row(copy)));
       copy.focus();
     });
   }

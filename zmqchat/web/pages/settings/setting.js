@@ -69,7 +69,7 @@ export class Setting {
   #base;
   #isRejected = false; // leaving the field does not send the same input again
   /** @type {number | undefined} */
-  #retry;
+  #retryTimer;
 
   /**
    * @param {Card} card
@@ -98,7 +98,7 @@ export class Setting {
   }
 
   /** @param {unknown} value treated as if the user had entered it */
-  enter(value) {
+  setValue(value) {
     this.#control.set(value);
     this.#onInput();
     if (!this.#options.isManual) this.save();
@@ -107,7 +107,7 @@ export class Setting {
   /** @returns {Promise<boolean>} whether the field's value is now stored */
   save() {
     return enqueue(async () => {
-      clearTimeout(this.#retry);
+      clearTimeout(this.#retryTimer);
       try {
         if (unsaved.has(this) && !this.#isRejected) await this.#send();
       } catch (error) {
@@ -146,7 +146,7 @@ export class Setting {
     const draft = JSON.parse(tabStorage.get(this.#draftKey) || "null");
     if (draft === null) return;
     this.#base = draft.base;
-    this.enter(draft.value);
+    this.setValue(draft.value);
   }
 
   #showStored() {
@@ -162,7 +162,7 @@ export class Setting {
 
   #onInput() {
     const value = this.#control.get();
-    clearTimeout(this.#retry); // do not publish half a sentence
+    clearTimeout(this.#retryTimer); // do not publish half a sentence
     unsaved.add(this);
     this.#isRejected = false;
     this.#field.clear();
@@ -193,21 +193,21 @@ export class Setting {
     this.#isRejected = error instanceof Refused;
     if (error instanceof Unreachable) {
       this.#field.showPending(t("form.offline"));
-      this.#retry = setTimeout(() => this.save(), RETRY_MS);
+      this.#retryTimer = setTimeout(() => this.save(), RETRY_MS);
     } else if (error instanceof Refused && error.code === "setting_conflict") {
       this.#showConflict(error.data.card);
     } else {
-      this.#field.showProblem(describeProblem(error), ...this.#remedies());
+      this.#field.showError(describeProblem(error), ...this.#makeFixButtons());
     }
   }
 
-  #remedies() {
+  #makeFixButtons() {
     const value = this.#control.get();
-    const better = this.#options.suggest?.(value) ?? value;
-    const undo = this.#action(t("form.undo"), () => this.revert(), "quiet");
-    if (isEqual(better, value)) return [undo];
-    const label = t("form.use", { value: this.#describe(better) });
-    return [this.#action(label, () => this.enter(better), "quiet"), undo];
+    const suggestion = this.#options.suggest?.(value) ?? value;
+    const undo = this.#makeButton(t("form.undo"), () => this.revert(), "quiet");
+    if (isEqual(suggestion, value)) return [undo];
+    const label = t("form.use", { value: this.#describe(suggestion) });
+    return [this.#makeButton(label, () => this.setValue(suggestion), "quiet"), undo];
   }
 
   /** @param {{values: Values, changedBy: string | null, changedAt: number | null}} card */
@@ -221,8 +221,8 @@ export class Setting {
     };
     this.#field.showPending(
       conflictPanel(card, this.#describe(this.#base), this.#describe(theirs), [
-        this.#action(t("conflict.use_theirs"), () => this.revert(), "light"),
-        this.#action(t("conflict.save_mine"), overwrite, "light"),
+        this.#makeButton(t("conflict.use_theirs"), () => this.revert(), "light"),
+        this.#makeButton(t("conflict.save_mine"), overwrite, "light"),
       ]),
     );
   }
@@ -233,7 +233,7 @@ export class Setting {
    * @param {() => void} action
    * @param {"light" | "quiet"} style
    */
-  #action(label, action, style) {
+  #makeButton(label, action, style) {
     const element = button(label, action, style);
     element.addEventListener("click", () => this.#field.focus());
     return element;

@@ -45,7 +45,7 @@ export function parseDay(text) {
     }
     periods.sort(([left], [right]) => left - right);
   }
-  const hours = periods.map((period) => period.map(storedTime).join("-")).join(", ");
+  const hours = periods.map((period) => period.map(format24Hour).join("-")).join(", ");
   return { hours, breaks, isMerged, isOvernight: periods.some(([, end]) => end > DAY) };
 }
 
@@ -55,8 +55,8 @@ export function parseDay(text) {
  */
 export function formatTime(minutes) {
   const clock = new Intl.DateTimeFormat(currentLocale(), { hour: "numeric" });
-  if (!clock.resolvedOptions().hour12) return storedTime(minutes).padStart(5, "0");
-  const time = storedTime(minutes % NOON).replace(/^0/, "12");
+  if (!clock.resolvedOptions().hour12) return format24Hour(minutes).padStart(5, "0");
+  const time = format24Hour(minutes % NOON).replace(/^0/, "12");
   return `${time} ${minutes % DAY < NOON ? "AM" : "PM"}`;
 }
 
@@ -71,7 +71,7 @@ export function displayTimes(text) {
 }
 
 /** @param {number} minutes */
-function storedTime(minutes) {
+function format24Hour(minutes) {
   const hour = Math.floor((minutes > DAY ? minutes - DAY : minutes) / HOUR);
   return `${hour}:${String(minutes % HOUR).padStart(2, "0")}`;
 }
@@ -120,11 +120,12 @@ function endAfter(start, { minutes, isAmbiguous }) {
  * @returns {Time | null}
  */
 function parseTime(text) {
-  const [, digits, minute, half] = TIME.exec(text.toLowerCase()) ?? [];
+  const [, digits, minute, meridiem] = TIME.exec(text.toLowerCase()) ?? [];
   const hour = Number(digits);
-  if (!digits || (half && (hour < 1 || hour > 12))) return null;
-  const minutes = (half ? hour % 12 : hour) * HOUR + (half === "p" ? NOON : 0) + Number(minute ?? 0);
-  const isAmbiguous = !half && hour <= 12 && !digits.startsWith("0");
-  const is24Hour = !half && (!isAmbiguous || /^\d\d:/.test(text));
+  if (!digits || (meridiem && (hour < 1 || hour > 12))) return null;
+  const minutes =
+    (meridiem ? hour % 12 : hour) * HOUR + (meridiem === "p" ? NOON : 0) + Number(minute ?? 0);
+  const isAmbiguous = !meridiem && hour <= 12 && !digits.startsWith("0");
+  const is24Hour = !meridiem && (!isAmbiguous || /^\d\d:/.test(text));
   return minutes > DAY ? null : { minutes, isAmbiguous, is24Hour };
 }

@@ -8,7 +8,7 @@ import { make } from "../ui/dom.js";
 import { tabStorage } from "../ui/storage.js";
 import { t } from "../i18n.js";
 import { attempt } from "./api.js";
-import { Card, cardsOf } from "./cards.js";
+import { Card, getCards } from "./cards.js";
 import { slug } from "./formats.js";
 import { describeProblem } from "./problems.js";
 import { navigate } from "./setting.js";
@@ -37,7 +37,7 @@ export function requestedSite() {
 }
 
 export function currentSite() {
-  const sites = cardsOf("site");
+  const sites = getCards("site");
   const name = requestedSite() ?? (tabStorage.get(STORAGE_KEY) || FIRST_SITE);
   tabStorage.set(STORAGE_KEY, name);
   const site = sites.find(({ item }) => item === name) ?? sites[0];
@@ -54,7 +54,7 @@ export function siteName({ section, values, item }) {
  * @param {Card[]} choices
  * @returns {Node[]} a menu, if there is a choice
  */
-export function siteMenu(current, choices = cardsOf("site")) {
+export function siteMenu(current, choices = getCards("site")) {
   if (choices.length < 2) return [];
   const menu = menuControl(choices, siteName);
   menu.set(current);
@@ -76,13 +76,13 @@ export function sitesCard(site) {
   const form = make("form", "form-stack", field.element, actions, problem);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    if (!name.value.trim()) return field.showProblem(t("sites.no_name"));
-    const added = new Card({ section: "site", item: unusedId(name.value) });
+    if (!name.value.trim()) return field.showError(t("sites.no_name"));
+    const newSite = new Card({ section: "site", item: generateSiteId(name.value) });
     try {
-      await added.save({ "look.name": name.value }, { "look.name": null });
-      await navigate(`/settings/website?site=${added.item}`);
+      await newSite.save({ "look.name": name.value }, { "look.name": null });
+      await navigate(`/settings/website?site=${newSite.item}`);
     } catch (error) {
-      field.showProblem(describeProblem(error));
+      field.showError(describeProblem(error));
     }
   });
   const card = formCard(t("sites.title"), hint(t("sites.hint")), form);
@@ -99,9 +99,9 @@ async function deleteSite(site) {
 }
 
 /** @param {string} name as the user typed it */
-function unusedId(name) {
+function generateSiteId(name) {
   const stem = slug(name, MAX_ID_CHARS) ?? FIRST_SITE;
-  const taken = [FIRST_SITE, ...cardsOf("site").map(({ item }) => item)];
+  const taken = [FIRST_SITE, ...getCards("site").map(({ item }) => item)];
   let id = stem;
   for (let number = 2; taken.includes(id); number++) id = `${stem}-${number}`;
   return id;

@@ -11,7 +11,7 @@ import { confirmDialog } from "../ui/confirm.js";
 import { make, setText } from "../ui/dom.js";
 import { currentLanguage, t } from "../i18n.js";
 import { attempt, enqueue } from "./api.js";
-import { cardOf, cardsOf } from "./cards.js";
+import { getCard, getCards } from "./cards.js";
 import { navigate, settingField } from "./setting.js";
 import { rulesCard } from "./team-rules.js";
 import { usedLanguages } from "./texts.js";
@@ -44,7 +44,7 @@ export function teamCards(team, roster) {
 /** @param {Card} team */
 function choiceCard(team) {
   const { name, label, languages } = team.values;
-  const siteLanguages = cardsOf("site").flatMap(usedLanguages);
+  const siteLanguages = getCards("site").flatMap(usedLanguages);
   const tags = [...siteLanguages, currentLanguage(), ...languages, ...Object.keys(label)];
   const texts = translationsControl(t("routing.label"), tags, name);
   const field = settingField(team, "label", t("routing.label"), texts, {
@@ -52,7 +52,7 @@ function choiceCard(team) {
   });
   team.watch(() => (field.hidden = !team.values["offered"]));
   const offered = settingField(team, "offered", t("routing.offered"), switchControl());
-  const notes = cardOf("routing").values["ask_customer"] ? [] : [hint(t("routing.not_asked"))];
+  const notes = getCard("routing").values["ask_customer"] ? [] : [hint(t("routing.not_asked"))];
   return formCard(t("routing.choice"), ...notes, offered, field);
 }
 

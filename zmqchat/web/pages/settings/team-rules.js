@@ -5,12 +5,12 @@
  * @typedef {import("../forms/controls.js").Control} Control
  */
 
-import { checklistControl, menuControl, notifyChange, VERBATIM } from "../forms/controls.js";
+import { checklistControl, menuControl, notifyChange, NO_AUTOCORRECT } from "../forms/controls.js";
 import { button, formCard, hint, iconButton, labelled, liveRegion, row } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { knownLanguages, languageName } from "../ui/languages.js";
 import { t } from "../i18n.js";
-import { cardsOf } from "./cards.js";
+import { getCards } from "./cards.js";
 import { settingField } from "./setting.js";
 import { siteName } from "./sites.js";
 
@@ -19,7 +19,7 @@ export function rulesCard(team) {
   const summary = liveRegion();
   team.watch(() => setText(summary, describeRules(team)));
   // Deleted sites stay listed, so that a rule that refers to one can be removed.
-  const ids = [...new Set([...cardsOf("site").map(({ item }) => item), ...team.values["sites"]])];
+  const ids = [...new Set([...getCards("site").map(({ item }) => item), ...team.values["sites"]])];
   const checklist = checklistControl(ids.map((id) => [id, siteLabel(id)]));
   const sites = settingField(team, "sites", t("rules.sites"), checklist);
   sites.hidden = ids.length < 2 && team.values["sites"].length === 0;
@@ -51,13 +51,13 @@ export function describeRules({ values }) {
 
 /** @param {string} id */
 function siteLabel(id) {
-  const site = cardsOf("site").find(({ item }) => item === id);
+  const site = getCards("site").find(({ item }) => item === id);
   return site ? siteName(site) : t("routing.deleted", { id });
 }
 
 /** @returns {Control} */
 function linesControl() {
-  const element = Object.assign(make("textarea"), VERBATIM, { rows: 3 });
+  const element = Object.assign(make("textarea"), NO_AUTOCORRECT, { rows: 3 });
   return {
     element,
     get: () => element.value.split(/\n|[,;]\s|[,;\s](?=\/)/).filter((line) => line.trim()),
@@ -68,27 +68,27 @@ function linesControl() {
 /** @returns {Control} */
 function languagesControl() {
   /** @type {string[]} */
-  let chosen = [];
+  let selected = [];
   const tags = knownLanguages().map(({ tag }) => tag.toLowerCase());
   const menu = menuControl(["", ...tags], (tag) => (tag ? languageName(tag) : t("texts.choose")));
-  const add = button(t("rules.add_language"), () => change([...chosen, menu.get()]));
+  const add = button(t("rules.add_language"), () => change([...selected, menu.get()]));
   const list = make("ul", "members");
   const element = make("div", "", list, row(labelled(menu.element, t("texts.choose")), add));
   for (const type of ["input", "change"]) {
     menu.element.addEventListener(type, (event) => event.stopPropagation()); // not added yet
   }
-  return { element, set, get: () => chosen, describe: (all) => all.map(languageName).join(", ") };
+  return { element, set, get: () => selected, describe: (all) => all.map(languageName).join(", ") };
 
   /** @param {string[]} value */
   function set(value) {
-    chosen = value;
+    selected = value;
     list.replaceChildren(...value.map(makeEntry));
   }
 
   /** @param {string} tag */
   function makeEntry(tag) {
     const name = languageName(tag);
-    const remove = () => change(chosen.filter((other) => other !== tag));
+    const remove = () => change(selected.filter((other) => other !== tag));
     const label = t("members.remove", { name });
     return make("li", "", make("bdi", "", name), iconButton("remove", label, remove));
   }

@@ -3,12 +3,12 @@
 import { input, menuControl, segmentedControl, switchControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
 import { button, formCard, hint, labelled, link, liveRegion, row } from "../forms/parts.js";
-import { Staff } from "../net/staff.js";
+import { StaffApi } from "../net/staff.js";
 import { Roster } from "../team/roster.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, credentials, repeatWhileVisible } from "./api.js";
-import { Card, cardOf, cardsOf } from "./cards.js";
+import { Card, getCard, getCards } from "./cards.js";
 import { slug } from "./formats.js";
 import { describeProblem } from "./problems.js";
 import { navigate, settingField } from "./setting.js";
@@ -18,8 +18,8 @@ import { describeRules } from "./team-rules.js";
 const MAX_SLUG_CHARS = 24;
 
 export function teamsPage() {
-  const teams = cardsOf("team");
-  const roster = new Roster(new Staff(credentials));
+  const teams = getCards("team");
+  const roster = new Roster(new StaffApi(credentials));
   const problem = liveRegion("problem", "alert");
   repeatWhileVisible(() => attempt(problem, () => roster.load()));
   const requested = new URLSearchParams(location.search).get("team");
@@ -33,7 +33,7 @@ export function teamsPage() {
 
 /** @param {string} id */
 export function teamName(id) {
-  const team = cardsOf("team").find(({ item }) => item === id);
+  const team = getCards("team").find(({ item }) => item === id);
   return team?.values["name"] ?? t("routing.deleted", { id });
 }
 
@@ -65,22 +65,22 @@ function newTeamField() {
 
   async function create() {
     const name = box.value.trim();
-    const taken = cardsOf("team").map(({ values }) => values["name"].toLowerCase());
-    if (!name) return field.showProblem(t("sites.no_name"));
-    if (taken.includes(name.toLowerCase())) return field.showProblem(t("invalid.duplicate"));
+    const taken = getCards("team").map(({ values }) => values["name"].toLowerCase());
+    if (!name) return field.showError(t("sites.no_name"));
+    if (taken.includes(name.toLowerCase())) return field.showError(t("invalid.duplicate"));
     const item = [slug(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
     try {
       await new Card({ section: "team", item }).save({ name });
       await navigate(`?team=${item}`);
     } catch (error) {
-      field.showProblem(describeProblem(error));
+      field.showError(describeProblem(error));
     }
   }
 }
 
 /** @param {Card[]} teams */
 function routingCard(teams) {
-  const routing = cardOf("routing");
+  const routing = getCard("routing");
   const ids = teams.map(({ item }) => item);
   const fallback = menuControl([null, ...ids], (id) => (id ? teamName(id) : t("routing.no_team")));
   return formCard(
@@ -94,7 +94,7 @@ function routingCard(teams) {
 }
 
 function visibilityCard() {
-  const routing = cardOf("routing");
+  const routing = getCard("routing");
   const choice = segmentedControl([
     ["all", t("access.all")],
     ["teams", t("access.teams")],

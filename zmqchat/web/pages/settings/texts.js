@@ -85,14 +85,14 @@ function languagesCard(site, add) {
     add(menu.get());
     menu.set("");
   };
-  const adder = row(labelled(menu.element, t("texts.another")), button(t("texts.add"), addChosen));
+  const addRow = row(labelled(menu.element, t("texts.another")), button(t("texts.add"), addChosen));
   return formCard(
     t("texts.languages"),
     hint(t("texts.built_in")),
     settingField(site, "language", t("texts.main"), menuControl(tags, languageName), {
       help: t("texts.main_hint"),
     }),
-    new Field(t("texts.another"), adder, t("texts.another_hint")).element,
+    new Field(t("texts.another"), addRow, t("texts.another_hint")).element,
   );
 }
 

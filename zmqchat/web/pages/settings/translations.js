@@ -1,6 +1,6 @@
 /** A control for a text in several languages. Its value maps language tags to texts. */
 
-import { idOf, labelled } from "../forms/parts.js";
+import { ensureId, labelled } from "../forms/parts.js";
 import { make } from "../ui/dom.js";
 import { languageName } from "../ui/languages.js";
 
@@ -13,7 +13,7 @@ export function translationsControl(label, languages, placeholder) {
   /** @type {Record<string, string>} */
   let texts = {};
   /** @type {Map<string, HTMLTextAreaElement>} */
-  const boxes = new Map();
+  const textareas = new Map();
   const element = make("div", "translations");
   languages.forEach(addLanguage);
   const get = () => Object.fromEntries(Object.entries(texts).filter(([, text]) => text.trim()));
@@ -21,21 +21,21 @@ export function translationsControl(label, languages, placeholder) {
 
   /** @param {string} tag */
   function addLanguage(tag) {
-    if (boxes.has(tag)) return;
+    if (textareas.has(tag)) return;
     const box = Object.assign(make("textarea"), { lang: tag, dir: "auto", rows: 2 });
-    if (boxes.size === 0) box.placeholder = placeholder;
+    if (textareas.size === 0) box.placeholder = placeholder;
     box.value = texts[tag] ?? "";
     box.addEventListener("input", () => (texts[tag] = box.value));
-    boxes.set(tag, box);
+    textareas.set(tag, box);
     const name = make("label", "form-hint", languageName(tag));
-    name.htmlFor = idOf(box);
+    name.htmlFor = ensureId(box);
     element.append(make("div", "", name, labelled(box, `${label} (${languageName(tag)})`)));
   }
 
   /** @param {Record<string, string>} value */
   function set(value) {
     texts = { ...value };
-    for (const [tag, box] of boxes) box.value = texts[tag] ?? "";
+    for (const [tag, box] of textareas) box.value = texts[tag] ?? "";
   }
 }
 

@@ -1,15 +1,21 @@
 /** The "Webhooks" page: add, test, pause and delete webhooks, and list their deliveries. */
 
 import { guardUnload } from "../compose/unload-guard.js";
-import { fullTime } from "../desk/relative-time.js";
-import { checklistControl, input, switchControl, textControl, VERBATIM } from "../forms/controls.js";
+import { formatFullTime } from "../desk/relative-time.js";
+import {
+  checklistControl,
+  input,
+  switchControl,
+  textControl,
+  NO_AUTOCORRECT,
+} from "../forms/controls.js";
 import { Field } from "../forms/field.js";
 import { button, disclosure, formCard, hint, liveRegion, row } from "../forms/parts.js";
 import { confirmDialog } from "../ui/confirm.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "./api.js";
-import { Card, cardsOf } from "./cards.js";
+import { Card, getCards } from "./cards.js";
 import { deliveryResult, describeProblem } from "./problems.js";
 import { secretSection } from "./secret.js";
 import { saveAll, settingField } from "./setting.js";
@@ -23,7 +29,11 @@ const EVENTS = {
   done: "webhooks.done",
   rated: "webhooks.rated",
 };
-const URL_INPUT = { ...VERBATIM, inputMode: "url", placeholder: "https://shop.example/events" };
+const URL_INPUT = {
+  ...NO_AUTOCORRECT,
+  inputMode: "url",
+  placeholder: "https://shop.example/events",
+};
 
 export function webhooksPage() {
   const url = input(URL_INPUT);
@@ -34,15 +44,15 @@ export function webhooksPage() {
   url.addEventListener("keydown", ({ key }) => key === "Enter" && add.click());
   url.addEventListener("input", () => field.clear());
   guardUnload(() => url.value !== "");
-  return { cards: [...cardsOf("webhook").map((card) => webhookCard(card, url).element), form] };
+  return { cards: [...getCards("webhook").map((card) => webhookCard(card, url).element), form] };
 
   async function create() {
-    if (!url.value.trim()) return field.showProblem(t("webhooks.no_url"));
+    if (!url.value.trim()) return field.showError(t("webhooks.no_url"));
     const card = new Card({ section: "webhook", item: Date.now().toString(36) });
     try {
       await card.save({ url: url.value });
     } catch (error) {
-      return field.showProblem(describeProblem(error));
+      return field.showError(describeProblem(error));
     }
     url.value = "";
     const { element, secret } = webhookCard(card, url);
@@ -53,9 +63,9 @@ export function webhooksPage() {
 
 /**
  * @param {Card} card
- * @param {HTMLElement} successor receives the focus when the webhook is deleted
+ * @param {HTMLElement} nextFocus receives the focus when the webhook is deleted
  */
-function webhookCard(card, successor) {
+function webhookCard(card, nextFocus) {
   const events = checklistControl(Object.entries(EVENTS).map(([kind, key]) => [kind, t(key)]));
   const secret = secretSection(card);
   const deliveries = deliveryList(card);
@@ -84,8 +94,8 @@ function webhookCard(card, successor) {
     if (!(await saveAll())) return setText(result, t("test.unsaved"));
     const sending = hint(t("test.sending"));
     result.replaceChildren(sending);
-    const answer = request(`/api/webhooks/${card.item}/test`, {}, TEST_TIMEOUT_MS);
-    result.append(deliveryResult(await answer.finally(() => sending.remove())));
+    const response = request(`/api/webhooks/${card.item}/test`, {}, TEST_TIMEOUT_MS);
+    result.append(deliveryResult(await response.finally(() => sending.remove())));
     await deliveries.reload();
   }
 
@@ -94,14 +104,14 @@ function webhookCard(card, successor) {
     if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
     await enqueue(() => card.delete());
     element.remove();
-    successor.focus();
+    nextFocus.focus();
   }
 }
 
 /** @param {Card} card */
 function teamFilter(card) {
   // Deleted teams stay in the filter, because an empty filter would send everything.
-  const ids = [...new Set([...cardsOf("team").map(({ item }) => item), ...card.values["teams"]])];
+  const ids = [...new Set([...getCards("team").map(({ item }) => item), ...card.values["teams"]])];
   if (ids.length === 0) return "";
   const teams = checklistControl(ids.map((id) => [id, teamName(id)]));
   const help = t("webhooks.teams_hint");
@@ -123,7 +133,10 @@ function deliveryList(card) {
     const entries = deliveries.map((delivery) => {
       const outcome = t(delivery.ok ? "webhooks.delivered" : "webhooks.failed");
       const kind = t(EVENTS[delivery.kind] ?? "webhooks.test_event");
-      return deliveryResult(delivery, [outcome, kind, fullTime(new Date(delivery.at))].join(" · "));
+      return deliveryResult(
+        delivery,
+        [outcome, kind, formatFullTime(new Date(delivery.at))].join(" · "),
+      );
     });
     list.replaceChildren(...(entries.length > 0 ? entries : [hint(t("webhooks.no_deliveries"))]));
   }

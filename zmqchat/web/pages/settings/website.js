@@ -11,7 +11,7 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { addressesControl, correctAddresses } from "./addresses.js";
 import { poll } from "./api.js";
-import { cardOf } from "./cards.js";
+import { getCard } from "./cards.js";
 import { IDENTIFY_CALL, tokenSamples } from "./code-samples.js";
 import { colourControl } from "./colour.js";
 import { developerLink, embedCode, localAddressWarning } from "./embed-code.js";
@@ -96,7 +96,7 @@ function appearanceCard(site) {
 
 /** @param {Card} site */
 function identityCard(site) {
-  const auth = cardOf("auth");
+  const auth = getCard("auth");
   const mode = menuControl(Object.keys(IDENTITY_MODES), (value) => t(IDENTITY_MODES[value]));
   const details = make(
     "div",

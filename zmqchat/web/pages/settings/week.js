@@ -4,7 +4,7 @@
  * @typedef {import("./cards.js").Card} Card
  */
 
-import { input, notifyChange, switchControl, VERBATIM } from "../forms/controls.js";
+import { input, notifyChange, switchControl, NO_AUTOCORRECT } from "../forms/controls.js";
 import { button, iconButton, labelled, liveRegion } from "../forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
@@ -12,15 +12,15 @@ import { displayTimes, formatTime, parseDay, RANGE } from "./shop-times.js";
 
 export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day) => `hours.${day}`);
 export const WORKDAYS = DAYS.slice(0, 5);
-export const WEEKDAYS = "hours.weekdays";
-export const ZONE = "hours.time_zone";
+export const WEEKDAYS_KEY = "hours.weekdays";
+export const ZONE_KEY = "hours.time_zone";
 export const CLOSED = "closed";
-export const USUAL_SHIFT = "9:00-17:00";
+export const DEFAULT_SHIFT = "9:00-17:00";
 export const BROWSER_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @param {Card} card */
 export function hasHours({ values }) {
-  return [WEEKDAYS, ...DAYS].some((path) => values[path]);
+  return [WEEKDAYS_KEY, ...DAYS].some((path) => values[path]);
 }
 
 /**
@@ -29,7 +29,7 @@ export function hasHours({ values }) {
  * @returns {string} the default hours for a day
  */
 export function inheritedHours({ values }, day) {
-  return (WORKDAYS.includes(day) && values[WEEKDAYS]) || CLOSED;
+  return (WORKDAYS.includes(day) && values[WEEKDAYS_KEY]) || CLOSED;
 }
 
 /**
@@ -37,12 +37,14 @@ export function inheritedHours({ values }, day) {
  * @returns {Record<string, string>} the browser's time zone, to be saved with the first hours
  */
 export function initialZone(card) {
-  return hasHours(card) || card.values[ZONE] !== "UTC" ? {} : { [ZONE]: BROWSER_ZONE };
+  return hasHours(card) || card.values[ZONE_KEY] !== "UTC" ? {} : { [ZONE_KEY]: BROWSER_ZONE };
 }
 
 /** Create the two fields of a shift. A whole range can also be typed into either. */
 export function shiftControl() {
-  const boxes = [t("hours.from"), t("hours.to")].map((label) => labelled(input(VERBATIM), label));
+  const boxes = [t("hours.from"), t("hours.to")].map(
+    (label) => labelled(input(NO_AUTOCORRECT), label),
+  );
   const element = make("div", "shift", boxes[0], "–", boxes[1]);
   element.addEventListener("change", (event) => event.stopPropagation()); // wait for both times
   return {
@@ -75,10 +77,10 @@ export function dayControl(name, inherited) {
   const note = liveRegion("form-hint");
   const toggle = labelled(isOpen.element, t("hours.open_on", { day: name }));
   const element = make("div", "day-hours", toggle, make("div", "", list, note));
-  addShift().set(USUAL_SHIFT);
-  let typed = parse(); // its explanation stays visible after saving
+  addShift().set(DEFAULT_SHIFT);
+  let parsed = parse(); // its explanation stays visible after saving
   element.addEventListener("input", () => {
-    typed = parse();
+    parsed = parse();
     showState();
   });
   return { element, get: () => parse().hours, set };
@@ -97,15 +99,15 @@ export function dayControl(name, inherited) {
       for (const extra of shifts.slice(texts.length)) if (extra.get()) removeShift(extra);
       texts.forEach((text, index) => (shifts[index] ?? addShift()).set(text));
     } else if (!shifts[0].get()) {
-      shifts[0].set(USUAL_SHIFT);
+      shifts[0].set(DEFAULT_SHIFT);
     }
-    if (hours !== typed.hours) typed = { ...parse(), breaks: [], isMerged: false };
+    if (hours !== parsed.hours) parsed = { ...parse(), breaks: [], isMerged: false };
     showState();
   }
 
   function showState() {
     list.hidden = !isOpen.get();
-    setText(note, isOpen.get() ? explainDay(typed) : t("hours.day_closed"));
+    setText(note, isOpen.get() ? explainDay(parsed) : t("hours.day_closed"));
   }
 
   /** @returns {ReturnType<typeof shiftControl>} */

@@ -15,7 +15,7 @@ export function showLedTeams(parent, roster, viewer) {
   const editors = new Map();
   /** @type {KeyedList<{id: string, name: string}>} */
   const cards = new KeyedList(parent, {
-    keyOf: ({ id, name }) => [id, name, currentLanguage()].join(),
+    getKey: ({ id, name }) => [id, name, currentLanguage()].join(),
     make({ id, name }) {
       const editor = new MemberEditor(roster, id, false);
       editors.set(id, editor);

@@ -26,7 +26,7 @@ export class MemberEditor {
   #warning = liveRegion("form-hint");
   /** @type {KeyedList<{user: string, displayName: string}>} */
   #candidates = new KeyedList(this.#menu, {
-    keyOf: ({ user }) => user,
+    getKey: ({ user }) => user,
     make: ({ user }) => new Option("", user),
     update: (option, { user, displayName }) => {
       setText(option, user ? `${displayName} (${user})` : displayName);
@@ -44,7 +44,7 @@ export class MemberEditor {
     this.#isAdmin = isAdmin;
     const list = make("ul", "members");
     this.#rows = new KeyedList(list, {
-      keyOf: (/** @type {Member} */ { user }) => user,
+      getKey: (/** @type {Member} */ { user }) => user,
       make: (member) => this.#makeRow(member),
       update: (element, member) => this.#updateRow(element, member),
     });
@@ -88,7 +88,7 @@ export class MemberEditor {
       ...element.children,
     ]);
     const isProtected = lead && !this.#isAdmin;
-    updateAvatar(avatar, { account: user, shownName: displayName, picture });
+    updateAvatar(avatar, { account: user, displayName, picture });
     setText(name, displayName);
     if (canAnswer(member)) setText(state, isProtected ? t("members.lead") : "");
     else setText(state, t(disabled ? "team.disabled" : "roles.auditor"));
@@ -125,7 +125,7 @@ export class MemberEditor {
       this.#field.showSaved();
     } catch (error) {
       this.show();
-      this.#field.showProblem(describeError(error));
+      this.#field.showError(describeError(error));
     }
   }
 }

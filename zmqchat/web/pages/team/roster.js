@@ -16,19 +16,19 @@ export class Roster {
   /** @type {(() => void)[]} */
   #watchers = [];
 
-  /** @param {import("../net/staff.js").Staff} staff */
+  /** @param {import("../net/staff.js").StaffApi} staff */
   constructor(staff) {
     this.#staff = staff;
   }
 
-  /** @param {() => void} show called after each load or change */
-  watch(show) {
-    this.#watchers.push(show);
+  /** @param {() => void} listener called after each load or change */
+  watch(listener) {
+    this.#watchers.push(listener);
   }
 
   async load() {
     const writeCount = this.#writeCount;
-    const [colleagues, list] = await Promise.all([this.#staff.read(), this.#staff.teams()]);
+    const [colleagues, list] = await Promise.all([this.#staff.list(), this.#staff.teams()]);
     this.colleagues = colleagues;
     if (writeCount === this.#writeCount) this.#update(list); // otherwise it may be outdated
   }
@@ -75,7 +75,7 @@ export class Roster {
   #update({ teams, restricted }) {
     this.teams = teams;
     this.restricted = restricted;
-    for (const show of this.#watchers) show();
+    for (const listener of this.#watchers) listener();
   }
 }
 

@@ -13,9 +13,9 @@ import { activatePreferencesMenu } from "./preferences-menu.js";
 /**
  * Fill in the header, and reveal the elements for the account's role.
  * @param {Account | null} account null in open mode
- * @param {import("../desk/agent.js").OpenWork} [work] passed only by the desk page
+ * @param {import("../desk/agent.js").DeskSession} [session] passed only by the desk page
  */
-export function activateAppHeader(account, work) {
+export function activateAppHeader(account, session) {
   activatePreferencesMenu();
   const section = location.pathname.split("/")[1];
   for (const link of document.querySelectorAll(".app-header a")) {
@@ -24,7 +24,7 @@ export function activateAppHeader(account, work) {
   if (account === null) return;
   showForRole(account);
   showAccount(account);
-  watchSignOut(account, work);
+  watchSignOut(account, session);
 }
 
 /**
@@ -43,7 +43,7 @@ export function showForRole(account) {
 /** @param {Pick<Account, "user" | "displayName" | "picture">} account */
 export function showAccount({ user, displayName, picture }) {
   const avatar = makeAvatar();
-  updateAvatar(avatar, { account: user, shownName: displayName, picture });
+  updateAvatar(avatar, { account: user, displayName, picture });
   byId("settings-button", HTMLElement).replaceChildren(avatar);
   Object.assign(byId("agent", HTMLElement), { textContent: displayName, title: user });
   byId("account-menu", HTMLElement).hidden = false;

@@ -2,7 +2,7 @@
 
 import { make, setText } from "./dom.js";
 
-const HUES = 6;
+const HUE_COUNT = 6;
 
 export function makeAvatar() {
   const avatar = make("span", "avatar");
@@ -12,13 +12,14 @@ export function makeAvatar() {
 
 /**
  * @param {HTMLElement} avatar
- * @param {{account: string, shownName: string, picture?: string | null} | null} person null for the
+ * @param {{account: string, displayName: string, picture?: string | null} | null} person null for
+ *   the
  *   desk
  */
 export function updateAvatar(avatar, person) {
-  avatar.dataset.hue = person === null ? "desk" : String(hueOf(person.account));
+  avatar.dataset.hue = person === null ? "desk" : String(getHue(person.account));
   avatar.style.backgroundImage = person?.picture ? `url(${JSON.stringify(person.picture)})` : "";
-  setText(avatar, person === null || person.picture ? "" : firstLetter(person.shownName));
+  setText(avatar, person === null || person.picture ? "" : firstLetter(person.displayName));
 }
 
 /** @param {string} name */
@@ -27,8 +28,8 @@ function firstLetter(name) {
 }
 
 /** @param {string} account */
-function hueOf(account) {
-  let sum = 0;
-  for (const letter of account) sum = (sum * 31 + (letter.codePointAt(0) ?? 0)) % 65_521;
-  return sum % HUES;
+function getHue(account) {
+  let hash = 0;
+  for (const letter of account) hash = (hash * 31 + (letter.codePointAt(0) ?? 0)) % 65_521;
+  return hash % HUE_COUNT;
 }

@@ -21,7 +21,7 @@ const CENTRE = { x: 200, y: 130 };
  * @param {Record<string, string | number>} attributes
  * @param {...(Node | string)} children
  */
-function shape(tag, attributes, ...children) {
+function makeSvg(tag, attributes, ...children) {
   const element = document.createElementNS(SVG, tag);
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value));
   element.append(...children);
@@ -40,7 +40,7 @@ export function lineChart(values, capacity) {
     return `${x.toFixed(1)},${(HEIGHT - 2 - ((HEIGHT - 4) * value) / highest).toFixed(1)}`;
   });
   const box = { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" };
-  return shape("svg", box, shape("polyline", { points: points.join(" ") }));
+  return makeSvg("svg", box, makeSvg("polyline", { points: points.join(" ") }));
 }
 
 /**
@@ -49,20 +49,20 @@ export function lineChart(values, capacity) {
  * @param {Point[]} inner
  * @param {Line[]} lines
  */
-export function network(outer, inner, lines) {
-  const positions = new Map([...onEllipse(outer, 150, 95), ...onEllipse(inner, 45, 0)]);
+export function networkGraph(outer, inner, lines) {
+  const positions = new Map([...placeOnEllipse(outer, 150, 95), ...placeOnEllipse(inner, 45, 0)]);
   const edges = lines.flatMap(({ from, to, isHealthy }) => {
     const [a, b] = [positions.get(from), positions.get(to)];
     if (a === undefined || b === undefined) return [];
     const ends = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
-    return [shape("line", { ...ends, class: isHealthy ? "good" : "bad" })];
+    return [makeSvg("line", { ...ends, class: isHealthy ? "good" : "bad" })];
   });
   const vertices = [...outer, ...inner].map(({ name, isHealthy }) => {
     const { x, y } = positions.get(name) ?? CENTRE;
-    const circle = shape("circle", { cx: x, cy: y, r: 22, class: isHealthy ? "good" : "bad" });
-    return shape("g", {}, circle, shape("text", { x, y: y + 5 }, name));
+    const circle = makeSvg("circle", { cx: x, cy: y, r: 22, class: isHealthy ? "good" : "bad" });
+    return makeSvg("g", {}, circle, makeSvg("text", { x, y: y + 5 }, name));
   });
-  return shape("svg", { viewBox: "0 0 400 260" }, ...edges, ...vertices);
+  return makeSvg("svg", { viewBox: "0 0 400 260" }, ...edges, ...vertices);
 }
 
 /**
@@ -71,7 +71,7 @@ export function network(outer, inner, lines) {
  * @param {number} height
  * @returns {[string, {x: number, y: number}][]}
  */
-function onEllipse(points, width, height) {
+function placeOnEllipse(points, width, height) {
   if (points.length === 1 && height === 0) return [[points[0].name, CENTRE]];
   return points.map(({ name }, index) => {
     const angle = (2 * Math.PI * index) / points.length - Math.PI / 2 - (height ? 0 : Math.PI / 2);

@@ -18,8 +18,8 @@ export function canChime() {
 export function chime() {
   if (context === null) return;
   const { currentTime, destination } = context;
-  for (const [number, frequency] of NOTES_HZ.entries()) {
-    const start = currentTime + number * NOTE_S;
+  for (const [index, frequency] of NOTES_HZ.entries()) {
+    const start = currentTime + index * NOTE_S;
     const oscillator = new OscillatorNode(context, { frequency });
     const gain = new GainNode(context, { gain: 0 });
     gain.gain.setValueAtTime(VOLUME, start);

@@ -16,16 +16,18 @@ export class DisplayNames {
   /** @type {(() => void)[]} */
   #watchers = [];
 
-  /** @param {() => void} changed called after each change */
-  watch(changed) {
-    this.#watchers.push(changed);
+  /** @param {() => void} onChanged called after each change */
+  watch(onChanged) {
+    this.#watchers.push(onChanged);
   }
 
   /** @param {Names | undefined} names */
   update(names = {}) {
-    const fresh = Object.entries(names).filter(([name, shown]) => this.#names.get(name) !== shown);
-    for (const [name, shown] of fresh) this.#names.set(name, shown);
-    if (fresh.length > 0) for (const changed of this.#watchers) changed();
+    const updates = Object.entries(names).filter(
+      ([name, value]) => this.#names.get(name) !== value,
+    );
+    for (const [name, value] of updates) this.#names.set(name, value);
+    if (updates.length > 0) for (const onChanged of this.#watchers) onChanged();
   }
 
   /** @param {import("../net/protocol.js").Colleague[]} team */
@@ -36,20 +38,20 @@ export class DisplayNames {
       // Messages carry only the display name, so agents who share a name get no picture.
       this.#pictures.set(displayName, this.#pictures.has(displayName) ? null : picture);
     }
-    for (const changed of this.#watchers) changed();
+    for (const onChanged of this.#watchers) onChanged();
   }
 
-  /** @param {string | null} shownName an agent's display name */
-  agentPicture(shownName) {
-    return this.#pictures.get(shownName ?? "") ?? null;
+  /** @param {string | null} displayName an agent's display name */
+  agentPicture(displayName) {
+    return this.#pictures.get(displayName ?? "") ?? null;
   }
 
   /**
-   * @param {string} shownName an agent's display name
+   * @param {string} displayName an agent's display name
    * @returns {string} the name, with a label if it belongs to a known bot
    */
-  agentLabel(shownName) {
-    return this.#bots.includes(shownName) ? t("desk.bot", { name: shownName }) : shownName;
+  agentLabel(displayName) {
+    return this.#bots.includes(displayName) ? t("desk.bot", { name: displayName }) : displayName;
   }
 
   /**

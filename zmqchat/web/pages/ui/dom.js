@@ -59,11 +59,11 @@ const graphemes = Intl.Segmenter
  */
 export function truncate(text, maxLength) {
   if (text.length <= maxLength) return text;
-  let [result, left] = ["", maxLength];
+  let [result, remaining] = ["", maxLength];
   for (const next of graphemes(text)) {
     const character = typeof next === "string" ? next : next.segment;
-    left -= [...character].length;
-    if (left < 0) break;
+    remaining -= [...character].length;
+    if (remaining < 0) break;
     result += character;
   }
   return result;
@@ -85,7 +85,7 @@ export function metaContent(name) {
  * @param {() => void} action
  * @returns {() => void}
  */
-export function coalesced(action) {
+export function coalesce(action) {
   const frameMs = 16;
   /** @type {number | undefined} */
   let timer;

@@ -36,9 +36,9 @@ export function setEnterAction(action) {
   notifyWatchers();
 }
 
-/** @param {() => void} changed called after each change */
-export function watchEnter(changed) {
-  watchers.push(changed);
+/** @param {() => void} onChanged called after each change */
+export function watchEnter(onChanged) {
+  watchers.push(onChanged);
 }
 
 /**
@@ -52,5 +52,5 @@ export function isSendKey(event) {
 }
 
 function notifyWatchers() {
-  for (const changed of watchers) changed();
+  for (const onChanged of watchers) onChanged();
 }

@@ -8,7 +8,7 @@
  */
 export class KeyedList {
   #parent;
-  #keyOf;
+  #getKey;
   #make;
   #update;
   /** @type {Map<string, HTMLElement>} */
@@ -17,13 +17,13 @@ export class KeyedList {
   /**
    * @param {HTMLElement} parent
    * @param {object} row
-   * @param {(item: T) => string} row.keyOf
+   * @param {(item: T) => string} row.getKey
    * @param {(item: T) => HTMLElement} row.make
    * @param {(child: HTMLElement, item: T) => void} row.update
    */
-  constructor(parent, { keyOf, make, update }) {
+  constructor(parent, { getKey, make, update }) {
     this.#parent = parent;
-    this.#keyOf = keyOf;
+    this.#getKey = getKey;
     this.#make = make;
     this.#update = update;
   }
@@ -31,10 +31,10 @@ export class KeyedList {
   /** @param {T[]} items */
   show(items) {
     const focused = document.activeElement;
-    this.#removeAllBut(new Set(items.map(this.#keyOf)));
+    this.#removeAllExcept(new Set(items.map(this.#getKey)));
     let next = this.#parent.firstElementChild;
     for (const item of items) {
-      const child = this.#childFor(item);
+      const child = this.#renderChild(item);
       if (child === next) next = child.nextElementSibling;
       else this.#parent.insertBefore(child, next);
     }
@@ -62,18 +62,18 @@ export class KeyedList {
     this.#children.set(newKey, child);
   }
 
-  /** @param {Set<string>} wanted */
-  #removeAllBut(wanted) {
+  /** @param {Set<string>} keys */
+  #removeAllExcept(keys) {
     for (const [key, child] of this.#children) {
-      if (wanted.has(key)) continue;
+      if (keys.has(key)) continue;
       child.remove();
       this.#children.delete(key);
     }
   }
 
   /** @param {T} item */
-  #childFor(item) {
-    const key = this.#keyOf(item);
+  #renderChild(item) {
+    const key = this.#getKey(item);
     let child = this.#children.get(key);
     if (child === undefined) {
       child = this.#make(item);

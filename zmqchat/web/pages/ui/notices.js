@@ -24,27 +24,28 @@ const MAX_CHARS = 120;
 const sound = new Switch("sound", true);
 const notifications = new Switch("notifications", false);
 
-export class Notices {
-  #isOther;
+export class MessageAlerts {
+  #isIncoming;
   #isOpen;
-  #authorOf;
+  #getAuthor;
   #onOpen;
-  #since = Infinity; // database time at which the connection opened, in milliseconds since 1970
+  // Database time at which the connection opened, in milliseconds since 1970.
+  #connectedAt = Infinity;
   /** @type {Map<string, number>} seq of the newest message of each conversation */
-  #newest = new Map();
-  #chimedAt = -Infinity;
+  #newestSeqs = new Map();
+  #lastChimeAt = -Infinity;
 
   /**
-   * @param {object} parts
-   * @param {(message: Message) => boolean} parts.isOther whether the other side wrote it
-   * @param {(conversation: string) => boolean} parts.isOpen whether this page shows it
-   * @param {(message: Message) => string} parts.authorOf
-   * @param {(conversation: string) => void} parts.onOpen called when a notification is clicked
+   * @param {object} options
+   * @param {(message: Message) => boolean} options.isIncoming whether the other side wrote it
+   * @param {(conversation: string) => boolean} options.isOpen whether this page shows it
+   * @param {(message: Message) => string} options.getAuthor
+   * @param {(conversation: string) => void} options.onOpen called when a notification is clicked
    */
-  constructor({ isOther, isOpen, authorOf, onOpen }) {
-    this.#isOther = isOther;
+  constructor({ isIncoming, isOpen, getAuthor, onOpen }) {
+    this.#isIncoming = isIncoming;
     this.#isOpen = isOpen;
-    this.#authorOf = authorOf;
+    this.#getAuthor = getAuthor;
     this.#onOpen = onOpen;
     sound.bind("sound");
     activateNotifications();
@@ -52,15 +53,15 @@ export class Notices {
 
   /** @param {number} time database time at which the connection opened */
   connected(time) {
-    this.#since = time;
+    this.#connectedAt = time;
   }
 
   /** @param {Message} message */
   onMessage(message) {
     const { conversation, seq, createTime } = message;
-    if (seq <= (this.#newest.get(conversation) ?? 0)) return; // duplicate
-    this.#newest.set(conversation, seq);
-    if (!this.#isOther(message) || Date.parse(createTime) < this.#since) return;
+    if (seq <= (this.#newestSeqs.get(conversation) ?? 0)) return; // duplicate
+    this.#newestSeqs.set(conversation, seq);
+    if (!this.#isIncoming(message) || Date.parse(createTime) < this.#connectedAt) return;
     if (this.#isViewing(conversation)) this.#suppress(message);
     else setTimeout(() => this.#alert(message), BACKGROUND_DELAY_MS);
   }
@@ -71,9 +72,15 @@ export class Notices {
    * @param {import("../net/protocol.js").CaseEntry} entry
    */
   onMention(conversation, { id, author, agent, msg, createTime }) {
-    if (Date.parse(createTime) < this.#since || this.#isViewing(conversation)) return;
-    const who = { sender: author, receiver: conversation, agent, clientId: null, kind: "text" };
-    this.#alert({ id: `entry-${id}`, seq: 0, conversation, msg, createTime, ...who });
+    if (Date.parse(createTime) < this.#connectedAt || this.#isViewing(conversation)) return;
+    const envelope = {
+      sender: author,
+      receiver: conversation,
+      agent,
+      clientId: null,
+      kind: "text",
+    };
+    this.#alert({ id: `entry-${id}`, seq: 0, conversation, msg, createTime, ...envelope });
   }
 
   /** @param {string} conversation */
@@ -91,15 +98,15 @@ export class Notices {
   #alert(message) {
     if (this.#isViewing(message.conversation)) return; // opened in the meantime
     if (sound.isOn && canChime()) this.#chime(message);
-    if (notifications.isOn && mayNotify()) this.#notify(message);
+    if (notifications.isOn && canNotify()) this.#notify(message);
   }
 
   /** @param {Message} message */
   async #chime({ id }) {
-    if (performance.now() - this.#chimedAt < BURST_MS) return;
+    if (performance.now() - this.#lastChimeAt < BURST_MS) return;
     if (!(await tryClaim(`${id}/sound`, CLAIM_MS))) return;
     if (!(await tryClaim("sound", BURST_MS))) return;
-    this.#chimedAt = performance.now();
+    this.#lastChimeAt = performance.now();
     chime();
   }
 
@@ -108,11 +115,11 @@ export class Notices {
     const { id, conversation, msg } = message;
     if (!(await tryClaim(`${id}/notification`, CLAIM_MS))) return;
     const options = { body: truncate(msg, MAX_CHARS), tag: conversation, icon: "/pages/icon.svg" };
-    await notify(this.#authorOf(message), options, () => this.#onOpen(conversation));
+    await notify(this.#getAuthor(message), options, () => this.#onOpen(conversation));
   }
 }
 
-function mayNotify() {
+function canNotify() {
   return "Notification" in window && Notification.permission === "granted";
 }
 
@@ -129,6 +136,6 @@ function activateNotifications() {
   const label = checkbox.closest("label");
   // A cross-origin frame cannot request permission.
   if (label) label.hidden = !("Notification" in window) || !isSecureContext || window !== top;
-  if (checkbox.checked && !mayNotify()) checkbox.checked = notifications.isOn = false;
+  if (checkbox.checked && !canNotify()) checkbox.checked = notifications.isOn = false;
   watchLanguage(showProblem);
 }

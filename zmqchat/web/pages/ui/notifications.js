@@ -3,7 +3,7 @@
 const WORKER = "/pages/notification-worker.js";
 
 /** @type {Map<string, () => void>} click handlers by tag */
-const clicks = new Map();
+const clickHandlers = new Map();
 
 /**
  * @param {string} title
@@ -32,14 +32,14 @@ export async function notify(title, options, onClick) {
 async function notifyByWorker(title, options, onClick) {
   const { serviceWorker } = navigator;
   if (!serviceWorker) return; // unavailable in some browsers' private windows
-  if (clicks.size === 0) {
-    serviceWorker.addEventListener("message", ({ data }) => clicks.get(data.clicked)?.());
+  if (clickHandlers.size === 0) {
+    serviceWorker.addEventListener("message", ({ data }) => clickHandlers.get(data.clicked)?.());
     serviceWorker.startMessages();
   }
-  clicks.set(options.tag, onClick);
+  clickHandlers.set(options.tag, onClick);
   const data = { page: location.href }; // reopened on click if it was closed
   try {
-    const registration = await activated(await serviceWorker.register(WORKER));
+    const registration = await waitUntilActive(await serviceWorker.register(WORKER));
     await registration.showNotification(title, { ...options, data });
   } catch (error) {
     // Denied by the browser, or an older node behind the same address lacks the script.
@@ -51,7 +51,7 @@ async function notifyByWorker(title, options, onClick) {
  * @param {ServiceWorkerRegistration} registration
  * @returns {Promise<ServiceWorkerRegistration>} resolves once the worker is active
  */
-async function activated(registration) {
+async function waitUntilActive(registration) {
   const worker = registration.installing ?? registration.waiting;
   while (worker && !registration.active && worker.state !== "redundant") {
     await new Promise((done) => worker.addEventListener("statechange", done, { once: true }));

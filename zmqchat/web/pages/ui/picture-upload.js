@@ -6,7 +6,7 @@ import { make } from "./dom.js";
 
 const MAX_BYTES = 60 * 1024; // as in web/pictures.py
 const MAX_SIDE = 256; // pixels
-const STEP = 0.8; // scale factor per attempt
+const SCALE_STEP = 0.8; // scale factor per attempt
 const TIMEOUT_MS = 20_000;
 
 /**
@@ -16,12 +16,12 @@ const TIMEOUT_MS = 20_000;
  */
 export async function uploadPicture(file) {
   const [body, { xsrf }] = await Promise.all([rasterise(file), currentAccount()]);
-  const deadline = new AbortController();
-  const timer = setTimeout(() => deadline.abort(), TIMEOUT_MS);
+  const controller = new AbortController();
+  const timer = setTimeout(() => controller.abort(), TIMEOUT_MS);
   const headers = { "X-XSRF-Token": xsrf };
   let response, result;
   try {
-    const { signal } = deadline;
+    const { signal } = controller;
     response = await fetch("/api/pictures", { method: "POST", headers, body, signal });
     result = await response.json();
   } catch (error) {
@@ -40,7 +40,7 @@ async function rasterise(file) {
   const type = file.type === "image/jpeg" ? file.type : "image/png";
   try {
     await picture.decode();
-    for (let side = MAX_SIDE; ; side *= STEP) {
+    for (let side = MAX_SIDE; ; side *= SCALE_STEP) {
       const blob = await draw(picture, side, type);
       if (blob.size <= MAX_BYTES) return blob;
     }

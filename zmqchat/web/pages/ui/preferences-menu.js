@@ -5,7 +5,7 @@
 import { byId, make } from "./dom.js";
 import { setEnterAction, enterAction } from "./enter-key.js";
 import "./ime.js";
-import { chooseTheme, chosenTheme } from "./theme.js";
+import { setTheme, currentTheme } from "./theme.js";
 import { chooseLanguage, languages, t, currentLanguage, watchLanguage } from "../i18n.js";
 
 const button = byId("settings-button", HTMLButtonElement);
@@ -14,16 +14,16 @@ const panel = byId("settings", HTMLElement);
 /** Fill in the menu and attach its event handlers. */
 export function activatePreferencesMenu() {
   addLanguages();
-  addTranslated();
-  watchLanguage(addTranslated);
-  button.addEventListener("click", () => show(panel.hidden));
+  addLocalizedChoices();
+  watchLanguage(addLocalizedChoices);
+  button.addEventListener("click", () => setOpen(panel.hidden));
   document.addEventListener("pointerdown", ({ target }) => {
     const inside = target instanceof Node && (panel.contains(target) || button.contains(target));
-    if (!inside) show(false);
+    if (!inside) setOpen(false);
   });
   panel.parentElement?.addEventListener("keydown", (event) => {
     if (event.key !== "Escape" || panel.hidden) return;
-    show(false);
+    setOpen(false);
     button.focus();
   });
 }
@@ -34,12 +34,12 @@ function addLanguages() {
   });
 }
 
-function addTranslated() {
+function addLocalizedChoices() {
   addThemes();
-  if (document.getElementById("enter-key")) addEnter(); // only on chat pages
+  if (document.getElementById("enter-key")) addEnterKeyChoices(); // only on chat pages
 }
 
-function addEnter() {
+function addEnterKeyChoices() {
   const actions = { send: t("settings.enter_send"), line: t("settings.enter_line") };
   addChoices("enter-key", actions, enterAction(), setEnterAction);
 }
@@ -50,36 +50,36 @@ function addThemes() {
     light: t("settings.theme_light"),
     dark: t("settings.theme_dark"),
   };
-  addChoices("themes", themes, chosenTheme(), chooseTheme);
+  addChoices("themes", themes, currentTheme(), setTheme);
 }
 
 export function openPreferencesMenu() {
-  show(true);
+  setOpen(true);
 }
 
 /** Close the menu, for items that lead elsewhere on the page. */
 export function closePreferencesMenu() {
-  show(false);
+  setOpen(false);
 }
 
-/** @param {boolean} shown */
-function show(shown) {
-  panel.hidden = !shown;
-  button.setAttribute("aria-expanded", String(shown));
+/** @param {boolean} isOpen */
+function setOpen(isOpen) {
+  panel.hidden = !isOpen;
+  button.setAttribute("aria-expanded", String(isOpen));
 }
 
 /**
  * @param {string} id the fieldset's id
  * @param {Readonly<Record<string, string>>} choices labels by value
- * @param {string} chosen
+ * @param {string} selected
  * @param {(value: string) => void} onChoose
  */
-function addChoices(id, choices, chosen, onChoose) {
+function addChoices(id, choices, selected, onChoose) {
   const fieldset = byId(id, HTMLFieldSetElement);
   for (const label of fieldset.querySelectorAll("label")) label.remove();
   for (const [value, label] of Object.entries(choices)) {
     const radio = make("input");
-    Object.assign(radio, { type: "radio", name: id, value, checked: value === chosen });
+    Object.assign(radio, { type: "radio", name: id, value, checked: value === selected });
     radio.addEventListener("change", () => onChoose(value));
     fieldset.append(make("label", "choice", radio, label));
   }

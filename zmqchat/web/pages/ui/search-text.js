@@ -7,7 +7,7 @@ const IGNORED =
   /[\u00ad\u200b-\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe20-\ufe2f\u0591-\u05bd\u05bf\u05c1\u05c2\u05c4\u05c5\u05c7\u0610-\u061a\u0640\u064b-\u065f\u0670\u06d6-\u06dc\u06df-\u06e4\u06e7\u06e8\u06ea-\u06ed\ufe00-\ufe0f\u{e0100}-\u{e01ef}]+/gu;
 const ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐";
 /** @type {Map<string, string>} */
-const LETTERS = new Map([
+const REPLACEMENTS = new Map([
   ..."ß=ss ς=σ ı=i æ=ae œ=oe ø=o ł=l đ=d ð=d þ=th ħ=h ی=ي ى=ي ک=ك ة=ه"
     .split(" ")
     .map((pair) => /** @type {[string, string]} */ (pair.split("="))),
@@ -36,7 +36,7 @@ export function fold(text) {
 function foldLetters(text) {
   if (/^[\0-\x7f]*$/.test(text)) return text.toLowerCase();
   const plain = text.normalize("NFKD").replace(IGNORED, "").toLowerCase();
-  return plain.replace(/[^\0-\x7f]/g, (char) => LETTERS.get(char) ?? char).normalize("NFC");
+  return plain.replace(/[^\0-\x7f]/g, (char) => REPLACEMENTS.get(char) ?? char).normalize("NFC");
 }
 
 /** @param {string} number */
@@ -49,7 +49,7 @@ function compactPhoneNumber(number) {
  * @param {string} query
  * @returns {string[]} the search terms, all of which must occur in the folded text
  */
-export function wordsOf(query) {
+export function tokenize(query) {
   return [...new Set(foldLetters(query).match(/[\p{L}\p{M}\p{N}\p{So}]+/gu) ?? [])];
 }
 
@@ -58,7 +58,7 @@ export function wordsOf(query) {
  * @returns {(...texts: string[]) => boolean} whether any one text contains every word of the query
  */
 export function matcher(query) {
-  const words = wordsOf(query);
+  const words = tokenize(query);
   return (...texts) => texts.map(fold).some((text) => words.every((word) => text.includes(word)));
 }
 
@@ -82,14 +82,14 @@ export function matchRanges(text, query) {
     if (compactPhoneNumber(number) === number) continue;
     for (const { index: at = 0 } of number.matchAll(/[^0-9]/g)) separators.add(index + at);
   }
-  const kept = units.filter((_, at) => !separators.has(at));
-  const folded = kept.map(({ unit }) => unit).join("");
+  const searchable = units.filter((_, at) => !separators.has(at));
+  const folded = searchable.map(({ unit }) => unit).join("");
   /** @type {[number, number][]} */
-  const found = [];
-  for (const word of wordsOf(query)) {
+  const ranges = [];
+  for (const word of tokenize(query)) {
     for (let at = folded.indexOf(word); at >= 0; at = folded.indexOf(word, at + word.length)) {
-      found.push([kept[at].begin, kept[at + word.length - 1].end]);
+      ranges.push([searchable[at].begin, searchable[at + word.length - 1].end]);
     }
   }
-  return found;
+  return ranges;
 }

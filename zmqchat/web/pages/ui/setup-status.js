@@ -58,7 +58,7 @@ export class SetupStatus {
 
   /** @param {import("../net/rest.js").RestRequest} request a request that returns the status */
   async #request(request) {
-    const auth = this.#credentials.for(location.origin) ?? NO_AUTH;
+    const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
     const { data } = await sendRequest(location.origin, request, auth);
     this.#banner.hidden = !data.restoreHold;
     this.#view?.show(data);

@@ -6,15 +6,15 @@
  */
 
 class SafeStorage {
-  #open;
+  #getStorage;
   /** @type {Map<string, string>} values that are not in the browser's storage */
   #memory = new Map();
   /** @type {((key: string, text: string) => void) | null} replaces the browser's storage */
   #delegate = null;
 
-  /** @param {() => Storage} open may throw */
-  constructor(open) {
-    this.#open = open;
+  /** @param {() => Storage} getStorage may throw */
+  constructor(getStorage) {
+    this.#getStorage = getStorage;
   }
 
   /**
@@ -90,7 +90,7 @@ class SafeStorage {
   #tryStorage(action) {
     if (this.#delegate !== null) return null;
     try {
-      return action(this.#open());
+      return action(this.#getStorage());
     } catch (error) {
       if (!(error instanceof DOMException)) throw error;
       return null;

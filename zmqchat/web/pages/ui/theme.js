@@ -13,15 +13,15 @@ const MEDIA = Object.freeze({
 
 let defaultTheme = "system"; // the site may change the default
 
-apply(chosenTheme());
+apply(currentTheme());
 
-export function chosenTheme() {
+export function currentTheme() {
   const choice = browserStorage.get(STORAGE_KEY);
   return choice in MEDIA ? choice : defaultTheme;
 }
 
 /** @param {string} theme "system", "light" or "dark" */
-export function chooseTheme(theme) {
+export function setTheme(theme) {
   browserStorage.set(STORAGE_KEY, theme === defaultTheme ? "" : theme);
   apply(theme);
 }
@@ -29,7 +29,7 @@ export function chooseTheme(theme) {
 /** @param {string} theme the default for users without a saved choice */
 export function setDefaultTheme(theme) {
   defaultTheme = theme;
-  apply(chosenTheme());
+  apply(currentTheme());
 }
 
 /** @param {string} theme */

@@ -5,9 +5,9 @@
 
 import { byId, make } from "./dom.js";
 
-const SHOWN_MS = 3000;
+const DURATION_MS = 3000;
 const CLICKABLE_MS = 8000; // for clickable toasts
-const MAX_SHOWN = 3;
+const MAX_TOASTS = 3;
 
 /**
  * @param {string} text
@@ -18,9 +18,9 @@ export function showToast(text, kind, onClick) {
   const container = byId("toasts", HTMLElement);
   const toast = make("p", "toast", text);
   toast.dataset.kind = kind;
-  while (container.childElementCount >= MAX_SHOWN) container.firstElementChild?.remove();
+  while (container.childElementCount >= MAX_TOASTS) container.firstElementChild?.remove();
   container.append(toast);
-  setTimeout(() => toast.remove(), onClick ? CLICKABLE_MS : SHOWN_MS);
+  setTimeout(() => toast.remove(), onClick ? CLICKABLE_MS : DURATION_MS);
   if (onClick === undefined) return;
   toast.classList.add("offer");
   toast.addEventListener("click", () => {

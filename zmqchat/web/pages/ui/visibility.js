@@ -6,12 +6,12 @@
 const ACTIVE_MS = 60_000; // how long the user counts as active after an input
 const INPUT_EVENTS = ["click", "keydown", "touchmove", "wheel"];
 
-let shown = true;
+let isFrameVisible = true;
 let lastInputAt = -Infinity;
 let isAvailable = true; // not away from the desk
 
 export function isPageVisible() {
-  return shown && document.visibilityState === "visible";
+  return isFrameVisible && document.visibilityState === "visible";
 }
 
 /**
@@ -19,8 +19,8 @@ export function isPageVisible() {
  * @param {boolean} visible
  */
 export function setFrameVisible(visible) {
-  if (shown === visible) return;
-  shown = visible;
+  if (isFrameVisible === visible) return;
+  isFrameVisible = visible;
   document.dispatchEvent(new Event("visibilitychange")); // makes listeners check again
 }
 

@@ -41,11 +41,11 @@ function setSizeClasses(width, height) {
   const { classList } = document.documentElement;
   const fontSize = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
   const [columns, rows] = [width / fontSize, height / fontSize]; // in em: large text has less room
-  const [isNarrow, isLow, isLowest] = [columns < 22, rows < 30, rows < 12];
+  const [isNarrow, isShort, isVeryShort] = [columns < 22, rows < 30, rows < 12];
   classList.toggle("narrow", isNarrow);
-  classList.toggle("cramped", isNarrow || isLow);
-  classList.toggle("small", isNarrow || isLow || (hasTouchKeyboard() && rows < 42));
-  classList.toggle("lowest", isLowest);
+  classList.toggle("cramped", isNarrow || isShort);
+  classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && rows < 42));
+  classList.toggle("lowest", isVeryShort);
   // Puts the message field on a separate row.
-  classList.toggle("stacked", columns < 16 || (isNarrow && !isLowest));
+  classList.toggle("stacked", columns < 16 || (isNarrow && !isVeryShort));
 }

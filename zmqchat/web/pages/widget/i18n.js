@@ -1,7 +1,7 @@
 /** Texts of the launcher and of the cover shown while the chat loads. */
 
 /** @type {Record<string, Record<string, string>>} */
-const WORDS = {
+const TEXTS = {
   en: {
     title: "Chat",
     open: "Open chat",
