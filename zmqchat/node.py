@@ -175,7 +175,7 @@ async def running(
         record = await store.register(
             node.name,
             http=http,
-            url=node.url_on(port, secure=config.tls.in_use),
+            url=node.public_url(port, secure=config.tls.in_use),
             mesh="",  # set by `announce`: the bus needs the incarnation first
         )
         try:
@@ -335,7 +335,7 @@ class RunningNode:
         services.cluster.start()
         for part in (
             services.clock.measuring,
-            services.cluster.peers.refreshing,
+            services.cluster.peers.refresh_task,
             services.settings.recheck,
             *services.chat.repeating,
             self._sockets.pinging,

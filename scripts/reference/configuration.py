@@ -10,7 +10,7 @@ from typing import Any, Literal, get_args, get_origin
 
 from zmqchat.config import formats
 from zmqchat.config.formats import ValueFormat
-from zmqchat.config.key_specs import SHOP, KeySpec, keys
+from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
 from zmqchat.config.schema import Config
 
 FILE = Path(__file__).parents[2] / "docs" / "configuration.md"
@@ -144,7 +144,7 @@ def _rows(
     """Yield a row per key of a section and of those in it, each kind of section once."""
     seen[section] = path
     for name, declared in keys(section).items():
-        key = declared._replace(scope=SHOP) if in_browser else declared
+        key = declared._replace(scope=EDITABLE) if in_browser else declared
         inner = _section(key)
         if not (key.item or key).is_section:
             yield _row(prefix + name, key)
@@ -160,7 +160,7 @@ def _rows(
                 seen,
                 f"{path}.{name}",
                 f"{prefix}{name}{mark}.",
-                in_browser=key.scope is SHOP,
+                in_browser=key.scope is EDITABLE,
             )
 
 
@@ -171,7 +171,7 @@ def _row(name: str, key: KeySpec) -> str:
 
 
 def _place(key: KeySpec) -> str:
-    return "file, browser" if key.scope is SHOP else "file"
+    return "file, browser" if key.scope is EDITABLE else "file"
 
 
 def _expected(key: KeySpec) -> str:

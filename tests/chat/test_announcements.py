@@ -22,7 +22,7 @@ async def test_audience_gets_announcement_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Also without the mesh; legacy clients get it as a message from the desk."""
-    monkeypatch.setattr(zmqchat.chat.announcements, "CHECK_S", 0.05)
+    monkeypatch.setattr(zmqchat.chat.announcements, "POLL_INTERVAL_S", 0.05)
     async with two_nodes(tmp_path) as (here, there, network):
         await here.store.write(announcements.add, "before", To.ALL)
         for node in (here, there):

@@ -63,12 +63,12 @@ def test_conversation_is_followed_by_its_customer_or_any_agent() -> None:
     hub.add(desk)
     assert hub.follows("u2")
     assert len(hub) == 2
-    assert hub.numbers("u1") == ((2,), (1,))
-    assert hub.numbers("u2") == ((2,), ())
+    assert hub.session_numbers("u1") == ((2,), (1,))
+    assert hub.session_numbers("u2") == ((2,), ())
     hub.remove(desk)
-    assert hub.numbers("u1") == ((), (1,))
+    assert hub.session_numbers("u1") == ((), (1,))
     hub.remove(customer)
-    assert hub.numbers("u1") == ((), ())
+    assert hub.session_numbers("u1") == ((), ())
     assert not hub.follows("u1")
     assert len(hub) == 0
 

@@ -8,8 +8,8 @@ from zmqchat.chat.permissions import (
     Identity,
     check_is_agent,
     check_may_read,
+    check_may_type,
     check_may_write,
-    conversation_typed_in,
 )
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, Send, Typing
@@ -69,14 +69,14 @@ def test_typing_needs_read_access() -> None:
         Typing(typing=True, viewing=False, conversation=conversation)
         for conversation in (None, "u1", "u2")
     )
-    assert conversation_typed_in(unnamed, CUSTOMER) == "u1"
-    assert conversation_typed_in(own, CUSTOMER) == "u1"
-    assert conversation_typed_in(other, AGENT) == "u2"
+    assert check_may_type(unnamed, CUSTOMER) == "u1"
+    assert check_may_type(own, CUSTOMER) == "u1"
+    assert check_may_type(other, AGENT) == "u2"
     with pytest.raises(Refused) as refused:
-        conversation_typed_in(other, CUSTOMER)
+        check_may_type(other, CUSTOMER)
     assert refused.value.code is ErrorCode.FORBIDDEN
     with pytest.raises(Refused, match="`conversation`") as refused:
-        conversation_typed_in(unnamed, AGENT)
+        check_may_type(unnamed, AGENT)
     assert refused.value.code is ErrorCode.BAD_EVENT
 
 

@@ -7,7 +7,7 @@ import itertools
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zmqchat.chat.typing_status import REPEAT_AFTER_S, Activities, Activity, ActivityUpdate
+from zmqchat.chat.typing_status import REPEAT_AFTER_S, Activity, ActivityTracker, ActivityUpdate
 
 TYPES = Activity("u1", typing=True, viewing=True)
 LOOKS = Activity("u1", typing=False, viewing=True)
@@ -16,7 +16,7 @@ ELSEWHERE = Activity("u2", typing=False, viewing=True)
 
 
 def test_repeated_status_is_forwarded_once_per_second() -> None:
-    statuses = Activities()
+    statuses = ActivityTracker()
     moments = [0.0, 0.1, 0.9, REPEAT_AFTER_S, 1.1, 4.0]
     told = [bool(statuses.update(1, TYPES, now)) for now in moments]
     assert told == [True, False, False, True, False, True]
@@ -24,39 +24,39 @@ def test_repeated_status_is_forwarded_once_per_second() -> None:
 
 def test_change_is_forwarded_at_once() -> None:
     """Customers see typing start and stop, but never viewing."""
-    statuses = Activities()
-    assert statuses.update(1, LOOKS, 0.0) == [ActivityUpdate(LOOKS, about_typing=False)]
-    assert statuses.update(1, TYPES, 0.0) == [ActivityUpdate(TYPES, about_typing=True)]
-    assert statuses.update(1, LOOKS, 0.0) == [ActivityUpdate(LOOKS, about_typing=True)]
-    assert statuses.update(1, NOTHING, 0.0) == [ActivityUpdate(NOTHING, about_typing=False)]
+    statuses = ActivityTracker()
+    assert statuses.update(1, LOOKS, 0.0) == [ActivityUpdate(LOOKS, affects_typing=False)]
+    assert statuses.update(1, TYPES, 0.0) == [ActivityUpdate(TYPES, affects_typing=True)]
+    assert statuses.update(1, LOOKS, 0.0) == [ActivityUpdate(LOOKS, affects_typing=True)]
+    assert statuses.update(1, NOTHING, 0.0) == [ActivityUpdate(NOTHING, affects_typing=False)]
 
 
 def test_idle_status_is_forwarded_once_and_forgotten() -> None:
-    statuses = Activities()
+    statuses = ActivityTracker()
     assert statuses.update(1, NOTHING, 0.0) == []
     statuses.update(1, TYPES, 0.0)
-    assert statuses.update(1, NOTHING, 0.0) == [ActivityUpdate(NOTHING, about_typing=True)]
+    assert statuses.update(1, NOTHING, 0.0) == [ActivityUpdate(NOTHING, affects_typing=True)]
     assert statuses.update(1, NOTHING, 9.0) == []
     assert len(statuses) == 0
 
 
 def test_switching_conversation_ends_the_previous_activity() -> None:
-    statuses = Activities()
+    statuses = ActivityTracker()
     statuses.update(1, TYPES, 0.0)
     assert statuses.update(1, ELSEWHERE, 0.0) == [
-        ActivityUpdate(NOTHING, about_typing=True),
-        ActivityUpdate(ELSEWHERE, about_typing=False),
+        ActivityUpdate(NOTHING, affects_typing=True),
+        ActivityUpdate(ELSEWHERE, affects_typing=False),
     ]
     assert statuses.update(1, NOTHING, 0.0) == []
     assert statuses.end(1) == [
-        ActivityUpdate(Activity("u2", typing=False, viewing=False), about_typing=False)
+        ActivityUpdate(Activity("u2", typing=False, viewing=False), affects_typing=False)
     ]
 
 
 def test_sessions_are_independent() -> None:
-    statuses = Activities()
+    statuses = ActivityTracker()
     assert statuses.update(1, TYPES, 0.0) == statuses.update(2, TYPES, 0.0) != []
-    assert statuses.end(1) == [ActivityUpdate(NOTHING, about_typing=True)]
+    assert statuses.end(1) == [ActivityUpdate(NOTHING, affects_typing=True)]
     assert statuses.end(1) == []
     assert len(statuses) == 1
 
@@ -68,14 +68,14 @@ def test_sessions_are_independent() -> None:
     )
 )
 def test_updates_always_reflect_the_current_activity(steps: list[Activity]) -> None:
-    statuses = Activities()
+    statuses = ActivityTracker()
     desk: dict[str, Activity] = {}
     customers = {"u1": False, "u2": False}
 
     def hear(updates: list[ActivityUpdate]) -> None:
-        for status, about_typing in updates:
+        for status, affects_typing in updates:
             desk[status.conversation] = status
-            if about_typing:
+            if affects_typing:
                 customers[status.conversation] = status.typing
 
     last = None

@@ -97,7 +97,7 @@ class QuietCluster(Cluster):
         super().__init__(store, bus, record, [], random.Random(1))
         self.nowhere: set[tuple[str, Audience]] = set()
 
-    def may_be_elsewhere(self, conversation: str, audience: Audience) -> bool:
+    def may_have_remote_recipients(self, conversation: str, audience: Audience) -> bool:
         """True unless a test has excluded the audience."""
         return (conversation, audience) not in self.nowhere
 

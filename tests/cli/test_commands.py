@@ -253,7 +253,7 @@ def test_init_writes_defaults_and_never_overwrites(run: Run) -> None:
         SUCCESS, "wrote nodes.yaml; start the chat with: zmqchat up\n", []
     )
     assert run("config", "check").code == SUCCESS
-    assert config.load("nodes.yaml") == config.without_file("127.0.0.1:8001")
+    assert config.load("nodes.yaml") == config.default_config("127.0.0.1:8001")
     again = CommandResult(ERROR, "", ["zmqchat: nodes.yaml already exists, not changed"])
     assert run("init") == again
 

@@ -203,7 +203,7 @@ def test_inaccessible_service_config_is_not_reported_as_missing(
     monkeypatch.chdir(public)
     drop_root()
     with pytest.raises(ConfigError, match=f"cannot be read: Permission denied; {closed} belongs"):
-        config_file.without_file()
+        config_file.default_config()
 
 
 @needs_root

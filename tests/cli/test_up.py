@@ -56,7 +56,7 @@ NO_PROGRAM = "there is nothing to run"
 Stage = dict[str, str]  # what each child does, by its name
 StartUp = Callable[..., Process]
 
-TIMES = Times(first_delay_s=0.1, longest_delay_s=0.2, settled_s=PATIENCE_S, stop_s=PATIENCE_S / 2)
+TIMES = Times(first_delay_s=0.1, max_delay_s=0.2, settled_s=PATIENCE_S, stop_s=PATIENCE_S / 2)
 
 
 def program(name: str, body: str) -> tuple[str, list[str]]:

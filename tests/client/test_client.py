@@ -335,7 +335,7 @@ async def test_unreachable_nodes_fail_connect_and_send(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(reconnecting, "START_S", 0.1)
+        patch.setattr(reconnecting, "START_TIMEOUT_S", 0.1)
         with pytest.raises(Unreachable):
             async with Client.connect("http://127.0.0.1:1", Name("u1")):
                 pass

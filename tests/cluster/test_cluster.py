@@ -159,14 +159,14 @@ async def test_may_be_elsewhere_depends_on_peers_and_audience(tmp_path: Path) ->
 
     def found() -> list[bool]:
         asked = [("u1", Audience.DESK), ("u1", Audience.CUSTOMER), ("u2", Audience.CUSTOMER)]
-        return [first.cluster.may_be_elsewhere(*each) for each in asked]
+        return [first.cluster.may_have_remote_recipients(*each) for each in asked]
 
     first.open(1, "u1")
     assert found() == [False, False, False]
     start(first, second)
     second.open(1, DESK)
     await until("both", lambda: found() == [True, True, False], found)
-    assert not second.cluster.may_be_elsewhere("u2", Audience.ALL)
+    assert not second.cluster.may_have_remote_recipients("u2", Audience.ALL)
     await close(first, second)
 
 

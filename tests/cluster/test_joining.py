@@ -6,7 +6,7 @@ import itertools
 
 import pytest
 
-from zmqchat.cluster.joining import MAX_PAUSE_S, TIMEOUT_S, JoinState
+from zmqchat.cluster.joining import MAX_DELAY_S, TIMEOUT_S, JoinState
 from zmqchat.protocol.mesh_frames import Beat, Control, Header, Probe, ProbeAck, State
 
 INCARNATION = 100  # also the number of the joining node's probes
@@ -86,7 +86,7 @@ def test_unanswered_probes_are_retried_with_backoff() -> None:
         assert one.probes(now) == [(chat, 7)]
     assert rounds[:4] == pytest.approx([0.02, 0.06, 0.14, 0.3])
     assert max(later - now for now, later in itertools.pairwise(rounds)) == (
-        pytest.approx(MAX_PAUSE_S)
+        pytest.approx(MAX_DELAY_S)
     )
     assert one.next == TIMEOUT_S
 

@@ -7,7 +7,7 @@ from zmqchat.cluster.members import (
     FORGET_AFTER_S,
     ISOLATION_GRACE_S,
     PROBES,
-    REFUSED_FOR_S,
+    REFUSED_TIMEOUT_S,
     Health,
     Members,
     Transition,
@@ -249,9 +249,9 @@ def test_only_peer_is_down_sooner_if_its_port_is_closed() -> None:
     members = cluster(7)
     members.on_link(7, 1.0, up=False)
     members.on_link(7, 1.3, up=False, refused=True)
-    members.on_tick(1.0 + REFUSED_FOR_S - 0.01)
+    members.on_tick(1.0 + REFUSED_TIMEOUT_S - 0.01)
     assert health(members, 7) is Health.SUSPECT
-    members.on_tick(1.0 + REFUSED_FOR_S)
+    members.on_tick(1.0 + REFUSED_TIMEOUT_S)
     assert health(members, 7) is Health.DOWN
     silent = cluster(7)
     silent.on_link(7, 1.0, up=False)

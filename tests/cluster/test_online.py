@@ -9,26 +9,28 @@ from zmqchat.cluster.online import (
     LINGER_S,
     LONG_LINGER_S,
     Certainty,
-    Online,
     OnlineChange,
     OnlineStatus,
+    OnlineUsers,
 )
 
 ONLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.UNKNOWN
 
 
-def connect(online: Online, *users: str, now: float = 0.0) -> None:
+def connect(online: OnlineUsers, *users: str, now: float = 0.0) -> None:
     """Open a session of each."""
     online.move(users, now, None, Certainty.SURE)
 
 
-def disconnect(online: Online, *users: str, now: float = 0.0, linger_s: float = LINGER_S) -> None:
+def disconnect(
+    online: OnlineUsers, *users: str, now: float = 0.0, linger_s: float = LINGER_S
+) -> None:
     """Close a session of each."""
     online.move(users, now, Certainty.SURE, None, linger_s)
 
 
 def test_changes_are_batched_into_one_version() -> None:
-    online = Online()
+    online = OnlineUsers()
     connect(online, "u3")
     online.take()
     disconnect(online, "u3")
@@ -40,7 +42,7 @@ def test_changes_are_batched_into_one_version() -> None:
 
 
 def test_changes_that_cancel_out_are_not_reported() -> None:
-    online = Online()
+    online = OnlineUsers()
     connect(online, "u1")
     disconnect(online, "u1")
     online.expire(LINGER_S, hold=False)
@@ -50,7 +52,7 @@ def test_changes_that_cancel_out_are_not_reported() -> None:
 
 
 def test_user_is_online_from_first_session_to_last() -> None:
-    online = Online()
+    online = OnlineUsers()
     connect(online, "u1")
     connect(online, "u1")
     assert online.take() == OnlineChange(["u1"], [], [], 1, list_changed=True)
@@ -63,7 +65,7 @@ def test_user_is_online_from_first_session_to_last() -> None:
 
 
 def test_reloads_within_the_linger_cause_no_change() -> None:
-    online = Online()
+    online = OnlineUsers()
     connect(online, "u1")
     online.take()
     for reload in range(200):
@@ -77,7 +79,7 @@ def test_reloads_within_the_linger_cause_no_change() -> None:
 
 def test_a_linger_ends_on_time() -> None:
     """Not before 5 s, or 30 s where its node was draining."""
-    online = Online()
+    online = OnlineUsers()
     connect(online, "short", "long")
     online.take()
     disconnect(online, "short")
@@ -92,7 +94,7 @@ def test_a_linger_ends_on_time() -> None:
 
 
 def test_user_of_a_suspect_node_is_unknown_but_listed() -> None:
-    online = Online()
+    online = OnlineUsers()
     connect(online, "u1", "both")
     connect(online, "both")
     online.take()
@@ -105,7 +107,7 @@ def test_user_of_a_suspect_node_is_unknown_but_listed() -> None:
 
 def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
     """Then it is offline, unless it came back elsewhere."""
-    online = Online()
+    online = OnlineUsers()
     connect(online, "gone", "moved")
     online.move(["gone", "moved"], 1.0, Certainty.SURE, Certainty.UNSURE)
     online.take()
@@ -118,7 +120,7 @@ def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
 
 def test_no_user_goes_offline_while_lingers_are_held() -> None:
     """Such users are unknown, and their lingers restart on release."""
-    online = Online()
+    online = OnlineUsers()
     connect(online, "u1")
     online.take()
     disconnect(online, "u1")
@@ -146,7 +148,7 @@ def test_changes_add_up_to_the_list(
     steps: list[tuple[str, Certainty | None, Certainty | None, float, bool, bool]],
 ) -> None:
     """A user with a sure session is online; one with only unsure ones is unknown."""
-    online, seen, now = Online(), dict[str, OnlineStatus](), 0.0
+    online, seen, now = OnlineUsers(), dict[str, OnlineStatus](), 0.0
     counts = {user: {Certainty.SURE: 0, Certainty.UNSURE: 0} for user in "abc"}
     for user, was, becomes, passes, hold, take in steps:
         now += passes

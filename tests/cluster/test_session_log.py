@@ -41,7 +41,7 @@ def request(peer: PeerLogs) -> SyncRequest:
 
 def knows(peer: PeerLogs, origin: SessionLog) -> bool:
     """Whether a peer's copy is up to date."""
-    return peer.knows(7, 100, origin.version, origin.hash)
+    return peer.is_up_to_date(7, 100, origin.version, origin.hash)
 
 
 def test_a_delta_is_applied_once() -> None:
@@ -186,8 +186,8 @@ def test_new_incarnation_starts_with_an_empty_log() -> None:
         apply(peer, delta)
     assert peer.drop(7) == [entry(1, "u1")]
     assert peer.drop(7) == []
-    assert peer.knows(7, 200, 0, 0)
-    assert not peer.knows(7, 200, 1, 99)
+    assert peer.is_up_to_date(7, 200, 0, 0)
+    assert not peer.is_up_to_date(7, 200, 1, 99)
     assert peer.on_delta(7, 200, Delta(0, 1, [entry(1, "u2")], [])).opened == [entry(1, "u2")]
 
 

@@ -88,7 +88,7 @@ def test_unlisted_node_is_appended_with_defaults(tmp_path: Path) -> None:
     assert [one.name for one in settings.nodes] == ["n1", "n2", "n9"]
     assert node == settings.nodes[-1] == Node(name="n9", http="127.0.0.1:8009")
     _, node = _joined(tmp_path, http="0.0.0.0:80", url="https://c9", mesh="tcp://127.0.0.1:7009")
-    assert (node.url_on(80), node.mesh) == ("https://c9", "tcp://127.0.0.1:7009")
+    assert (node.public_url(80), node.mesh) == ("https://c9", "tcp://127.0.0.1:7009")
 
 
 @pytest.mark.parametrize(
@@ -147,7 +147,7 @@ def test_find_node() -> None:
 def test_public_url_of_node(http: str, url: str | None, effective: str, loopback: bool) -> None:
     node = Node(name="n1", http=http, url=url)
     address = node.http_address
-    assert node.url_on(address.port) == effective
+    assert node.public_url(address.port) == effective
     assert address.is_loopback is loopback
     assert f"{node.http_address.host}:{node.http_address.port}" == http.replace("[", "").replace(
         "]", ""
@@ -155,9 +155,9 @@ def test_public_url_of_node(http: str, url: str | None, effective: str, loopback
 
 
 def test_default_url_has_bound_port() -> None:
-    assert Node(name="n1", http="127.0.0.1:0").url_on(4711) == "http://127.0.0.1:4711"
-    assert Node(name="n1", http="[::1]:0").url_on(4711, secure=True) == "https://[::1]:4711"
-    assert Node(name="n1", http="127.0.0.1:0", url="http://a").url_on(4711) == "http://a"
+    assert Node(name="n1", http="127.0.0.1:0").public_url(4711) == "http://127.0.0.1:4711"
+    assert Node(name="n1", http="[::1]:0").public_url(4711, secure=True) == "https://[::1]:4711"
+    assert Node(name="n1", http="127.0.0.1:0", url="http://a").public_url(4711) == "http://a"
 
 
 def test_open_mode_requires_loopback_or_insecure() -> None:

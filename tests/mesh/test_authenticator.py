@@ -277,7 +277,7 @@ def test_busy_event_loop_does_not_block_authentication() -> None:
 def test_socket_without_authenticator_rejects_all_peers() -> None:
     """Without the enforced ZAP domain, CURVE would accept any key."""
     with zmq.Context() as context, open_socket(context, zmq.PUB) as publisher:
-        KEYS.serve(publisher)
+        KEYS.configure_server(publisher)
         endpoint = bind(publisher, ANY_PORT)
         with raw_socket(zmq.SUB) as peer:
             peer.setsockopt(zmq.SUBSCRIBE, b"")

@@ -112,7 +112,7 @@ async def test_lookup_is_retried_at_the_thread_limit(
                 raise RuntimeError("can't start new thread")
             super().start()
 
-    names = host_names.HostNames(lambda _: ["127.0.0.1"])
+    names = host_names.HostResolver(lambda _: ["127.0.0.1"])
     names.start()
     with contextlib.closing(names), monkeypatch.context() as limits:
         limits.setattr(threading, "Thread", Limited)

@@ -19,19 +19,19 @@ PHASES = ([OLD], [OLD, NEW], [NEW, OLD], [NEW])
 def test_other_key_is_tried_after_two_consecutive_failures() -> None:
     """A successful handshake resets the count of its link only."""
     server_keys = ServerKeys(Keys([OLD, NEW]))
-    failures = [server_keys.failed("a") for _ in range(3 * MAX_FAILURES)]
+    failures = [server_keys.record_failure("a") for _ in range(3 * MAX_FAILURES)]
     assert failures == [False, True] * 3
-    assert not server_keys.failed("a")
-    server_keys.succeeded("a")
-    assert not server_keys.failed("a")
-    assert not server_keys.failed("b")
-    assert server_keys.failed("a")
+    assert not server_keys.record_failure("a")
+    server_keys.record_success("a")
+    assert not server_keys.record_failure("a")
+    assert not server_keys.record_failure("b")
+    assert server_keys.record_failure("a")
 
 
 @pytest.mark.parametrize("keys", [NO_KEYS, Keys([OLD])])
 def test_single_key_leaves_retries_to_libzmq(keys: Keys) -> None:
     server_keys = ServerKeys(keys)
-    assert not any(server_keys.failed("a") for _ in range(10))
+    assert not any(server_keys.record_failure("a") for _ in range(10))
 
 
 async def test_only_adjacent_rotation_phases_can_connect() -> None:

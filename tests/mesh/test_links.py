@@ -23,7 +23,7 @@ from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from zmqchat.mesh import links
 from zmqchat.mesh.bus import BusCounts
-from zmqchat.mesh.host_names import HostNames
+from zmqchat.mesh.host_names import HostResolver
 from zmqchat.mesh.links import Link, Links
 from zmqchat.mesh.receiving import SocketReader
 from zmqchat.mesh.socket_options import open_socket
@@ -43,7 +43,7 @@ class Listener:
         self.socket.setsockopt(zmq.SUBSCRIBE, TOPIC)
         receive = functools.partial(self.socket.recv, zmq.DONTWAIT)
         self.reader = SocketReader(self.socket, receive, self.taken.append)
-        self.names = HostNames()
+        self.names = HostResolver()
         self.links = Links(
             self.socket,
             self.counts,
@@ -104,7 +104,7 @@ class Listener:
 @pytest.fixture
 def listener(monkeypatch: pytest.MonkeyPatch) -> Iterator[Listener]:
     """A listener with a short watchdog timeout."""
-    monkeypatch.setattr(links, "GIVEN_UP_AFTER_S", 0.15)
+    monkeypatch.setattr(links, "ABANDONED_AFTER_S", 0.15)
     listener = Listener()
     yield listener
     listener.close()

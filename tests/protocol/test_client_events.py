@@ -22,8 +22,8 @@ from zmqchat.protocol.client_events import (
     ResumeHeads,
     Send,
     Typing,
-    client_id_of,
     decode_event,
+    extract_client_id,
     iso_time,
 )
 from zmqchat.protocol.client_frames import encode_message
@@ -213,12 +213,12 @@ def test_text_round_trip(text: str) -> None:
     ],
 )
 def test_client_id_is_extracted_without_validating_event(text: bytes, found: str | None) -> None:
-    assert client_id_of(text) == found
+    assert extract_client_id(text) == found
 
 
 @given(st.binary(max_size=50) | st.text(max_size=50).map(str.encode))
 def test_client_id_extraction_never_raises(text: bytes) -> None:
-    client_id_of(text)
+    extract_client_id(text)
 
 
 def test_message_size_limit_is_configurable() -> None:

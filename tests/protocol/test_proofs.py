@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqchat.protocol.client_events import PROOF_PREFIX
-from zmqchat.protocol.tokens import Proofs, offered_proof
+from zmqchat.protocol.tokens import Proofs, find_proof
 
 SECRET = b"s" * 32
 names = st.text(st.characters(codec="utf-8", exclude_categories=["Cc"]), min_size=1, max_size=20)
@@ -41,6 +41,6 @@ def test_modified_proof_is_rejected(user: str, session: str, place: int, to: str
 def test_proof_is_valid_subprotocol(user: str, session: str) -> None:
     proof = Proofs(SECRET).make(user, session)
     assert re.fullmatch("[A-Za-z0-9_-]+", proof)
-    assert offered_proof(f"zmqchat.v1, {PROOF_PREFIX}{proof}") == proof
-    assert offered_proof("zmqchat.v1") is None
-    assert offered_proof("") is None
+    assert find_proof(f"zmqchat.v1, {PROOF_PREFIX}{proof}") == proof
+    assert find_proof("zmqchat.v1") is None
+    assert find_proof("") is None

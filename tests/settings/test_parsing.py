@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from zmqchat.config.cards import DEFAULTS, CardId, shop_keys, with_values
+from zmqchat.config.cards import DEFAULTS, CardId, editable_keys, with_values
 from zmqchat.settings.parsing import InvalidSetting, parse_changes
 
 
@@ -66,7 +66,7 @@ def test_invalid_input_has_a_reason(section, path, typed, reason):
 def test_any_json_value_is_rejected_or_fits_the_schema(section):
     scalars = [None, True, -1, 1.5, 10**400, "", "\0", "http://[", "9" * 900, "9" * 5000]
     for value in [*scalars, *([one] for one in scalars), *({"en": one} for one in scalars), [[]]]:
-        for path in shop_keys(section):
+        for path in editable_keys(section):
             try:
                 values = parse_changes(CardId(section), {path: value})
             except InvalidSetting:

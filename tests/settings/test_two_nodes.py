@@ -17,7 +17,7 @@ from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, connected, data_of, visitor
 from tests.support.client import until
 from zmqchat.config import Node, ReadLog, Routing, Team
-from zmqchat.config.cards import DEFAULTS, CardId, shop_keys
+from zmqchat.config.cards import DEFAULTS, CardId, editable_keys
 from zmqchat.protocol.client_events import Key
 from zmqchat.settings import editing, live
 from zmqchat.store import leases
@@ -115,7 +115,7 @@ def deny_leases(admin, monkeypatch):
 
 def test_every_setting_has_an_example():
     examples = {card.split("/")[0]: set(values) for card, values in (VISIBLE | BACKGROUND).items()}
-    assert examples == {section: set(shop_keys(section)) for section in DEFAULTS}
+    assert examples == {section: set(editable_keys(section)) for section in DEFAULTS}
 
 
 async def test_each_setting_reaches_the_other_node_over_the_mesh(tmp_path, monkeypatch):

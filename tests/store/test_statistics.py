@@ -96,16 +96,21 @@ def expected_statistics(events: list[Event], first: str, last: str, zone: str) -
     waits = [wait for wait in waits if first <= day(wait[0]) <= last]
     answers = [wait for wait in waits if wait[3]]
     tables: dict[str, Any] = collections.defaultdict(dict)
-    site_of = dict(zip(NAMES, SITES, strict=True))
+    get_customer_site = dict(zip(NAMES, SITES, strict=True))
     for at, _, customer, agent in answers:
-        keys = {"agents": agent, "sites": site_of[customer], "days": day(at), "total": ""}
+        keys = {"agents": agent, "sites": get_customer_site[customer], "days": day(at), "total": ""}
         for table, key in keys.items():
             row = tables[table].setdefault(key, [set(), 0, 0, 0])
             row[0].add(customer)
             row[1] += 1
     for customer, at, what, agent in ratings:
         if first <= day(at) <= last:
-            keys = {"agents": agent, "sites": site_of[customer], "days": day(at), "total": ""}
+            keys = {
+                "agents": agent,
+                "sites": get_customer_site[customer],
+                "days": day(at),
+                "total": "",
+            }
             for table, key in keys.items():
                 tables[table].setdefault(key, [set(), 0, 0, 0])[2 if what == "good" else 3] += 1
     times = sorted(wait[1] for wait in answers)

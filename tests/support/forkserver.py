@@ -131,10 +131,10 @@ def _warm_up() -> None:
     """Do the imports and fill the caches that every node needs."""
     for module in MODULES:
         importlib.import_module(module)
-    from zmqchat.config.loading import without_file  # noqa: PLC0415 - only the server needs them
+    from zmqchat.config.loading import default_config  # noqa: PLC0415 - only the server needs them
     from zmqchat.web import bundle, static  # noqa: PLC0415
 
-    without_file("127.0.0.1:0", {})
+    default_config("127.0.0.1:0", {})
     for entry in ("customer.js", "desk.js", "framed.js", "sign-in.js"):
         bundle.page_script(entry, static.version())
     gc.freeze()  # or each child's collector would copy all inherited memory pages

@@ -18,10 +18,10 @@ ONLINE, OFFLINE, UNKNOWN = OnlineStatus.ONLINE, OnlineStatus.OFFLINE, OnlineStat
 
 
 def story(
-    *, nodes: int = 5, forwarders: Iterable[str] = (), guards_pauses: bool = True
+    *, nodes: int = 5, forwarders: Iterable[str] = (), detect_pauses: bool = True
 ) -> tuple[World, Checks]:
     """Create a cluster in which u1 has been connected to node 1 for a second."""
-    world = World(nodes, 7, forwarders=forwarders, guards_pauses=guards_pauses)
+    world = World(nodes, 7, forwarders=forwarders, detect_pauses=detect_pauses)
     checks = Checks(world)
     world.open(1, "u1")
     world.run(1.0)
@@ -244,7 +244,7 @@ def test_clock_jump_causes_no_false_deaths() -> None:
 
 def test_clock_jump_without_pause_guard_causes_false_deaths() -> None:
     """Negative control for the previous test."""
-    world, checks = story(guards_pauses=False)
+    world, checks = story(detect_pauses=False)
     world.jump_clock(2, 100.0)
     world.run(10.0)
     assert checks.false_deaths > 0

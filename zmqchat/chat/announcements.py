@@ -19,7 +19,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.models import KIND_TEXT
 from zmqchat.tasks import Repeating, in_batches
 
-CHECK_S = 5.0
+POLL_INTERVAL_S = 5.0
 
 
 class Announcements:
@@ -27,17 +27,19 @@ class Announcements:
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, desk: str, rng: random.Random) -> None:
         self.recheck = Repeating(
-            "check for announcements", self._send_new, lambda: CHECK_S * rng.uniform(0.8, 1.2)
+            "check for announcements",
+            self._send_new,
+            lambda: POLL_INTERVAL_S * rng.uniform(0.8, 1.2),
         )
         self._store = store
         self._hub = hub
         self._bus = bus
         self._desk = desk
-        self._known: list[int] = []  # recent ids that were already sent or predate this process
+        self._seen_ids: list[int] = []  # recent ids that were already sent or predate this process
 
     async def start(self) -> None:
         """Skip existing announcements."""
-        self._known = await self._store.read(announcements.newest)
+        self._seen_ids = await self._store.read(announcements.newest)
 
     async def send(self, text: str, to: To, by: str) -> Announcement:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
@@ -47,10 +49,10 @@ class Announcements:
         return announcement
 
     async def _send_new(self) -> None:
-        new = await self._store.read(announcements.unknown, self._known)
+        new = await self._store.read(announcements.unknown, self._seen_ids)
         for announcement, to in new:
-            known = [announcement.id, *self._known]
-            self._known = sorted(known, reverse=True)[: announcements.TRACKED_IDS]
+            seen_ids = [announcement.id, *self._seen_ids]
+            self._seen_ids = sorted(seen_ids, reverse=True)[: announcements.TRACKED_IDS]
             await self._broadcast(announcement, to)
 
     async def _broadcast(self, announcement: Announcement, to: To) -> None:

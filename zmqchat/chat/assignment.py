@@ -51,13 +51,13 @@ class Assigner:
         return bool(self._planned)
 
     async def _staffing(self, queue: Sequence[WaitingCase], now_ms: int) -> Staffing:
-        teams, presence_of = self._settings.teams, self._availability.presence_of
+        teams, get_presence = self._settings.teams, self._availability.get_presence
         assignees = {case.assignee for case in queue if case.assignee is not None}
-        away = {agent for agent in assignees if presence_of(agent) == "away"}
+        away = {agent for agent in assignees if get_presence(agent) == "away"}
         self._disconnected_at_ms = {
             agent: self._disconnected_at_ms.get(agent, now_ms)
             for agent in assignees
-            if presence_of(agent) == "gone"
+            if get_presence(agent) == "gone"
         }
         inactive = {name for name, account in teams.staff.items() if not account.active}
         available = sorted(

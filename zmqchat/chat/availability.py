@@ -33,7 +33,7 @@ class AgentAvailability:
     def __init__(self, store: Store, hub: Hub, teams: TeamDirectory, rng: random.Random) -> None:
         self.recheck = Repeating(
             "read which agents are away",
-            self._read_absent,
+            self._load_away_status,
             lambda: AWAY_RECHECK_S * rng.uniform(0.8, 1.2),
         )
         self._store = store
@@ -44,24 +44,24 @@ class AgentAvailability:
         self._connected: frozenset[str] = frozenset()  # online accounts whose state has been read
         self._away: Set[str] = frozenset()
         self._bots: frozenset[str] = frozenset()
-        self._working: frozenset[str] = frozenset()  # agents who are here, and bots
-        self.here: frozenset[str] = frozenset()  # `_working` without the bots
+        self._available: frozenset[str] = frozenset()  # agents who are here, and bots
+        self.here: frozenset[str] = frozenset()  # `_available` without the bots
         self._grace_ends: dict[str, float] = {}  # agent who left -> end of their grace period
-        self._last_event = b""
+        self._last_team_frame = b""
         self._tasks = Tasks()
-        self._notifying: asyncio.Task[None] | None = None
+        self._notify_task: asyncio.Task[None] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self.recheck.soon()
         teams.on_change(self._update)
 
-    def presence_of(self, user: str) -> str:
+    def get_presence(self, user: str) -> str:
         """Return an agent's presence: ``here``, ``away`` (but connected) or ``gone``."""
         if user in self._connected:
-            return "here" if user in self._working else "away"
+            return "here" if user in self._available else "away"
         return "gone"
 
     def greet(self, session: Session) -> None:
-        session.push(self._event())
+        session.push(self._team_frame())
 
     def on_agents(self, connected: Sequence[str]) -> None:
         """Update the accounts that have an open session anywhere in the cluster."""
@@ -73,14 +73,14 @@ class AgentAvailability:
 
     async def set_away(self, user: str, *, away: bool) -> None:
         await self._store.write(accounts.set_away, user, away=away)
-        await self._read_absent()
+        await self._load_away_status()
 
     async def stop(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
         await self._tasks.cancel()
 
-    async def _read_absent(self) -> None:
+    async def _load_away_status(self) -> None:
         online = self._online
         absent = await self._store.read(accounts.absent)
         self._connected = online & self._online
@@ -89,27 +89,29 @@ class AgentAvailability:
         self._update()
 
     def _update(self) -> None:
-        now, before, was_working = self._loop.time(), self.here, self._working
-        self._working = self._connected - self._away - self._teams.auditors
-        self.here = self._working - self._bots
-        grace_ends = self._grace_ends | dict.fromkeys(was_working - self._working, now + GRACE_S)
+        now, before, was_available = self._loop.time(), self.here, self._available
+        self._available = self._connected - self._away - self._teams.auditors
+        self.here = self._available - self._bots
+        grace_ends = self._grace_ends | dict.fromkeys(
+            was_available - self._available, now + GRACE_S
+        )
         self._grace_ends = {
             user: until
             for user, until in grace_ends.items()
-            if until > now and user not in self._working
+            if until > now and user not in self._available
         }
         self._arm_timer()
-        if (event := self._event()) != self._last_event:
-            self._last_event = event
+        if (event := self._team_frame()) != self._last_team_frame:
+            self._last_team_frame = event
             for session in [agent for agent in self._hub.agents if agent.v1]:
                 session.push(event)
         if bool(before) != bool(self.here):
-            if self._notifying is not None:
-                self._notifying.cancel()
-            self._notifying = self._tasks.spawn(self._notify_customers())
+            if self._notify_task is not None:
+                self._notify_task.cancel()
+            self._notify_task = self._tasks.spawn(self._notify_customers())
 
-    def _event(self) -> bytes:
-        return team_frame(sorted(self._working), sorted(self._grace_ends))
+    def _team_frame(self) -> bytes:
+        return team_frame(sorted(self._available), sorted(self._grace_ends))
 
     def _arm_timer(self) -> None:
         if self._timer is not None:

@@ -53,7 +53,7 @@ class Cases:
         self._heads = heads
         self._tasks = Tasks()
         # Customers with a rating write in progress -> their next (session, rating), if any.
-        self._ratings: dict[str, tuple[Session, Rate] | None] = {}
+        self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
         self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
 
     async def act(
@@ -149,18 +149,18 @@ class Cases:
         """Store a customer's rating of their conversation, or raise `Refused`."""
         if session.agent:
             raise Refused(ErrorCode.FORBIDDEN, "only customers can rate a conversation")
-        is_storing = session.user in self._ratings
-        self._ratings[session.user] = session, rate
+        is_storing = session.user in self._pending_ratings
+        self._pending_ratings[session.user] = session, rate
         if not is_storing:
             self._tasks.spawn(self._store_ratings(session.user))
 
     async def _store_ratings(self, user: str) -> None:
         try:
-            while (pending := self._ratings[user]) is not None:
-                self._ratings[user] = None
+            while (pending := self._pending_ratings[user]) is not None:
+                self._pending_ratings[user] = None
                 await self._store_rating(*pending)
         finally:
-            del self._ratings[user]
+            del self._pending_ratings[user]
 
     async def _store_rating(self, session: Session, rate: Rate) -> None:
         user = session.user

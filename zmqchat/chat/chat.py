@@ -17,12 +17,12 @@ from zmqchat.chat.event_filter import EventFilter
 from zmqchat.chat.feeds import Feeds
 from zmqchat.chat.heads import with_open_timeout
 from zmqchat.chat.hub import Hub, Session
-from zmqchat.chat.permissions import check_may_write, conversation_typed_in
+from zmqchat.chat.permissions import check_may_type, check_may_write
 from zmqchat.chat.queue_position import QueuePositions
 from zmqchat.chat.recovery import Recovery
-from zmqchat.chat.resume import Resumes
+from zmqchat.chat.resume import ResumeService
 from zmqchat.chat.revocation import Revocation
-from zmqchat.chat.scheduled import Scheduled
+from zmqchat.chat.scheduled import MessageScheduler
 from zmqchat.chat.single_session import SingleSession
 from zmqchat.chat.trace import HEARD, Trace
 from zmqchat.chat.typing_status import TypingRelay
@@ -86,7 +86,7 @@ class Chat:
         self.feeds = Feeds(store, self.hub, cluster, self.trace, rng)
         self.cases = Cases(store, bus, self.hub, self.feeds.heads)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
-        self.resumes = Resumes(settings, store, self.trace)
+        self.resumes = ResumeService(settings, store, self.trace)
         self.typing = TypingRelay(self.hub, bus, cluster)
         self.presence = DeskPresence(store, self.hub, cluster)
         self.filter = EventFilter(store, self.hub, self.presence.restricted.on_moved)
@@ -117,7 +117,7 @@ class Chat:
                 ErrorCode.ERASED: self.revocation.recheck.soon,
             },
         )
-        self.scheduled = Scheduled(
+        self.scheduled = MessageScheduler(
             store, self.delivery, settings.teams, config.limits, cluster.peers.own.number, rng
         )
         self._handlers: dict[type, Callable[[Session, Any], None]] = {
@@ -134,7 +134,7 @@ class Chat:
 
     @property
     def repeating(self) -> tuple[Repeating, ...]:
-        parts = (
+        components = (
             self.recovery,
             self.single_session,
             self.revocation,
@@ -143,7 +143,7 @@ class Chat:
             self.announcements,
             self.queue_positions,
         )
-        return tuple(part.recheck for part in parts)
+        return tuple(component.recheck for component in components)
 
     # Sessions.
 
@@ -162,7 +162,7 @@ class Chat:
                 await with_open_timeout(self._settings.reload())
             elif self.single_session.applies_to(session):
                 # Do this before logging in, which closes the user's other sessions.
-                self.revocation.check(session, await self.feeds.access(session.user))
+                self.revocation.check(session, await self.feeds.read_access(session.user))
             greet(await self.single_session.log_in(session, proof))
             await self.feeds.open(session, self.revocation.check)
         except BaseException:
@@ -196,7 +196,7 @@ class Chat:
         if isinstance(event, Send):
             conversation, client_id = check_may_write(event, session.identity), event.client_id
         elif isinstance(event, Typing):
-            conversation = conversation_typed_in(event, session.identity)
+            conversation = check_may_type(event, session.identity)
         else:
             conversation = event.conversation
 
@@ -236,8 +236,14 @@ class Chat:
         self._bus.publish_control(AccountChanged())
 
     async def stop(self) -> None:
-        for part in (self.single_session, self.revocation, self.resumes, self.filter, self.feeds):
-            await part.stop()
+        for component in (
+            self.single_session,
+            self.revocation,
+            self.resumes,
+            self.filter,
+            self.feeds,
+        ):
+            await component.stop()
         await self.presence.stop()
         await self.availability.stop()
         await self.cases.stop()
@@ -245,7 +251,7 @@ class Chat:
     # From the bus.
 
     def on_chat(self, header: Header, chat: ChatFrame) -> None:
-        if chat.kind is _TYPING:  # not counted, and nothing to recover
+        if chat.kind is _TYPING:  # typing frames have no oseq and are never recovered
             self.typing.on_chat(header, chat)
             return
         self.recovery.on_frame(header.node, header.incarnation, header.oseq)
@@ -278,7 +284,7 @@ class Chat:
         self._recheck()
 
     def on_connected(self) -> None:
-        self.cluster.peers.refreshing.soon()
+        self.cluster.peers.refresh_task.soon()
 
     def on_forwarders(self, *, up: bool) -> None:
         self.cluster.on_forwarders(up=up)

@@ -29,8 +29,8 @@ from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 from zmqchat.store.visibility import Viewer
 
-OBSERVE_EVERY = 16  # sample latency under load: measuring adds 10% to the cost of a delivery
-OBSERVE_AFTER_S = 0.1  # always take a sample if the previous one is older than this
+SAMPLE_EVERY = 16  # sample latency under load: measuring adds 10% to the cost of a delivery
+MAX_SAMPLE_AGE_S = 0.1  # always take a sample if the previous one is older than this
 LATENCY_BUCKETS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 
 
@@ -50,7 +50,7 @@ class Delivery:
         trace: Trace,
         on_refusal: Mapping[ErrorCode, Callable[[], None]],
     ) -> None:
-        self.seconds = Histogram(
+        self.latency_histogram = Histogram(
             "zmqchat_delivery_seconds",
             "Time from receiving a message to pushing it to local sessions; 1 in 16 under load",
             buckets=LATENCY_BUCKETS,
@@ -64,8 +64,8 @@ class Delivery:
         self._trace = trace.record
         self._on_refusal = on_refusal
         self._now = asyncio.get_running_loop().time
-        self._unobserved = 0
-        self._observed_at = -math.inf
+        self._unsampled_count = 0
+        self._sampled_at = -math.inf
 
     def send(self, session: Session, send: Send) -> None:
         """Store a message, then deliver and acknowledge it; raise `Refused` if it is not allowed.
@@ -105,7 +105,7 @@ class Delivery:
 
     def _append(self, draft: Draft, done: Callable[[Outcome], None]) -> None:
         if not self._store.append(draft, functools.partial(self._on_stored, done, self._now())):
-            raise _busy(draft.client_id)
+            raise _busy_error(draft.client_id)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
         """Store a read mark, then send it to both sides of the conversation, or raise `Refused`."""
@@ -115,13 +115,13 @@ class Delivery:
 
         def done(seq: int | None) -> None:
             if seq is not None:
-                body = encode_read(conversation, seq, session.identity.speaks_as)
+                body = encode_read(conversation, seq, session.identity.sender_name)
                 chat = ChatFrame(ChatKind.READ, Audience.ALL, conversation, seq, body)
                 self._bus.publish_chat(chat)
                 self.on_chat(chat)
 
         if not self._store.mark_read(conversation, side, mark.seq, done):
-            raise _busy(None)
+            raise _busy_error(None)
 
     def on_chat(self, chat: ChatFrame) -> None:
         conversation = chat.conversation
@@ -157,15 +157,15 @@ class Delivery:
         if outcome.case is not None:
             self._cases.publish(message.conversation, outcome.case)
         done(outcome)
-        self._observe(received_at)
+        self._sample_latency(received_at)
 
-    def _observe(self, received_at: float) -> None:
+    def _sample_latency(self, received_at: float) -> None:
         now = self._now()
-        self._unobserved += 1
-        if self._unobserved >= OBSERVE_EVERY or now - self._observed_at > OBSERVE_AFTER_S:
-            self._unobserved = 0
-            self._observed_at = now
-            self.seconds.observe(now - received_at)
+        self._unsampled_count += 1
+        if self._unsampled_count >= SAMPLE_EVERY or now - self._sampled_at > MAX_SAMPLE_AGE_S:
+            self._unsampled_count = 0
+            self._sampled_at = now
+            self.latency_histogram.observe(now - received_at)
 
 
 def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -> Draft:
@@ -176,7 +176,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         conversation=conversation,
         author=identity.user,
         by_desk=agent,
-        sender=identity.speaks_as,
+        sender=identity.sender_name,
         receiver=send.receiver,
         agent=identity.display_name if agent else None,
         msg=send.msg,
@@ -195,5 +195,5 @@ def write_refusal(viewer: Viewer, client_id: str | None) -> Refused:
     return Refused(ErrorCode.NOT_FOUND, "no such conversation", client_id)
 
 
-def _busy(client_id: str | None) -> Refused:
+def _busy_error(client_id: str | None) -> Refused:
     return Refused(ErrorCode.BUSY, "too many pending writes", client_id)

@@ -10,7 +10,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.chat.permissions import Identity
 from zmqchat.chat.restricted_presence import OnlineList, RestrictedPresence
 from zmqchat.cluster.cluster import Cluster
-from zmqchat.cluster.online import Online, OnlineChange, OnlineStatus
+from zmqchat.cluster.online import OnlineChange, OnlineStatus, OnlineUsers
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.client_frames import (
@@ -39,7 +39,7 @@ class DeskPresence:
         self._store = store
         self._hub = hub
         self._cluster = cluster
-        self._order = asyncio.Lock()  # changes are numbered, and sent in that order
+        self._send_lock = asyncio.Lock()  # changes are numbered, and sent in that order
         self._tasks = Tasks()
         self.restricted = RestrictedPresence(store, hub, cluster, self._send_restricted)
 
@@ -63,7 +63,7 @@ class DeskPresence:
         await self.restricted.stop()
         await self._tasks.cancel()
 
-    def _list_for(self, viewer: Viewer) -> Online | OnlineList:
+    def _list_for(self, viewer: Viewer) -> OnlineUsers | OnlineList:
         return self.restricted.reported(viewer) if viewer.restricted else self._cluster.online
 
     def _send_restricted(self, sessions: Sequence[Session], change: PresenceChange) -> None:
@@ -75,7 +75,7 @@ class DeskPresence:
 
     async def _send_change(self, sessions: Sequence[Session], change: OnlineChange) -> None:
         key = Key.OPEN if change.opened else Key.CLOSE
-        async with self._order:
+        async with self._send_lock:
             online = len(self._cluster.online.users)
             if v1 := [session for session in sessions if session.v1]:
                 names = await self._display_names(change.opened)
@@ -83,9 +83,9 @@ class DeskPresence:
                     key, change.opened, change.closed, change.unknown, online, change.version, names
                 )
                 _push(v1, UNRESTRICTED, presence_change_frame(event))
-        others = [session for session in sessions if not session.v1]
-        if others and change.list_changed:
-            await self._send_lists(others, UNRESTRICTED, key)
+        legacy_sessions = [session for session in sessions if not session.v1]
+        if legacy_sessions and change.list_changed:
+            await self._send_lists(legacy_sessions, UNRESTRICTED, key)
 
     async def send_current(self, session: Session) -> None:
         """Send the online list to a new session. V1 clients get only its version, and use REST."""

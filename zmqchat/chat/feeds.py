@@ -45,16 +45,17 @@ class Feeds:
         self._hub = hub
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
-        self._erased: set[str] = set()  # name hashes of erased users
+        self._erased_hashes: set[str] = set()  # name hashes of erased users
         self._buffers: ReorderBuffers[bytes] = ReorderBuffers()
         self._agents_since_ms = 0  # when the first agent connected, by the store's clock
-        self._reads = asyncio.Semaphore(MAX_CONCURRENT_READS)
-        self._gap_reader = GapReader(store, self._reads, cluster, rng)
+        self._read_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
+        self._gap_reader = GapReader(store, self._read_slots, cluster, rng)
         self._timer: asyncio.TimerHandle | None = None
         self._timer_due = 0.0
         self._tasks = Tasks()
         self.heads = HeadReader(store)
-        self._starts: dict[str, asyncio.Task[None]] = {}  # pending lookups of feed start positions
+        # Pending lookups of feed start positions.
+        self._start_tasks: dict[str, asyncio.Task[None]] = {}
         self._lowest_received: dict[str, int] = {}  # the lowest new seq received during the lookup
 
     @property
@@ -65,7 +66,7 @@ class Feeds:
     def idle(self) -> bool:
         return not len(self._hub)
 
-    def wanted_since_ms(self, now_ms: int) -> int:
+    def delivery_start_ms(self, now_ms: int) -> int:
         """Return the earliest message time to deliver for a conversation without a feed yet.
 
         This is when the first agent connected, or the current time if no agent is connected.
@@ -93,18 +94,18 @@ class Feeds:
             self.close(session)
             raise
 
-    async def access(self, customer: str) -> Access:
+    async def read_access(self, customer: str) -> Access:
         """Return whether a customer may connect; raise `StoreUnavailable`."""
         _, access = await with_open_timeout(read_with_retry(lambda: self.heads.read(customer)))
         return access
 
     async def _admit(self, session: Session, check: Callable[[Session, Access], None]) -> None:
         user = session.user
-        starting = None if self._buffers.has_started(user) else self._follow(user)
+        start_task = None if self._buffers.has_started(user) else self._follow(user)
         _, access = await read_with_retry(lambda: self.heads.read(user))
         check(session, access)
-        if starting is not None:
-            await asyncio.shield(starting)
+        if start_task is not None:
+            await asyncio.shield(start_task)
 
     def close(self, session: Session) -> None:
         self._hub.remove(session)
@@ -127,10 +128,10 @@ class Feeds:
 
     def erase(self, name_hashes: set[str]) -> None:
         """Ignore any frames about these erased users that are still in transit."""
-        self._erased |= name_hashes
+        self._erased_hashes |= name_hashes
 
     def _is_erased(self, name: str) -> bool:
-        return bool(self._erased) and self._store.name_hash(name) in self._erased
+        return bool(self._erased_hashes) and self._store.name_hash(name) in self._erased_hashes
 
     def conversations(self) -> list[str]:
         return self._buffers.conversations()
@@ -170,7 +171,7 @@ class Feeds:
     def _deliver(self, conversation: str, first: int, last: int, events: Sequence[bytes]) -> None:
         """Deliver the available messages from ``first`` to ``last``."""
         if events:
-            sessions = self._hub.numbers(conversation)
+            sessions = self._hub.session_numbers(conversation)
             self._trace((self._now(), DELIVERED, conversation, first, last, sessions))
             if self._hub.restricted:
                 record = functools.partial(self._trace_filtered, conversation, first, last)
@@ -206,19 +207,19 @@ class Feeds:
 
     def _follow(self, conversation: str) -> asyncio.Task[None]:
         self._buffers.expect(conversation)
-        task = self._starts.get(conversation)
+        task = self._start_tasks.get(conversation)
         if task is None:
             task = self._tasks.spawn(self._find_start(conversation))
-            self._starts[conversation] = task
+            self._start_tasks[conversation] = task
         return task
 
     async def _find_start(self, conversation: str) -> None:
         # Decide this before the read: an agent who connects meanwhile will load the history later.
         before_ms = self._agents_since_ms if self._hub.agents else None
         try:
-            head = await read_with_retry(lambda: self._head(conversation, before_ms))
+            head = await read_with_retry(lambda: self._read_head(conversation, before_ms))
         finally:
-            del self._starts[conversation]
+            del self._start_tasks[conversation]
             lowest = self._lowest_received.pop(conversation, None)
         if conversation not in self._buffers:
             return
@@ -230,12 +231,12 @@ class Feeds:
         self._deliver(conversation, head + 1, head + len(ready), ready)
         self._arm_timer()
 
-    async def _head(self, conversation: str, before_ms: int | None) -> int:
+    async def _read_head(self, conversation: str, before_ms: int | None) -> int:
         state, _ = await self.heads.read(conversation)
         head = 0 if state is None else state.last_seq
         if before_ms is None or not head:
             return head
-        async with self._reads:
+        async with self._read_slots:
             return await self._store.read(conversations.last_seq, conversation, before_ms)
 
     # Gaps.

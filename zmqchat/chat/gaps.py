@@ -26,14 +26,14 @@ class GapPage(NamedTuple):
 
 
 class GapReader:
-    """Reads gaps after a random delay; ``reads`` limits the number of concurrent queries."""
+    """Reads gaps after a random delay; ``read_slots`` limits the number of concurrent queries."""
 
     def __init__(
-        self, store: Store, reads: asyncio.Semaphore, cluster: Cluster, rng: random.Random
+        self, store: Store, read_slots: asyncio.Semaphore, cluster: Cluster, rng: random.Random
     ) -> None:
         self.count = 0  # number of reads started
         self._store = store
-        self._reads = reads
+        self._read_slots = read_slots
         self._cluster = cluster
         self._rng = rng
 
@@ -42,7 +42,7 @@ class GapReader:
         jitter_s = min(MAX_READ_JITTER_S, READ_JITTER_PER_NODE_S * self._cluster.alive)
         await asyncio.sleep(self._rng.uniform(0, jitter_s))
         self.count += 1
-        async with self._reads:
+        async with self._read_slots:
             # Read the head first: messages committed between the two reads are above it and
             # will be read later. In the other order they would be skipped.
             head = await self._store.read(conversations.last_seq, gap.conversation)

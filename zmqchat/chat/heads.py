@@ -18,7 +18,7 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.records import Access, ConversationState
 from zmqchat.tasks import is_cancelled, retrieve_exception
 
-_reports = RateLimitedLog(logging.getLogger(__name__))
+_throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 RETRY_READ_S = 1.0
 OPEN_TIMEOUT_S = 5.0  # on timeout, the client is rejected and tries another node
@@ -37,8 +37,8 @@ class HeadReader:
     def __init__(self, store: Store) -> None:
         self._store = store
         self._requested: set[str] = set()  # conversations to include in the next read
-        self._next: asyncio.Task[_Batch] | None = None
-        self._reading: asyncio.Task[_Batch] | None = None
+        self._next_batch: asyncio.Task[_Batch] | None = None
+        self._current_batch: asyncio.Task[_Batch] | None = None
 
     async def read(self, conversation: str) -> tuple[ConversationState | None, Access]:
         """Return a conversation's state (None if it does not exist) and its customer's access.
@@ -46,17 +46,18 @@ class HeadReader:
         Raise `StoreUnavailable` if the database cannot be read.
         """
         self._requested.add(conversation)
-        if self._next is None:
-            self._next = asyncio.create_task(self._read_after(self._reading))
-            self._next.add_done_callback(retrieve_exception)  # all callers may have been cancelled
-        states, accesses = await asyncio.shield(self._next)
+        if self._next_batch is None:
+            self._next_batch = asyncio.create_task(self._read_after(self._current_batch))
+            # All callers may have been cancelled.
+            self._next_batch.add_done_callback(retrieve_exception)
+        states, accesses = await asyncio.shield(self._next_batch)
         return states.get(conversation), accesses[conversation]
 
-    async def _read_after(self, earlier: asyncio.Task[_Batch] | None) -> _Batch:
-        if earlier is not None and not earlier.done():
-            await asyncio.wait([earlier])
+    async def _read_after(self, previous: asyncio.Task[_Batch] | None) -> _Batch:
+        if previous is not None and not previous.done():
+            await asyncio.wait([previous])
         names, self._requested = self._requested, set()
-        self._reading, self._next = self._next, None
+        self._current_batch, self._next_batch = self._next_batch, None
         hashes = {self._store.name_hash(name): name for name in names}
 
         def read(database: Database) -> _Batch:
@@ -67,10 +68,10 @@ class HeadReader:
         return await self._store.read(read)
 
     async def stop(self) -> None:
-        running = [task for task in (self._reading, self._next) if task is not None]
-        for task in running:
+        tasks = [task for task in (self._current_batch, self._next_batch) if task is not None]
+        for task in tasks:
             task.cancel()
-        await asyncio.gather(*running, return_exceptions=True)
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
@@ -79,15 +80,17 @@ async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
         try:
             return await read()
         except StoreUnavailable as error:
-            _reports.warn("cannot read conversation state, will retry", "conversations", str(error))
+            _throttled_log.warn(
+                "cannot read conversation state, will retry", "conversations", str(error)
+            )
             await asyncio.sleep(RETRY_READ_S)
 
 
-async def with_open_timeout(reading: Awaitable[_Result]) -> _Result:
+async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
     """Await a read for a connecting client; raise `StoreUnavailable` on timeout or shutdown."""
     try:
         async with asyncio.timeout(OPEN_TIMEOUT_S):
-            return await reading
+            return await operation
     except TimeoutError:
         raise StoreUnavailable("timeout while reading the conversation") from None
     except asyncio.CancelledError:

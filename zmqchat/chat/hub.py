@@ -109,7 +109,7 @@ class Session:
     viewer: Viewer = UNRESTRICTED  # an agent's current access, set by the hub
     login_epoch: int | None = None  # set only for users limited to a single session
     since_ms: int = 0  # when the session opened (Unix time)
-    writing: int = 0  # bytes taken from the outbox but not yet written
+    in_flight_bytes: int = 0  # bytes taken from the outbox but not yet written
     # Conversation being resumed -> whether a live message has arrived in the meantime.
     resuming: dict[str, bool] = dataclasses.field(default_factory=dict)
 
@@ -119,7 +119,7 @@ class Session:
 
     @property
     def waiting_bytes(self) -> int:
-        return self.outbox.size + self.writing
+        return self.outbox.size + self.in_flight_bytes
 
     def push(self, event: bytes) -> None:
         outbox = self.outbox
@@ -150,7 +150,7 @@ class Hub:
         self.unrestricted: Sequence[Session] = ()
         self._customers: dict[str, list[Session]] = {}
         self._agents: list[Session] = []
-        self._numbers: dict[str, tuple[int, ...]] = {}  # cache for `numbers`; agents use the key ""
+        self._numbers: dict[str, tuple[int, ...]] = {}  # session number cache; agents use key ""
         self._count = 0
         self.delivered = 0  # events handed to sessions
 
@@ -215,7 +215,7 @@ class Hub:
     def follows(self, conversation: str) -> bool:
         return bool(self._agents) or conversation in self._customers
 
-    def numbers(self, conversation: str) -> tuple[tuple[int, ...], tuple[int, ...]]:
+    def session_numbers(self, conversation: str) -> tuple[tuple[int, ...], tuple[int, ...]]:
         """Return the session numbers of the unrestricted agents, and of the customer."""
         cache = self._numbers  # entries are invalidated when sessions change
         agents = cache.get("")

@@ -37,17 +37,17 @@ class Identity(NamedTuple):
         return self.role.is_agent
 
     @property
-    def speaks_as(self) -> str:
+    def sender_name(self) -> str:
         return self.desk if self.role.is_agent else self.user
 
 
 def check_may_write(send: Send, identity: Identity) -> str:
     """Return the conversation a message belongs to, or raise `Refused` with ``forbidden``."""
     sender, receiver = send.sender, send.receiver
-    if sender != identity.speaks_as and sender != identity.user:
+    if sender != identity.sender_name and sender != identity.user:
         raise Refused(
             ErrorCode.FORBIDDEN,
-            f"sender must be {identity.speaks_as!r}, got {_quote(sender)}",
+            f"sender must be {identity.sender_name!r}, got {_quote(sender)}",
             send.client_id,
         )
     if not identity.role.is_agent:
@@ -73,7 +73,7 @@ def check_may_read(conversation: str, identity: Identity) -> None:
         raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot access {conversation!r}")
 
 
-def conversation_typed_in(typing: Typing, identity: Identity) -> str:
+def check_may_type(typing: Typing, identity: Identity) -> str:
     """Return the conversation in which a user is typing, or raise `Refused`."""
     conversation = typing.conversation
     if conversation is None:

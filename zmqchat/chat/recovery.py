@@ -45,7 +45,7 @@ class _Origin:
     incarnation: int
     highest: int  # the highest known frame number
     next: int  # the next expected number; all lower ones have arrived or were reported as missed
-    above: set[int] = dataclasses.field(default_factory=set)  # received numbers above `next`
+    out_of_order: set[int] = dataclasses.field(default_factory=set)  # received numbers above `next`
     due: float = math.inf  # when the gap below `highest` counts as missed
 
 
@@ -54,7 +54,7 @@ class FrameTracker:
 
     def __init__(self) -> None:
         self.next_due = math.inf  # when to call `missed` again
-        self._newcomers_due = math.inf
+        self._new_nodes_due = math.inf
         self._origins: dict[int, _Origin] = {}
 
     def on_frame(self, node: int, incarnation: int, oseq: int, now: float) -> None:
@@ -66,7 +66,7 @@ class FrameTracker:
             if origin.due != math.inf:
                 self._close_gap(origin)
         elif oseq > origin.next:
-            origin.above.add(oseq)
+            origin.out_of_order.add(oseq)
             self._open_gap(origin, oseq, now)
 
     def on_beat(self, node: int, incarnation: int, oseq: int, now: float) -> None:
@@ -84,27 +84,27 @@ class FrameTracker:
         """Return whether any frames may have been missed. Each gap is reported once."""
         if now < self.next_due:
             return False
-        found = now >= self._newcomers_due
-        if found:
-            self._newcomers_due = math.inf
-        self.next_due = self._newcomers_due
+        any_missed = now >= self._new_nodes_due
+        if any_missed:
+            self._new_nodes_due = math.inf
+        self.next_due = self._new_nodes_due
         for origin in self._origins.values():
             if origin.due <= now:
-                found = True
+                any_missed = True
                 origin.next = origin.highest + 1
-                origin.above.clear()
+                origin.out_of_order.clear()
                 origin.due = math.inf
             self.next_due = min(self.next_due, origin.due)
-        return found
+        return any_missed
 
     def _add_origin(self, node: int, incarnation: int, oseq: int, now: float) -> None:
-        known = self._origins.get(node)
-        if known is not None and known.incarnation > incarnation:
+        existing = self._origins.get(node)
+        if existing is not None and existing.incarnation > incarnation:
             return
         self._origins[node] = _Origin(incarnation, highest=oseq, next=oseq + 1)
         # It may have published frames before this node was connected.
-        self._newcomers_due = min(self._newcomers_due, now + WINDOW_S)
-        self.next_due = min(self.next_due, self._newcomers_due)
+        self._new_nodes_due = min(self._new_nodes_due, now + WINDOW_S)
+        self.next_due = min(self.next_due, self._new_nodes_due)
 
     def _open_gap(self, origin: _Origin, oseq: int, now: float) -> None:
         origin.highest = max(origin.highest, oseq)
@@ -113,8 +113,8 @@ class FrameTracker:
             self.next_due = min(self.next_due, origin.due)
 
     def _close_gap(self, origin: _Origin) -> None:
-        while origin.next in origin.above:
-            origin.above.discard(origin.next)
+        while origin.next in origin.out_of_order:
+            origin.out_of_order.discard(origin.next)
             origin.next += 1
         if origin.next > origin.highest:
             origin.due = math.inf
@@ -138,7 +138,7 @@ class Recovery:
         self._checked_ms: int | None = None  # database time up to which changes have been checked
         self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
-        self._follow_up: asyncio.TimerHandle | None = None
+        self._follow_up_timer: asyncio.TimerHandle | None = None
         feeds.on_recovered = self._on_recovered
 
     def on_frame(self, node: int, incarnation: int, oseq: int) -> None:
@@ -171,9 +171,9 @@ class Recovery:
 
     def _on_recovered(self) -> None:
         """Recheck again soon, since more frames may have been lost."""
-        if self._follow_up is None or self._follow_up.when() <= self._now():
+        if self._follow_up_timer is None or self._follow_up_timer.when() <= self._now():
             loop = asyncio.get_running_loop()
-            self._follow_up = loop.call_later(QUICK_RECHECK_S, self.recheck.soon)
+            self._follow_up_timer = loop.call_later(QUICK_RECHECK_S, self.recheck.soon)
 
     async def _recheck(self) -> None:
         if self._feeds.idle:
@@ -181,8 +181,8 @@ class Recovery:
             return
         self.rechecks += 1
         now_ms = await self._store.time_ms()
-        known_ms = self._checked_ms or self._feeds.wanted_since_ms(now_ms)
-        await self._recheck_since(min(now_ms, known_ms) - LOOK_BACK_MS)
+        checked_ms = self._checked_ms or self._feeds.delivery_start_ms(now_ms)
+        await self._recheck_since(min(now_ms, checked_ms) - LOOK_BACK_MS)
         await self._recheck_next_batch()
         self._checked_ms = now_ms
 

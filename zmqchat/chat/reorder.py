@@ -30,11 +30,11 @@ class Gap(NamedTuple):
 
 
 @dataclasses.dataclass(slots=True)
-class _Track(Generic[T]):
+class _Buffer(Generic[T]):
     next: int = 0  # the next seq to deliver, or 0 if the start is not known yet
     held: dict[int, T] = dataclasses.field(default_factory=dict)
     highest: int = 0  # the highest known seq, held or not
-    reading: Gap | None = None
+    pending_read: Gap | None = None
     highest_at_read: int = 0  # `highest` when the last read began
 
 
@@ -44,75 +44,75 @@ class ReorderBuffers(Generic[T]):
     def __init__(self, window_s: float = REORDER_WINDOW_S, hold_limit: int = HOLD_LIMIT) -> None:
         self._window_s = window_s
         self._hold_limit = hold_limit
-        self._tracks: dict[str, _Track[T]] = {}
+        self._buffers: dict[str, _Buffer[T]] = {}
         self._due: dict[str, float] = {}  # when a conversation's gap must be read
 
     def __contains__(self, conversation: str) -> bool:
-        return conversation in self._tracks
+        return conversation in self._buffers
 
     def __len__(self) -> int:
-        return len(self._tracks)
+        return len(self._buffers)
 
     def has_started(self, conversation: str) -> bool:
         return self.next_seq(conversation) > 0
 
     def next_seq(self, conversation: str) -> int:
         """Return the seq to be delivered next, 0 if it is unknown."""
-        return self._tracks[conversation].next if conversation in self._tracks else 0
+        return self._buffers[conversation].next if conversation in self._buffers else 0
 
     def conversations(self) -> list[str]:
-        return list(self._tracks)
+        return list(self._buffers)
 
     def expect(self, conversation: str) -> None:
         """Track a conversation whose start is still being looked up."""
-        self._tracks.setdefault(conversation, _Track())
+        self._buffers.setdefault(conversation, _Buffer())
 
     def start(self, conversation: str, after: int, now: float) -> Sequence[T]:
         """Start delivery after seq ``after``; return the held items that are now ready.
 
         Has no effect on a conversation that has already started.
         """
-        track = self._tracks.setdefault(conversation, _Track())
-        if track.next:
+        buffer = self._buffers.setdefault(conversation, _Buffer())
+        if buffer.next:
             return ()
-        track.next = after + 1
-        for seq in [seq for seq in track.held if seq <= after]:
-            del track.held[seq]
-        return self._release(conversation, track, now)
+        buffer.next = after + 1
+        for seq in [seq for seq in buffer.held if seq <= after]:
+            del buffer.held[seq]
+        return self._release(conversation, buffer, now)
 
     def forget(self, conversation: str) -> None:
-        self._tracks.pop(conversation, None)
+        self._buffers.pop(conversation, None)
         self._due.pop(conversation, None)
 
     def offer(self, conversation: str, seq: int, item: T, now: float) -> Sequence[T]:
         """Add an item of a tracked conversation; return the items that can be delivered."""
-        track = self._tracks[conversation]
-        if seq == track.next:
-            track.next += 1
-            if not track.held and not track.highest > seq:
+        buffer = self._buffers[conversation]
+        if seq == buffer.next:
+            buffer.next += 1
+            if not buffer.held and not buffer.highest > seq:
                 return (item,)
-            track.held.pop(seq, None)
-            return (item, *self._release(conversation, track, now))
-        if seq < track.next:
+            buffer.held.pop(seq, None)
+            return (item, *self._release(conversation, buffer, now))
+        if seq < buffer.next:
             return ()
-        track.highest = max(track.highest, seq)
-        if len(track.held) < self._hold_limit:
-            track.held.setdefault(seq, item)
-        if track.next:
+        buffer.highest = max(buffer.highest, seq)
+        if len(buffer.held) < self._hold_limit:
+            buffer.held.setdefault(seq, item)
+        if buffer.next:
             self._due.setdefault(conversation, now + self._window_s)
         return ()
 
     def on_head(self, conversation: str, seq: int, now: float) -> None:
         """Record that a tracked conversation has a seq whose item has not arrived."""
-        track = self._tracks[conversation]
-        track.highest = max(track.highest, seq)
-        if track.next and track.highest >= track.next:
+        buffer = self._buffers[conversation]
+        buffer.highest = max(buffer.highest, seq)
+        if buffer.next and buffer.highest >= buffer.next:
             self._due.setdefault(conversation, now + self._window_s)
 
     def next_due(self) -> float | None:
         """When to call `gaps`; None if nothing is missing."""
         return min(
-            (due for name, due in self._due.items() if not self._tracks[name].reading),
+            (due for name, due in self._due.items() if not self._buffers[name].pending_read),
             default=None,
         )
 
@@ -120,12 +120,12 @@ class ReorderBuffers(Generic[T]):
         """Return gaps older than the reorder window, except those awaiting `fill` or `retry`."""
         found = []
         for conversation, due in self._due.items():
-            track = self._tracks[conversation]
-            if due <= now and not track.reading:
-                last = min(self._end_of_gap(track), track.next + READ_LIMIT - 1)
-                track.reading = Gap(conversation, track.next, last)
-                track.highest_at_read = track.highest
-                found.append(track.reading)
+            buffer = self._buffers[conversation]
+            if due <= now and not buffer.pending_read:
+                last = min(self._end_of_gap(buffer), buffer.next + READ_LIMIT - 1)
+                buffer.pending_read = Gap(conversation, buffer.next, last)
+                buffer.highest_at_read = buffer.highest
+                found.append(buffer.pending_read)
         return found
 
     def fill(
@@ -143,47 +143,47 @@ class ReorderBuffers(Generic[T]):
         was reported before the read. If ``last`` is set, the gap is filled only up to that seq, and
         the remainder is scheduled again.
         """
-        track = self._tracks.get(gap.conversation)
-        if track is None or track.reading != gap:
+        buffer = self._buffers.get(gap.conversation)
+        if buffer is None or buffer.pending_read != gap:
             return ()
-        track.reading = None
+        buffer.pending_read = None
         self._due.pop(gap.conversation, None)
         if head is not None:
-            if track.highest <= track.highest_at_read:
-                track.highest = min(track.highest, head)
-            for seq in [seq for seq in track.held if head < seq <= track.highest_at_read]:
-                del track.held[seq]
+            if buffer.highest <= buffer.highest_at_read:
+                buffer.highest = min(buffer.highest, head)
+            for seq in [seq for seq in buffer.held if head < seq <= buffer.highest_at_read]:
+                del buffer.held[seq]
         last = min(seq for seq in (gap.last, head, last) if seq is not None)
-        ready = [item for seq, item in sorted(found, key=itemgetter(0)) if seq >= track.next]
-        track.next = max(track.next, last + 1)
-        for seq in [seq for seq in track.held if seq < track.next]:
-            del track.held[seq]
-        ready.extend(self._release(gap.conversation, track, now))
+        ready = [item for seq, item in sorted(found, key=itemgetter(0)) if seq >= buffer.next]
+        buffer.next = max(buffer.next, last + 1)
+        for seq in [seq for seq in buffer.held if seq < buffer.next]:
+            del buffer.held[seq]
+        ready.extend(self._release(gap.conversation, buffer, now))
         return ready
 
     def retry(self, gap: Gap, at: float) -> None:
         """Schedule another read of a gap, since the store was unavailable."""
-        track = self._tracks.get(gap.conversation)
-        if track is None or track.reading != gap:
+        buffer = self._buffers.get(gap.conversation)
+        if buffer is None or buffer.pending_read != gap:
             return
-        track.reading = None
-        if track.highest >= track.next:
+        buffer.pending_read = None
+        if buffer.highest >= buffer.next:
             self._due[gap.conversation] = at
         else:  # the missing items have arrived
             del self._due[gap.conversation]
 
-    def _end_of_gap(self, track: _Track[T]) -> int:
-        return min(track.held, default=track.highest + 1) - 1
+    def _end_of_gap(self, buffer: _Buffer[T]) -> int:
+        return min(buffer.held, default=buffer.highest + 1) - 1
 
-    def _release(self, conversation: str, track: _Track[T], now: float) -> list[T]:
+    def _release(self, conversation: str, buffer: _Buffer[T], now: float) -> list[T]:
         """Pop the next items, and set or clear the time of the next read."""
         ready = []
-        while track.next in track.held:
-            ready.append(track.held.pop(track.next))
-            track.next += 1
-        if track.reading:
+        while buffer.next in buffer.held:
+            ready.append(buffer.held.pop(buffer.next))
+            buffer.next += 1
+        if buffer.pending_read:
             return ready  # `fill` or `retry` handles the rest
-        if track.highest >= track.next:
+        if buffer.highest >= buffer.next:
             # A new gap gets a new window, since its items may still arrive.
             self._due[conversation] = now + self._window_s
         else:

@@ -32,16 +32,17 @@ MAX_QUEUED = 100  # maximum pending resume requests per session
 MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
 # Rate limit per reader, so that encoding does not starve the event loop.
 BYTES_PER_S = 32 * 1024 * 1024
-FIRST_READ = 16  # messages in the first read; later reads grow until they fill a page
+INITIAL_READ_SIZE = 16  # messages in the first read; later reads grow until they fill a page
 
 _HEADS = ""  # queue key for a `ResumeHeads` request; never a valid conversation name
 
 
-class Resumes:
+class ResumeService:
     """Answers RESUME events of this node's sessions."""
 
     def __init__(self, settings: LiveSettings, store: Store, trace: Trace) -> None:
-        self.answers: collections.Counter[str] = collections.Counter()  # responses by outcome
+        # Responses by outcome.
+        self.response_counts: collections.Counter[str] = collections.Counter()
         self._settings = settings
         self._store = store
         self._trace = trace.record
@@ -49,7 +50,7 @@ class Resumes:
         # Per session: conversation -> seq, or `_HEADS` -> timestamp.
         self._queues: dict[Session, dict[str, int]] = {}
         self._workers: dict[Session, asyncio.Task[None]] = {}
-        self._reads = asyncio.Semaphore(MAX_CONCURRENT_READS)
+        self._read_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
         self._tasks = Tasks()
 
     def request(self, session: Session, event: Resume | ResumeHeads) -> None:
@@ -94,7 +95,7 @@ class Resumes:
     # One conversation.
 
     async def _resume(self, session: Session, conversation: str, after: int) -> None:
-        catch_up = CatchUp(self._store, self._reads, session, conversation, after)
+        catch_up = CatchUp(self._store, self._read_slots, session, conversation, after)
         config = self._settings.config
         is_person = config.auth.mode != "open" and session.identity.role in (Role.AGENT, Role.ADMIN)
         try:
@@ -107,8 +108,8 @@ class Resumes:
             if (up_to := catch_up.up_to) > after:
                 sessions = ((session.number,),)
                 self._trace((self._now(), Step.RESUMED, conversation, after + 1, up_to, sessions))
-        answer = resumed_frame(conversation, catch_up.up_to, complete=complete)
-        self._answer(session, answer, complete=complete)
+        response = resumed_frame(conversation, catch_up.up_to, complete=complete)
+        self._respond(session, response, complete=complete)
 
     # All conversations.
 
@@ -116,7 +117,7 @@ class Resumes:
         heads: list[Head] = []
         time_ms, complete = since_ms, False
         try:
-            async with self._reads:
+            async with self._read_slots:
                 # Read the time first, so that the next request misses nothing.
                 now_ms = await self._store.time_ms()
                 earliest_ms = max(0, since_ms - LOOK_BACK_MS)
@@ -132,12 +133,12 @@ class Resumes:
         if session.viewer.restricted:
             # Heads cannot report conversations that became hidden, so the client must reload.
             heads, complete = [], False
-        answer = resumed_heads_frame(heads, time_ms, complete=complete)
-        self._answer(session, answer, complete=complete)
+        response = resumed_heads_frame(heads, time_ms, complete=complete)
+        self._respond(session, response, complete=complete)
 
-    def _answer(self, session: Session, answer: bytes, *, complete: bool) -> None:
-        self.answers["complete" if complete else "incomplete"] += 1
-        session.push(answer)
+    def _respond(self, session: Session, response: bytes, *, complete: bool) -> None:
+        self.response_counts["complete" if complete else "incomplete"] += 1
+        session.push(response)
 
 
 class CatchUp:
@@ -146,17 +147,17 @@ class CatchUp:
     def __init__(
         self,
         store: Store,
-        reads: asyncio.Semaphore,
+        read_slots: asyncio.Semaphore,
         session: Session,
         conversation: str,
         after: int,
     ) -> None:
         self.up_to = after  # the client has all messages up to here
         self._store = store
-        self._reads = reads
+        self._read_slots = read_slots
         self._session = session
         self._conversation = conversation
-        self._next_read = FIRST_READ
+        self._read_size = INITIAL_READ_SIZE
 
     async def run(self, *, log_access: bool) -> bool:
         """Send all missed messages in pages; return False if there are too many.
@@ -170,7 +171,7 @@ class CatchUp:
         while resuming[self._conversation]:
             # Reset before the head is read: live messages from now on may be above it.
             resuming[self._conversation] = False
-            async with self._reads:
+            async with self._read_slots:
                 head = await self._store.read(conversations.last_seq, self._conversation)
                 # Check after reading the head: all messages up to it were visible to this agent.
                 if not await may_access(self._store, self._session.viewer, self._conversation):
@@ -187,8 +188,8 @@ class CatchUp:
         return True
 
     async def _send_page(self, head: int) -> None:
-        first, last = self.up_to + 1, min(head, self.up_to + self._next_read)
-        async with self._reads:
+        first, last = self.up_to + 1, min(head, self.up_to + self._read_size)
+        async with self._read_slots:
             messages = await self._store.read(
                 conversations.between, self._conversation, first, last
             )
@@ -198,8 +199,8 @@ class CatchUp:
         if len(page) < len(messages):
             # The rest is read again later, so that a slow client needs memory for one page only.
             last = messages[len(page) - 1].seq
-            self._next_read = len(page)
-        self._next_read = min(2 * self._next_read, PAGE_EVENTS)
+            self._read_size = len(page)
+        self._read_size = min(2 * self._read_size, PAGE_EVENTS)
         del messages
         await wait_for_room(self._session.outbox)
         for event in page:

@@ -23,7 +23,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.errors import CloseCode, ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import erased_frame
-from zmqchat.protocol.tokens import TICKET_S
+from zmqchat.protocol.tokens import TICKET_LIFETIME_S
 from zmqchat.store import access_checks, accounts, audit_log, erased_names
 from zmqchat.store.database import Store
 from zmqchat.store.records import Access, AccountRecord, AuditEntry
@@ -32,7 +32,7 @@ from zmqchat.tasks import Repeating, Tasks
 log = logging.getLogger(__name__)
 
 ACCOUNT_RECHECK_S = 5.0
-LOOK_BACK_MS = 2 * TICKET_S * 1000
+LOOK_BACK_MS = 2 * TICKET_LIFETIME_S * 1000
 HASH_BATCH_SIZE = 1000  # names hashed per event-loop iteration
 
 
@@ -63,7 +63,7 @@ class Revocation:
         self._node = node
         self._check_passwords = check_passwords
         self._checked_ms: int | None = None  # database time up to which changes were handled
-        self._erased: set[str] = set()  # hashes of names that agents were notified of
+        self._erased_hashes: set[str] = set()  # hashes of names that agents were notified of
         self._tasks = Tasks()
 
     async def stop(self) -> None:
@@ -81,7 +81,7 @@ class Revocation:
         signed_out = await self._store.read(access_checks.signed_out_since, since_ms)
         for account in changed:
             self._check_account(account)
-        self._end_sign_ins(signed_out)
+        self._close_signed_out(signed_out)
         await self._on_erased({row.name_hash for row in erased})
         self._checked_ms = now_ms
 
@@ -102,30 +102,32 @@ class Revocation:
     def _check_account(self, account: AccountRecord) -> None:
         sessions = self._hub.sessions_by_user(account.name)
         if account.disabled:
-            self._end(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
+            self._close_sessions(account.name, sessions, CloseCode.BANNED, ErrorCode.DISABLED.text)
         elif self._check_passwords:
-            if account.role.is_agent:  # open desks write under the new name
+            if account.role.is_agent:  # update the display name of open sessions
                 for session in sessions:
                     session.identity = session.identity._replace(display_name=account.display_name)
             version = account.password_version
-            old = [session for session in sessions if session.identity.password_version < version]
+            stale = [session for session in sessions if session.identity.password_version < version]
             is_customer = account.role is Role.CUSTOMER
             code = CloseCode.UNKNOWN if is_customer else CloseCode.SIGN_IN_AGAIN
-            self._end(account.name, old, code, "the password or token has changed")
+            self._close_sessions(account.name, stale, code, "the password or token has changed")
 
     def kick(self, user: str, by: str) -> int:
         """Close a user's sessions on this node and return the count; the user may reconnect."""
         sessions = self._hub.sessions_by_user(user)
-        self._end(user, sessions, CloseCode.KICKED, f"ended by {by}")
+        self._close_sessions(user, sessions, CloseCode.KICKED, f"ended by {by}")
         return len(sessions)
 
-    def _end_sign_ins(self, sign_ins: set[str]) -> None:
+    def _close_signed_out(self, sign_ins: set[str]) -> None:
         signed_out = self._hub.sessions_by_sign_in(sign_ins) if sign_ins else []
         for user in {session.user for session in signed_out}:
             own = [session for session in signed_out if session.user == user]
-            self._end(user, own, CloseCode.SIGN_IN_AGAIN, "signed out")
+            self._close_sessions(user, own, CloseCode.SIGN_IN_AGAIN, "signed out")
 
-    def _end(self, user: str, sessions: list[Session], code: CloseCode, reason: str) -> None:
+    def _close_sessions(
+        self, user: str, sessions: list[Session], code: CloseCode, reason: str
+    ) -> None:
         for session in sessions:
             session.end(code)
         if sessions:
@@ -144,14 +146,14 @@ class Revocation:
     async def _on_erased(self, hashes: set[str]) -> None:
         if not hashes:
             return
-        new = hashes - self._erased
+        new_hashes = hashes - self._erased_hashes
         # Before the first `await`, so that none of their frames is delivered from now on.
-        self._erased |= hashes
+        self._erased_hashes |= hashes
         self._feeds.erase(hashes)
         names = await self._resolve_hashes(hashes)
         for name_hash in hashes:
             name = names.get(name_hash)
-            if name_hash in new:
+            if name_hash in new_hashes:
                 self._notify_agents(name)
             if name is not None:
                 self._forget(name)
@@ -167,7 +169,7 @@ class Revocation:
         return found
 
     def _notify_agents(self, name: str | None) -> None:
-        if name is not None and any(own.agent for own in self._hub.sessions_by_user(name)):
+        if name is not None and any(session.agent for session in self._hub.sessions_by_user(name)):
             name = None
         event = erased_frame(name)
         for session in list(self._hub.agents):
@@ -185,4 +187,4 @@ class Revocation:
         for session in sessions:
             if session.v1 and not session.agent:
                 session.push(event)
-        self._end(name, sessions, CloseCode.BANNED, ErrorCode.ERASED.text)
+        self._close_sessions(name, sessions, CloseCode.BANNED, ErrorCode.ERASED.text)

@@ -29,13 +29,13 @@ from zmqchat.store.records import Draft, Stored
 from zmqchat.store.scheduled import Due
 from zmqchat.tasks import Repeating
 
-_reports = RateLimitedLog(logging.getLogger(__name__))
+_throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
-CHECK_S = 0.5
-MIN_CHECK_S = 0.02  # minimum interval between checks
+POLL_INTERVAL_S = 0.5
+MIN_POLL_INTERVAL_S = 0.02  # minimum interval between checks
 
 
-class Scheduled:
+class MessageScheduler:
     """Accepts REST messages and delivers them when due; ``node`` is this node's number."""
 
     def __init__(
@@ -50,15 +50,15 @@ class Scheduled:
         self.recheck = Repeating(
             "deliver scheduled messages",
             self._poll,
-            lambda: min(self._next_s, CHECK_S * rng.uniform(0.8, 1.2)),
-            min_s=MIN_CHECK_S,
+            lambda: min(self._next_due_in_s, POLL_INTERVAL_S * rng.uniform(0.8, 1.2)),
+            min_s=MIN_POLL_INTERVAL_S,
         )
         self._store = store
         self._delivery = delivery
         self._teams = teams
         self._limits = limits
         self._node = node
-        self._next_s = math.inf  # time until the next message is due, as of the last check
+        self._next_due_in_s = math.inf  # time until the next message is due, as of the last check
         self._delivered: list[Due] = []  # processed messages whose rows are yet to be deleted
 
     async def send(
@@ -82,7 +82,7 @@ class Scheduled:
             self.recheck.soon()
         elif send.client_id is not None:
             pending = await self._store.read(scheduled.find, draft)
-        return pending or _receipt(await self._delivery.store(draft))
+        return pending or _make_receipt(await self._delivery.store(draft))
 
     async def release(self, identity: Identity, client_id: str) -> Receipt:
         """Deliver a scheduled message now. If it was already delivered, report a duplicate."""
@@ -92,9 +92,9 @@ class Scheduled:
         try:
             await self._check_access(identity, found.draft)
         except Refused:
-            self._forget(found)
+            self._mark_processed(found)
             raise
-        return _receipt(await self._deliver(found))
+        return _make_receipt(await self._deliver(found))
 
     async def cancel(self, identity: Identity, client_id: str) -> Receipt:
         """Cancel a scheduled message; raise `Refused` if it is too late."""
@@ -108,14 +108,14 @@ class Scheduled:
                 raise write_refusal(viewer, draft.client_id)
 
     async def _poll(self) -> None:
-        self._next_s = math.inf  # fall back to the regular interval if the query fails
+        self._next_due_in_s = math.inf  # fall back to the regular interval if the query fails
         next_s = await self._store.scheduled_in_s(self._node)
         if next_s <= 0 or self._delivered:
             delivered, self._delivered = self._delivered, []
             found = await self._store.write(scheduled.take, self._node, delivered)
             await asyncio.gather(*map(self._deliver_due, await self._drop_forbidden(found)))
             next_s = 0
-        self._next_s = next_s
+        self._next_due_in_s = next_s
 
     async def _drop_forbidden(self, found: list[Due]) -> list[Due]:
         """Discard messages whose authors have lost write access; return the others in order."""
@@ -132,15 +132,17 @@ class Scheduled:
             if viewer.auditor or not owners.is_visible(viewer, owner_of.get(due.draft.conversation))
         }
         for due in forbidden:
-            _reports.warn("discarded", "scheduled messages", f"{due.draft.author} has lost access")
-            self._forget(due)
+            _throttled_log.warn(
+                "discarded", "scheduled messages", f"{due.draft.author} has lost access"
+            )
+            self._mark_processed(due)
         return [due for due in found if due not in forbidden]
 
     async def _deliver_due(self, due: Due) -> None:
         try:
             await self._deliver(due)
         except (Refused, StoreUnavailable) as error:
-            _reports.warn("delivery failed", "scheduled messages", str(error))
+            _throttled_log.warn("delivery failed", "scheduled messages", str(error))
 
     async def _deliver(self, due: Due) -> Stored:
         """Deliver a message that is due; if the database is busy, a node retries it later."""
@@ -148,12 +150,12 @@ class Scheduled:
             stored = await self._delivery.store(due.draft)
         except Refused as refused:
             if not refused.code.retryable:
-                self._forget(due)
+                self._mark_processed(due)
             raise
-        self._forget(due)
+        self._mark_processed(due)
         return stored
 
-    def _forget(self, due: Due) -> None:
+    def _mark_processed(self, due: Due) -> None:
         self._delivered.append(due)
         self.recheck.soon()
 
@@ -163,5 +165,5 @@ def _new_client_id() -> str:
     return f"{time.time_ns() // 1_000_000:012x}{secrets.token_hex(10)}"
 
 
-def _receipt(stored: Stored) -> Receipt:
+def _make_receipt(stored: Stored) -> Receipt:
     return Receipt(str(stored.message.client_id), stored.message, duplicate=stored.duplicate)

@@ -24,7 +24,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.records import Login
 from zmqchat.tasks import Repeating, Tasks
 
-REPEAT_AFTER_S = (0.0, 0.2, 0.8)  # a frame may be lost, so each login is published three times
+PUBLISH_DELAYS_S = (0.0, 0.2, 0.8)  # a frame may be lost, so each login is published three times
 LOGIN_RECHECK_S = 30.0  # maximum time that an old session stays open if all three are lost
 
 
@@ -53,14 +53,14 @@ class ExclusiveSessions:
     def on_login(self, newest: Login) -> list[tuple[Session, CloseCode]]:
         """Remove and return the sessions superseded by a login, with their close codes."""
         sessions = self._sessions.get(newest.user, {})
-        ended = [
+        superseded = [
             (session, _close_code(own, newest))
             for session, own in sessions.items()
             if own.epoch < newest.epoch
         ]
-        for session, _ in ended:
+        for session, _ in superseded:
             self.remove(session)
-        return ended
+        return superseded
 
 
 def _close_code(own: Login, newest: Login) -> CloseCode:
@@ -82,13 +82,13 @@ class SingleSession:
         self._bus = bus
         self._peers = cluster.peers
         # Keyed by `Session.agent`.
-        self._single = {True: rules.agent == "one", False: rules.customer == "one"}
+        self._is_exclusive = {True: rules.agent == "one", False: rules.customer == "one"}
         self._proofs = Proofs(secret)
         self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
 
     def applies_to(self, session: Session) -> bool:
-        return self._single[session.agent]
+        return self._is_exclusive[session.agent]
 
     async def log_in(self, session: Session, proof: str | None) -> str | None:
         """Log a session in; return the proof with which its page can continue the login.
@@ -99,21 +99,21 @@ class SingleSession:
         """
         if not self.applies_to(session):
             return None
-        proven = None if proof is None else self._proofs.check(session.user, proof)
+        continued_login = None if proof is None else self._proofs.check(session.user, proof)
         own = self._peers.own
-        name = proven or own.session_name(session.number)
+        name = continued_login or own.session_name(session.number)
         login = await self._store.log_in(
             session.user,
             name,
-            continues=proven is not None,
+            continues=continued_login is not None,
             node=own.number,
             incarnation=own.incarnation,
         )
         if login.session != name:
-            self._end([(session, CloseCode.LOGGED_IN_ELSEWHERE)], login)
+            self._close_sessions([(session, CloseCode.LOGGED_IN_ELSEWHERE)], login)
             return None
         session.login_epoch = login.epoch
-        self._end(self._sessions.add(session, login), login)
+        self._close_sessions(self._sessions.add(session, login), login)
         if login.epoch > 1:
             self._tasks.spawn(self._publish(login))
         return self._proofs.make(session.user, name)
@@ -132,17 +132,19 @@ class SingleSession:
         await self._tasks.cancel()
 
     def _on_login(self, login: Login) -> None:
-        self._end(self._sessions.on_login(login), login)
+        self._close_sessions(self._sessions.on_login(login), login)
 
-    def _end(self, ended: Iterable[tuple[Session, CloseCode]], newest: Login) -> None:
-        for session, code in ended:
+    def _close_sessions(
+        self, superseded: Iterable[tuple[Session, CloseCode]], newest: Login
+    ) -> None:
+        for session, code in superseded:
             if code is CloseCode.LOGGED_IN_ELSEWHERE:
                 now = iso_time(time.time_ns() // 1_000_000)
-                session.push(re_open_frame(self._peers.name_of(newest.node), now))
+                session.push(re_open_frame(self._peers.node_name(newest.node), now))
             session.end(code)
 
     async def _publish(self, login: Login) -> None:
         takeover = Takeover(login.user, login.epoch, login.session)
-        for pause_s in REPEAT_AFTER_S:
-            await asyncio.sleep(pause_s)
+        for delay_s in PUBLISH_DELAYS_S:
+            await asyncio.sleep(delay_s)
             self._bus.publish_control(takeover)

@@ -29,12 +29,12 @@ class Step(enum.StrEnum):
 # Looking these up in the enum for each message would double the cost of a trace entry.
 STORED, REPEATED, HEARD, DELIVERED = Step.STORED, Step.REPEATED, Step.HEARD, Step.DELIVERED
 
-Groups = tuple[Sequence[int], ...]  # groups of session numbers, as returned by `Hub.numbers`
+SessionGroups = tuple[Sequence[int], ...]  # as returned by `Hub.session_numbers`
 
 # The time by the event loop's clock, the step, the conversation, the first and last message, and a
 # detail: when the message was received (STORED, REPEATED), the number of the node that sent the
 # frame (HEARD), or the sessions (DELIVERED, RESUMED).
-TraceEntry = tuple[float, Step, str, int, int, float | int | Groups]
+TraceEntry = tuple[float, Step, str, int, int, float | int | SessionGroups]
 
 
 class StepRecord(NamedTuple):
@@ -53,7 +53,7 @@ class Trace:
         self._ring: collections.deque[TraceEntry] = collections.deque(maxlen=MAX_STEPS)
         self.record: Callable[[TraceEntry], None] = self._ring.append
 
-    def steps_of(self, conversation: str, seq: int) -> list[StepRecord]:
+    def get_steps(self, conversation: str, seq: int) -> list[StepRecord]:
         """Return the recorded delivery steps for a message."""
         steps = []
         for at_s, step, name, first, last, detail in self._ring:

@@ -16,7 +16,7 @@ import asyncio
 from typing import NamedTuple
 
 from zmqchat.chat.hub import Hub, Session
-from zmqchat.chat.permissions import conversation_typed_in
+from zmqchat.chat.permissions import check_may_type
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Typing
@@ -47,10 +47,10 @@ class ActivityUpdate(NamedTuple):
     """An activity to be forwarded."""
 
     status: Activity
-    about_typing: bool  # False if only the viewing status changed, which customers do not see
+    affects_typing: bool  # False if only the viewing status changed, which customers do not see
 
 
-class Activities:
+class ActivityTracker:
     """The last forwarded activity of each local session, unless it is idle.
 
     A session is active in one conversation at a time, which bounds memory use.
@@ -98,26 +98,26 @@ class TypingRelay:
         self._bus = bus
         self._cluster = cluster
         self._now = asyncio.get_running_loop().time
-        self._statuses = Activities()
-        self._published = 0
-        self._newest: dict[int, tuple[int, int]] = {}  # node -> (incarnation, frame number)
+        self._activities = ActivityTracker()
+        self._frame_number = 0
+        self._last_seen: dict[int, tuple[int, int]] = {}  # node -> (incarnation, frame number)
 
     def on_typing(self, session: Session, typing: Typing) -> None:
         """Forward the activity of a session; raise `Refused` if it is not allowed."""
-        conversation = conversation_typed_in(typing, session.identity)
+        conversation = check_may_type(typing, session.identity)
         # Viewing is only meaningful for agents, since a customer has just one conversation.
         status = Activity(conversation, typing.typing, typing.viewing and session.agent)
-        for update in self._statuses.update(session.number, status, self._now()):
+        for update in self._activities.update(session.number, status, self._now()):
             self._forward(session, update)
 
     def close(self, session: Session) -> None:
-        for update in self._statuses.end(session.number):
+        for update in self._activities.end(session.number):
             self._forward(session, update)
 
     def on_chat(self, header: Header, chat: ChatFrame) -> None:
         number = header.incarnation, chat.seq
-        if number > self._newest.get(header.node, (-1, 0)):
-            self._newest[header.node] = number
+        if number > self._last_seen.get(header.node, (-1, 0)):
+            self._last_seen[header.node] = number
             self._hub.broadcast_ephemeral(chat.conversation, text_frame(chat.body), chat.audience)
 
     def notify_customer_changed(self, customer: str, display_name: str) -> None:
@@ -132,13 +132,13 @@ class TypingRelay:
             conversation, identity.user, identity.display_name, typing=typing, viewing=viewing
         )
         self._send(session, conversation, Audience.DESK, for_desk)
-        if session.agent and update.about_typing:
+        if session.agent and update.affects_typing:
             for_customer = encode_typing_for_customer(conversation, identity.desk, typing=typing)
             self._send(session, conversation, Audience.CUSTOMER, for_customer)
 
     def _send(self, by: Session | None, conversation: str, audience: Audience, body: bytes) -> None:
         self._hub.broadcast_ephemeral(conversation, text_frame(body), audience, by=by)
-        if self._cluster.may_be_elsewhere(conversation, audience):
-            self._published += 1
-            chat = ChatFrame(ChatKind.TYPING, audience, conversation, self._published, body)
+        if self._cluster.may_have_remote_recipients(conversation, audience):
+            self._frame_number += 1
+            chat = ChatFrame(ChatKind.TYPING, audience, conversation, self._frame_number, body)
             self._bus.publish_chat(chat)

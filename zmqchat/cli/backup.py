@@ -6,16 +6,18 @@ from pathlib import Path
 
 import click
 
-from zmqchat.cli.common import ERROR, SUCCESS, confirmed, open_database, with_config
+from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, open_database, with_config
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
 
-_path = click.argument("path", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False))
+_path_argument = click.argument(
+    "path", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False)
+)
 
 
 @click.command()
 @with_config
-@_path
+@_path_argument
 def backup(settings: Config, path: Path) -> None:
     """Write a consistent backup of the database to FILE; nodes can keep running."""
     from zmqchat.store.backup import save
@@ -26,7 +28,7 @@ def backup(settings: Config, path: Path) -> None:
 
 
 @click.command()
-@_path
+@_path_argument
 def verify(path: Path) -> int:
     """Check that the backup FILE is complete and intact; exit code 1 if not."""
     from zmqchat.store.backup import verify as verify_backup
@@ -41,7 +43,7 @@ def verify(path: Path) -> int:
 
 @click.command()
 @with_config
-@_path
+@_path_argument
 @click.option("--yes", is_flag=True, help="Replace existing messages without asking.")
 def restore(settings: Config, path: Path, yes: bool) -> int:
     """Replace the database with the backup FILE; all nodes must be stopped."""
@@ -58,7 +60,7 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
     current = inspect_database(settings.database)
     messages = current.rows["messages"]
     question = f"Permanently replace {current.database}, which has {messages:,} messages?"
-    if messages and not confirmed(question, yes=yes):
+    if messages and not confirm_action(question, yes=yes):
         return ERROR
     with Progress() as progress:
         desk = settings.support.account

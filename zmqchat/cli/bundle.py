@@ -17,10 +17,10 @@ import click
 import msgspec
 
 from zmqchat import __version__, config
-from zmqchat.cli.checks import read_merged
+from zmqchat.cli.checks import read_merged_settings
 from zmqchat.cli.common import config_option, load
 from zmqchat.cli.doctor import run_checks
-from zmqchat.cli.nodes import ask_nodes
+from zmqchat.cli.nodes import query_nodes
 from zmqchat.cli.ops import fetch_status
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.file_access import reason
@@ -58,10 +58,11 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
     addresses.
     """
     target = target or Path(f"zmqchat-{time.strftime('%Y%m%d-%H%M%S')}.tar.gz")
-    parts, merged = dict(_parts(file, logs)), _merged_settings(file)
+    contents, merged = dict(_collect_files(file, logs)), _merged_settings(file)
     if merged is not None:
-        parts["effective-config.yaml"] = config.as_yaml(merged.config).encode()
-    secrets = sorted(_secrets(file, merged), key=len, reverse=True)  # one may contain another
+        contents["effective-config.yaml"] = config.as_yaml(merged.config).encode()
+    # Longest first, since one secret may contain another.
+    secrets = sorted(_collect_secrets(file, merged), key=len, reverse=True)
     # Without the configuration or the database, any URL may be a secret webhook URL.
     patterns = _SECRET_PATTERNS if merged is not None else (_URL_WITH_PATH, *_SECRET_PATTERNS)
     try:
@@ -74,14 +75,14 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
             os.fdopen(descriptor, "wb") as output,
             tarfile.open(fileobj=output, mode="w:gz") as tar,
         ):
-            for name, content in parts.items():
+            for name, content in contents.items():
                 _add_redacted(tar, name, content, secrets, patterns)
     except BaseException as error:
         target.unlink(missing_ok=True)  # an incomplete archive is useless
         if not isinstance(error, OSError):
             raise
         raise click.ClickException(f"{target}: cannot be written: {reason(error)}") from error
-    click.echo(f"{target}: {', '.join(parts)}")
+    click.echo(f"{target}: {', '.join(contents)}")
 
 
 def _add_redacted(
@@ -100,7 +101,7 @@ def _add_redacted(
     tar.addfile(entry, io.BytesIO(content))
 
 
-def _parts(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
+def _collect_files(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[str, bytes]]:
     yield "version.txt", f"{__version__}\n".encode()
     yield "doctor.json", msgspec.json.format(msgspec.json.encode(run_checks(file)), indent=2)
     with suppress(ConfigError):  # doctor.json has the errors
@@ -116,18 +117,18 @@ def _parts(file: Path | None, logs: Sequence[Path]) -> Iterator[tuple[str, bytes
 def _node_reports(settings: config.Config) -> Iterator[tuple[str, bytes]]:
     yield "status.json", msgspec.json.format(msgspec.json.encode(fetch_status(settings)), indent=2)
     # If the database is hanging, a node waits 2 s before returning its metrics.
-    for response in ask_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
+    for response in query_nodes(settings, "/metrics", within_s=METRICS_TIMEOUT_S):
         yield f"metrics/{response.node.name}.txt", (response.problem or response.data).encode()
 
 
 def _merged_settings(file: Path | None) -> MergedSettings | None:
     try:
-        return read_merged(load(file))
+        return read_merged_settings(load(file))
     except (ConfigError, StartError):  # doctor.json has the errors
         return None
 
 
-def _secrets(file: Path | None, merged: MergedSettings | None) -> Iterator[bytes]:
+def _collect_secrets(file: Path | None, merged: MergedSettings | None) -> Iterator[bytes]:
     """Yield all known secrets, to remove them from the archive."""
     for text in (*_file_secrets(file), *(_stored_secrets(merged) if merged else ())):
         if len(secret := text.strip()) >= MIN_REDACTED_BYTES:

@@ -18,7 +18,7 @@ import msgspec
 
 from zmqchat import config
 from zmqchat.cli.common import open_database
-from zmqchat.cli.nodes import nodes_secret
+from zmqchat.cli.nodes import get_cluster_secret
 from zmqchat.errors import ConfigError, StartError
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ _FULL_DISK_ADVICE = (
 
 
 class Verdict(enum.StrEnum):
-    """The result of a check."""
+    """The result of a check: OK, warning or error. The values appear in the command's output."""
 
     FINE = "fine"
     DOUBTFUL = "doubtful"
@@ -48,15 +48,15 @@ class Finding(msgspec.Struct, frozen=True):
     advice: str = ""
 
 
-def fine(subject: str, text: str) -> Finding:
+def ok_finding(subject: str, text: str) -> Finding:
     return Finding(Verdict.FINE, subject, text)
 
 
-def doubtful(subject: str, text: str, advice: str) -> Finding:
+def warning_finding(subject: str, text: str, advice: str) -> Finding:
     return Finding(Verdict.DOUBTFUL, subject, text, advice)
 
 
-def wrong(subject: str, text: str, advice: str) -> Finding:
+def error_finding(subject: str, text: str, advice: str) -> Finding:
     return Finding(Verdict.WRONG, subject, text, advice)
 
 
@@ -69,7 +69,7 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
         config.check_secrets(settings)
     except ConfigError as error:
         for line in str(error).splitlines():
-            yield wrong("secrets", line, "correct the file, or its path in nodes.yaml")
+            yield error_finding("secrets", line, "correct the file, or its path in nodes.yaml")
     modes: dict[Path, int] = {}
     for path in _secret_files(settings, file):
         with suppress(OSError):  # unreadable files are reported above, or with the database
@@ -78,11 +78,11 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
     database = config.sqlite_path(settings.database)
     for path in exposed:
         # Release 0.2 created databases that every account can read.
-        report = doubtful if str(path) == database else wrong
+        report = warning_finding if str(path) == database else error_finding
         text = f"{path} is accessible to all accounts on this machine"
         yield report("secrets", text, f"chmod o= {path}")
     if modes and not exposed:
-        yield fine("secrets", f"{len(modes)} files are not accessible to other accounts")
+        yield ok_finding("secrets", f"{len(modes)} files are not accessible to other accounts")
 
 
 def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
@@ -111,7 +111,7 @@ def check_certificate_file(settings: config.Config) -> Iterator[Finding]:
     try:
         load_certificate(settings.tls)
     except ConfigError as error:
-        yield wrong("certificate", str(error), "see docs/https.md")
+        yield error_finding("certificate", str(error), "see docs/https.md")
     else:
         if settings.tls.cert is not None:
             text = Path(settings.tls.cert).read_text(errors="replace")
@@ -133,12 +133,14 @@ def _check_validity(where: str, pem: str) -> Finding:
 
     validity = parse_validity(pem)
     if validity is None:
-        return doubtful("certificate", f"{where}: no expiry date found", "inspect it with openssl")
+        return warning_finding(
+            "certificate", f"{where}: no expiry date found", "inspect it with openssl"
+        )
     now = datetime.datetime.now(datetime.UTC)
     if problem := validity.problem(now):
-        report = wrong if now > validity.until else doubtful
+        report = error_finding if now > validity.until else warning_finding
         return report("certificate", f"{where} {problem}", "renew it, then send the nodes SIGHUP")
-    return fine("certificate", f"{where}: valid until {validity.until:%Y-%m-%d}")
+    return ok_finding("certificate", f"{where}: valid until {validity.until:%Y-%m-%d}")
 
 
 # -- the database -------------------------------------------------------------------------------
@@ -153,13 +155,13 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
         if not overview.is_current:
             text = f"{overview.database}: schema {overview.schema.value}"
             advice = "run zmqchat db migrate; if the schema is newer, upgrade zmqchat"
-            yield wrong("database", text, advice)
+            yield error_finding("database", text, advice)
             return
-        yield fine("database", f"{overview.database}: reachable, schema current")
+        yield ok_finding("database", f"{overview.database}: reachable, schema current")
         for warning in overview.warnings:
-            yield doubtful("database", warning, "see docs/databases.md")
+            yield warning_finding("database", warning, "see docs/databases.md")
         if overview.full_disk:
-            yield wrong("disk", overview.full_disk, _FULL_DISK_ADVICE)
+            yield error_finding("disk", overview.full_disk, _FULL_DISK_ADVICE)
         with open_database(settings) as transactions:
             started_ms = time.time_ns() // 1_000_000
             database_ms = transactions.now_ms()
@@ -173,32 +175,32 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
             advice = "grant read and write access to the file, or correct its path in nodes.yaml"
             if "the disk is full" in text:
                 advice = _FULL_DISK_ADVICE
-        yield wrong("database", text, advice)
+        yield error_finding("database", text, advice)
         return
     yield check_clock("this machine", behind_ms)
     if free is not None and not overview.full_disk:
         yield _check_disk(free, settings.limits.free_disk_bytes)
 
 
-def read_merged(settings: config.Config) -> MergedSettings:
+def read_merged_settings(settings: config.Config) -> MergedSettings:
     """Add the settings configured in the browser; raise `ConfigError` or `StartError`."""
     from zmqchat.settings.merging import read_settings
 
     with open_database(settings) as transactions:
-        nodes_secret(transactions)  # fails if only the nodes have ZMQCHAT_SECRET
+        get_cluster_secret(transactions)  # fails if only the nodes have ZMQCHAT_SECRET
         return read_settings(transactions, settings)
 
 
 def check_stored_settings(settings: config.Config) -> Iterator[Finding]:
     """Check that the settings configured in the browser are valid, and their secrets readable."""
     try:
-        merged = read_merged(settings)
+        merged = read_merged_settings(settings)
     except (ConfigError, StartError):  # reported with the secrets or the database
         return
     for problem in merged.problems:
-        yield wrong("settings", problem, "correct it in the browser, at /settings")
+        yield error_finding("settings", problem, "correct it in the browser, at /settings")
     if not merged.problems:
-        yield fine("settings", "the settings configured in the browser are valid")
+        yield ok_finding("settings", "the settings configured in the browser are valid")
 
 
 def check_clock(machine: str, behind_ms: int) -> Finding:
@@ -207,22 +209,24 @@ def check_clock(machine: str, behind_ms: int) -> Finding:
     text = f"{machine}: {describe_skew(behind_ms)}"
     advice = "synchronize the clocks of all machines with NTP"
     if abs(behind_ms) > MAX_CLOCK_ERROR_MS:
-        return wrong("clock", text, advice)
+        return error_finding("clock", text, advice)
     if abs(behind_ms) > MAX_CLOCK_SKEW_MS:
-        return doubtful("clock", text, advice)
-    return fine("clock", f"{machine}: synchronized with the database")
+        return warning_finding("clock", text, advice)
+    return ok_finding("clock", f"{machine}: synchronized with the database")
 
 
 def _check_disk(free: int, reserved: int) -> Finding:
     text = f"{free / 1e9:.1f} GB free for the database"
     advice = "free disk space, or delete old data: zmqchat purge"
     if free < reserved:
-        return wrong("disk", f"{text}; uploads are rejected, to reserve space for messages", advice)
+        return error_finding(
+            "disk", f"{text}; uploads are rejected, to reserve space for messages", advice
+        )
     if free < 2 * reserved:
-        return doubtful(
+        return warning_finding(
             "disk", f"{text}; below {reserved / 1e9:.1f} GB uploads are rejected", advice
         )
-    return fine("disk", text)
+    return ok_finding("disk", text)
 
 
 # -- forwarders ---------------------------------------------------------------------------------
@@ -244,7 +248,7 @@ def check_forwarders(settings: config.Config) -> Iterator[Finding]:
                     f"{forwarder.name} is not responding at {endpoint}: {error.strerror or error}"
                 )
                 advice = f"start or restart it: zmqchat forwarder --name {forwarder.name}"
-                yield wrong("forwarder", text, advice)
+                yield error_finding("forwarder", text, advice)
                 break
         else:
-            yield fine("forwarder", f"{forwarder.name} is reachable")
+            yield ok_finding("forwarder", f"{forwarder.name} is reachable")

@@ -42,9 +42,9 @@ config_option = click.option(
 def load(file: Path | None) -> config.Config:
     """Load ``file``, or the default configuration file; raise `ConfigError` if it is invalid."""
     if (found := file or config_file.find_file()) is None:
-        settings = config_file.without_file()
+        settings = config_file.default_config()
     else:
-        config_file.set_environment(found.with_name("environment"))
+        config_file.load_environment(found.with_name("environment"))
         settings = config.load(found)
     context = click.get_current_context(silent=True)
     if context is not None and (database := config.sqlite_path(settings.database)) is not None:
@@ -73,21 +73,21 @@ def open_database(settings: config.Config, *, may_create: bool = False) -> Itera
         yield opened
 
 
-def account_name(_: click.Context, param: click.Parameter, name: str) -> str:
+def parse_account_name(_: click.Context, param: click.Parameter, name: str) -> str:
     normalized = normalize_name(name)
     if (problem := name_problem(normalized)) is not None:
         raise click.BadParameter(problem, param=param)
     return normalized
 
 
-def days(_: click.Context, param: click.Parameter, age: str) -> int:
+def parse_days(_: click.Context, param: click.Parameter, age: str) -> int:
     found = re.fullmatch(r"([1-9][0-9]{0,4})d", age)
     if found is None:
         raise click.BadParameter(f"expected a number of days such as 90d, got {age}", param=param)
     return int(found[1])
 
 
-def new_password() -> str:
+def prompt_new_password() -> str:
     """Ask for a password twice on the terminal."""
     if not sys.stdin.isatty():
         raise click.UsageError(
@@ -98,7 +98,7 @@ def new_password() -> str:
     return password
 
 
-def confirmed(question: str, *, yes: bool) -> bool:
+def confirm_action(question: str, *, yes: bool) -> bool:
     """Ask whether to continue, unless ``--yes`` was given."""
     if yes:
         return True
@@ -121,11 +121,11 @@ def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> None:
 
     table = Table(*columns, box=box.SIMPLE_HEAD, pad_edge=False, collapse_padding=True)
     for row in rows:
-        table.add_row(*(Text(_printable(cell)) for cell in row))
+        table.add_row(*(Text(_sanitize(cell)) for cell in row))
     Console(width=None if sys.stdout.isatty() else PIPE_WIDTH).print(table)
 
 
-def _printable(text: str) -> str:
+def _sanitize(text: str) -> str:
     """Replace control characters: user names from failed sign-ins may contain anything."""
     return "".join(char if char.isprintable() else "\N{REPLACEMENT CHARACTER}" for char in text)
 

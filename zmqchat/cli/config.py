@@ -25,10 +25,10 @@ def config_check(file: Path | None) -> None:
     # Not an error: services may run this before they start a node.
     for problem in config.find_warnings(settings):
         click.echo(f"warning: {problem}", err=True)
-    click.echo(f"OK: {file or find_file() or 'defaults'}: {summary(settings)}")
+    click.echo(f"OK: {file or find_file() or 'defaults'}: {summarize(settings)}")
 
 
-def summary(settings: config.Config) -> str:
+def summarize(settings: config.Config) -> str:
     return (
         f"cluster {settings.cluster}, {_pluralize(len(settings.nodes), 'node')},"
         f" {_pluralize(len(settings.forwarders), 'forwarder')}, topology {settings.mesh.topology}"

@@ -46,9 +46,9 @@ def find_file() -> Path | None:
     return next((file for file in (DEFAULT_FILE, SERVICE_FILE) if os.path.exists(file)), None)  # noqa: PTH110
 
 
-def without_file() -> config.Config:
+def default_config() -> config.Config:
     """Return the configuration that `zmqchat up` uses in this directory when there is no file."""
-    settings = config.without_file(f"127.0.0.1:{DEFAULT_PORT}")
+    settings = config.default_config(f"127.0.0.1:{DEFAULT_PORT}")
     database = config.sqlite_path(settings.database)
     if database is not None and not os.path.exists(database):  # noqa: PTH110
         try:
@@ -61,7 +61,7 @@ def without_file() -> config.Config:
             " run zmqchat init to create one",
             click.get_current_context(silent=True),
         )
-    return config.without_file(_registered_address(settings) or f"127.0.0.1:{DEFAULT_PORT}")
+    return config.default_config(_registered_address(settings) or f"127.0.0.1:{DEFAULT_PORT}")
 
 
 def _registered_address(settings: config.Config) -> str | None:
@@ -82,7 +82,7 @@ def _registered_address(settings: config.Config) -> str | None:
 # -- variables ----------------------------------------------------------------------------------
 
 
-def set_environment(file: Path) -> None:
+def load_environment(file: Path) -> None:
     """Load environment variables from a file, without overriding existing ones.
 
     Services skip this: their supervisor has already read the file, which may be root-only.
@@ -112,19 +112,19 @@ def parse_variables(file: Path, text: str) -> Iterator[tuple[str, str]]:
         if (match := _VARIABLE.match(text, position)) is None:
             line = text.count("\n", 0, position) + 1
             raise ConfigError(f"{file}: line {line}: expected NAME=VALUE")  # it may be a secret
-        quoted = "".join(map(_unquoted, _QUOTED.finditer(match["quoted"])))
-        yield match["name"], quoted + _ESCAPED.sub(_unescaped, match["plain"])
+        quoted = "".join(map(_unquote, _QUOTED.finditer(match["quoted"])))
+        yield match["name"], quoted + _ESCAPED.sub(_unescape, match["plain"])
         position = match.end()
 
 
-def _unquoted(part: re.Match[str]) -> str:
+def _unquote(part: re.Match[str]) -> str:
     if part["double"] is None:
         return part["single"]
     # As in a shell, a backslash before any other character is preserved.
     return _ESCAPED.sub(
-        lambda match: _unescaped(match) if match[1] in '"\\`$\n' else match[0], part["double"]
+        lambda match: _unescape(match) if match[1] in '"\\`$\n' else match[0], part["double"]
     )
 
 
-def _unescaped(escape: re.Match[str]) -> str:
+def _unescape(escape: re.Match[str]) -> str:
     return "" if escape[1] in "\r\n" else escape[1]

@@ -10,9 +10,9 @@ import click
 
 from zmqchat import config
 from zmqchat.cli import checks
-from zmqchat.cli.checks import Finding, Verdict, doubtful, fine, wrong
+from zmqchat.cli.checks import Finding, Verdict, error_finding, ok_finding, warning_finding
 from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load, write_json
-from zmqchat.cli.config import summary
+from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.ops import fetch_status
 from zmqchat.errors import ConfigError
@@ -51,8 +51,8 @@ def run_checks(file: Path | None) -> list[Finding]:
         settings = load(file)
     except ConfigError as error:
         advice = "correct it; zmqchat config default describes every key"
-        return [wrong("configuration", line, advice) for line in str(error).splitlines()]
-    findings = [fine("configuration", summary(settings))]
+        return [error_finding("configuration", line, advice) for line in str(error).splitlines()]
+    findings = [ok_finding("configuration", summarize(settings))]
     findings += checks.check_secrets(settings, file or find_file() or DEFAULT_FILE)
     findings += checks.check_certificate_file(settings)
     findings += checks.check_database(settings)
@@ -76,16 +76,18 @@ def _check_nodes(settings: config.Config) -> Iterator[Finding]:
             continue  # already covered by the local database check
         if problem.kind is ProblemKind.CERTIFICATE and problem.subject in running:
             continue  # its expiry is checked below
-        report = wrong if problem.kind in _ERROR_KINDS else doubtful
+        report = error_finding if problem.kind in _ERROR_KINDS else warning_finding
         # The kernel still accepts connections for a hung process.
-        hangs = problem.kind is ProblemKind.SILENT and problem.detail.startswith("timed out after")
-        advice = _HANG_ADVICE if hangs else _ADVICE[problem.kind]
+        is_hung = problem.kind is ProblemKind.SILENT and problem.detail.startswith(
+            "timed out after"
+        )
+        advice = _HANG_ADVICE if is_hung else _ADVICE[problem.kind]
         yield report("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():
         yield from _check_node(settings, name, status)
     links = sum(state == "alive" for status in running.values() for state in status.hears.values())
     if links:
-        yield fine(
+        yield ok_finding(
             "links", f"{links} of {len(running) * (len(running) - 1)} links between nodes are up"
         )
     if not running:  # nodes would report the state of forwarders
@@ -126,28 +128,32 @@ _ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or w
 def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
     if status.state == "up" and not status.is_ready:
         text = f"{name} is not ready, /readyz returns 503: {status.database}"
-        yield wrong("node", text, "proxies do not send it clients; see above for the cause")
+        yield error_finding("node", text, "proxies do not send it clients; see above for the cause")
     elif status.state == "up":
-        yield fine("node", f"{name} accepts clients")
+        yield ok_finding("node", f"{name} accepts clients")
     else:
-        yield doubtful(
+        yield warning_finding(
             "node",
             f"{name} is not accepting clients: it is {status.state}",
             "wait, or check its log",
         )
     local = config.shared_hashes(settings)
-    if differing := sorted(key for key in local if status.config.get(key) != local[key]):
-        text = f"{name} is running with a different configuration: {', '.join(differing)}"
-        yield doubtful("configuration", text, "restart it if the file here is correct")
-    if not status.database:  # else its clock was not measured
+    if changed_keys := sorted(key for key in local if status.config.get(key) != local[key]):
+        text = f"{name} is running with a different configuration: {', '.join(changed_keys)}"
+        yield warning_finding("configuration", text, "restart it if the file here is correct")
+    if not status.database:  # a database error prevents measuring the clock skew
         yield checks.check_clock(name, round(status.clock_behind * 1000))
     if status.open_files is not None:
         yield _check_file_limit(name, status.open_files, status.file_limit)
 
 
-def _check_file_limit(name: str, opened: int, limit: int) -> Finding:
-    text = f"{name} has {opened:,} open files and connections, with a limit of {limit:,}"
+def _check_file_limit(name: str, open_files: int, limit: int) -> Finding:
+    text = f"{name} has {open_files:,} open files and connections, with a limit of {limit:,}"
     advice = "raise its open-file limit, for example with LimitNOFILE in a systemd unit"
-    if opened > HIGH_FILE_USE * limit:
-        return wrong("files", text, advice)
-    return doubtful("files", text, advice) if limit < MIN_FILE_LIMIT else fine("files", text)
+    if open_files > HIGH_FILE_USE * limit:
+        return error_finding("files", text, advice)
+    return (
+        warning_finding("files", text, advice)
+        if limit < MIN_FILE_LIMIT
+        else ok_finding("files", text)
+    )

@@ -54,8 +54,8 @@ from zmqchat.protocol.client_events import To
 INTERRUPTED = 128 + signal.SIGINT  # Ctrl-C before a command handles the signal
 
 # The parent's PID, passed by `zmqchat up`. This process is killed when the parent exits.
-_parent = click.option("--parent", type=int, hidden=True)
-_insecure = click.option(
+_parent_option = click.option("--parent", type=int, hidden=True)
+_insecure_option = click.option(
     "--insecure", is_flag=True, help="In open mode, allow non-loopback addresses."
 )
 
@@ -147,8 +147,8 @@ for command in (
     help="With --http: endpoint for other nodes in a direct mesh, as tcp://host:port.",
 )
 @click.option("--only", metavar="ADDR", hidden=True)  # for `zmqchat up` without a file
-@_insecure
-@_parent
+@_insecure_option
+@_parent_option
 def node(
     file: Path | None,
     name: str | None,
@@ -160,22 +160,22 @@ def node(
     parent: int | None,
 ) -> None:
     """Run a node of the cluster until SIGTERM or Ctrl-C."""
-    settings = load(file) if only is None else config.without_file(only)
+    settings = load(file) if only is None else config.default_config(only)
     name = name or os.environ.get(config.NODE_VARIABLE)  # `load` may have set it
     if http is not None:
-        settings, chosen = config.join(settings, name, http=http, url=url, mesh=mesh)
+        settings, spec = config.join(settings, name, http=http, url=url, mesh=mesh)
     elif url is not None or mesh is not None:
         raise click.UsageError("--url and --mesh require --http, for a node that is not listed")
     else:
-        chosen = config.find_node(settings, name)
+        spec = config.find_node(settings, name)
     end_with_parent(parent)
     notify_while_starting()
-    _set_up_logging(settings.log, chosen.name)
+    _set_up_logging(settings.log, spec.name)
 
     from zmqchat.node import run
 
     # `zmqchat up` gives up after a failed start; other supervisors retry.
-    run(settings, chosen, insecure=insecure, awaits_database=parent is not None)
+    run(settings, spec, insecure=insecure, awaits_database=parent is not None)
 
 
 @commands.command()
@@ -192,7 +192,7 @@ def node(
 @click.option(
     "--insecure", is_flag=True, help="Without --config: allow a non-loopback ADDR without keys."
 )
-@_parent
+@_parent_option
 def forwarder(
     file: Path | None,
     name: str | None,
@@ -211,13 +211,13 @@ def forwarder(
             if value:
                 raise click.UsageError(f"{option} requires --xsub; in a file, set {key}")
         settings = load(file)
-        chosen, keys, log = config.find_forwarder(settings, name), settings.mesh.keys, settings.log
+        spec, keys, log = config.find_forwarder(settings, name), settings.mesh.keys, settings.log
     elif xsub is None or xpub is None or file is not None:
         raise click.UsageError("expected either --config, or both --xsub and --xpub")
     else:
         mesh = config.Mesh(keys_file=None if keys_file is None else str(keys_file))
         keys = config.mesh_keys(mesh, Path(), file_option="--keys-file")
-        chosen = config.Forwarder(
+        spec = config.Forwarder(
             name=name or "forwarder",
             xsub=config.check_endpoint("--xsub", xsub, keys=keys, insecure=insecure),
             xpub=config.check_endpoint("--xpub", xpub, keys=keys, insecure=insecure),
@@ -225,8 +225,8 @@ def forwarder(
         log = config.effective_log(config.Log())
     end_with_parent(parent)
     notify_while_starting()
-    _set_up_logging(log, chosen.name)
-    _run_forwarder(chosen, keys)
+    _set_up_logging(log, spec.name)
+    _run_forwarder(spec, keys)
 
 
 def _set_up_logging(log: config.Log, name: str) -> None:
@@ -234,28 +234,28 @@ def _set_up_logging(log: config.Log, name: str) -> None:
     configure_logging(level=log.level.upper(), json_node=name if log.format == "json" else None)
 
 
-def _run_forwarder(chosen: config.Forwarder, keys: Sequence[str]) -> None:
+def _run_forwarder(spec: config.Forwarder, keys: Sequence[str]) -> None:
     from zmqchat.mesh.forwarder import ForwarderProxy
     from zmqchat.mesh.keys import Keys
 
     raise_file_limit()
-    running = ForwarderProxy(chosen.xsub, chosen.xpub, Keys(keys))
-    running.bind()
+    proxy = ForwarderProxy(spec.xsub, spec.xpub, Keys(keys))
+    proxy.bind()
     for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda _number, _frame: running.stop())
+        signal.signal(number, lambda _number, _frame: proxy.stop())
 
     def on_sighup(_number: int, _frame: object) -> None:
         if sighup_handler().handle():
-            running.stop()
+            proxy.stop()
 
     signal.signal(signal.SIGHUP, on_sighup)
-    click.echo(f"{chosen.name} ready: xsub {running.xsub} xpub {running.xpub}")
-    running.run()
+    click.echo(f"{spec.name} ready: xsub {proxy.xsub} xpub {proxy.xpub}")
+    proxy.run()
 
 
 @commands.command()
 @config_option
-@_insecure
+@_insecure_option
 def up(file: Path | None, insecure: bool) -> int:
     """Run all forwarders and nodes on this machine, and restart them if they fail.
 
@@ -265,9 +265,9 @@ def up(file: Path | None, insecure: bool) -> int:
 
     if file is None and DEFAULT_FILE.exists():
         file = DEFAULT_FILE
-    settings = config.without_file(default_address()) if file is None else load(file)
-    for listed in settings.nodes:
-        config.check_open_mode(settings, listed, insecure=insecure)
+    settings = config.default_config(default_address()) if file is None else load(file)
+    for listed_node in settings.nodes:
+        config.check_open_mode(settings, listed_node, insecure=insecure)
     return run(
         stages(settings, file, insecure=insecure),
         welcome=welcome(settings, file),

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from zmqchat.web.node_client import NodeResponse
 
 
-def ask_nodes(
+def query_nodes(
     settings: config.Config,
     path: str,
     body: object = None,
@@ -43,11 +43,11 @@ def ask_nodes(
     if problem:
         text = f"{problem}{secret_hint()}; falling back to the configured nodes"
         click.echo(text, err=True)
-    known = [node.name for node in live]
+    live_names = [node.name for node in live]
     for name in names:
-        if name not in known:
+        if name not in live_names:
             raise StartError(
-                f"no node {name!r} is running; expected one of {', '.join(known) or 'none'}"
+                f"no node {name!r} is running; expected one of {', '.join(live_names) or 'none'}"
             )
     selected = [node for node in live if not names or node.name in names]
     return asyncio.run(ask_all(selected, path, header, body, within_s=within_s, tls=settings.tls))
@@ -64,31 +64,34 @@ class Targets(NamedTuple):
 def find_targets(settings: config.Config) -> Targets:
     """Return the live nodes, or those in the configuration if the database is unavailable."""
     try:
-        return _registered(settings)
+        return _registered_targets(settings)
     except StartError as error:
-        return _configured(settings, str(error))
+        return _configured_targets(settings, str(error))
 
 
-def _registered(settings: config.Config) -> Targets:
+def _registered_targets(settings: config.Config) -> Targets:
     from zmqchat.protocol.tokens import Tokens
     from zmqchat.store import nodes
 
     with open_database(settings) as transactions:
         live = [node for node in nodes.registered(transactions.database) if node.http]
-        header = Tokens(nodes_secret(transactions), settings.cluster).command(transactions.now_ms())
+        header = Tokens(get_cluster_secret(transactions), settings.cluster).command(
+            transactions.now_ms()
+        )
     return Targets(live, header)
 
 
-def _configured(settings: config.Config, problem: str) -> Targets:
+def _configured_targets(settings: config.Config, problem: str) -> Targets:
     from zmqchat.protocol.tokens import Tokens
     from zmqchat.store.records import NodeRecord
 
     secret = config.read_cluster_secret()
-    listed = [
-        NodeRecord(0, node.name, 0, node.http, _url(settings, node), "") for node in settings.nodes
+    records = [
+        NodeRecord(0, node.name, 0, node.http, _node_url(settings, node), "")
+        for node in settings.nodes
     ]
     header = Tokens(secret or b"", settings.cluster).command(time.time_ns() // 1_000_000)
-    return Targets(listed, header, problem)
+    return Targets(records, header, problem)
 
 
 def secret_hint() -> str:
@@ -98,11 +101,11 @@ def secret_hint() -> str:
     return f"; without the database, nodes accept commands only if {config.SECRET_VARIABLE} is set"
 
 
-def _url(settings: config.Config, node: config.Node) -> str:
-    return node.url_on(node.http_address.port, secure=settings.tls.in_use)
+def _node_url(settings: config.Config, node: config.Node) -> str:
+    return node.public_url(node.http_address.port, secure=settings.tls.in_use)
 
 
-def nodes_secret(transactions: Transactions) -> bytes:
+def get_cluster_secret(transactions: Transactions) -> bytes:
     """Return the cluster secret; create it if no node has been started yet."""
     from zmqchat.store import nodes, settings
 

@@ -14,13 +14,13 @@ from zmqchat import config
 from zmqchat.cli.common import (
     ERROR,
     SUCCESS,
-    account_name,
     open_database,
+    parse_account_name,
     print_table,
     with_config,
     write_json,
 )
-from zmqchat.cli.nodes import ask_nodes, find_targets, secret_hint
+from zmqchat.cli.nodes import find_targets, query_nodes, secret_hint
 from zmqchat.errors import StartError
 
 if TYPE_CHECKING:
@@ -30,13 +30,13 @@ if TYPE_CHECKING:
 
 WATCH_INTERVAL_S = 2.0
 STOP_TIMEOUT_S = 30.0
-_json = click.option("--json", "json", is_flag=True, help="Write JSON.")
+_json_option = click.option("--json", "json", is_flag=True, help="Write JSON.")
 
 
 @click.command()
 @with_config
 @click.option("--watch", is_flag=True, help="Refresh every 2 s, until Ctrl-C.")
-@_json
+@_json_option
 def status(settings: config.Config, watch: bool, json: bool) -> int:
     """Show the status of every node, problems first; exit code 1 if there are any."""
     while True:
@@ -59,7 +59,7 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
     from zmqchat.web.cluster_status import ClusterProblem, ProblemKind, collect_status
 
     nodes, header, problem = find_targets(settings)
-    is_held = not problem and _is_held(settings)
+    is_held = not problem and _has_restore_hold(settings)
     cluster = asyncio.run(collect_status(settings, nodes, header, restore_hold=is_held))
     if not problem:
         return cluster
@@ -69,7 +69,7 @@ def fetch_status(settings: config.Config) -> ClusterStatus:
     return msgspec.structs.replace(cluster, troubles=[database_problem, *cluster.troubles])
 
 
-def _is_held(settings: config.Config) -> bool:
+def _has_restore_hold(settings: config.Config) -> bool:
     from zmqchat.store import restore_hold
 
     try:
@@ -98,7 +98,7 @@ def _print_status(cluster: ClusterStatus) -> None:
             "commit",
             "peers",
         ),
-        [_row(report, silent) for report in cluster.nodes],
+        [_status_row(report, silent) for report in cluster.nodes],
     )
     forwarders = {
         name: [
@@ -116,7 +116,7 @@ def _print_status(cluster: ClusterStatus) -> None:
         )
 
 
-def _row(report: NodeReport, silent: Collection[str]) -> Sequence[str]:
+def _status_row(report: NodeReport, silent: Collection[str]) -> Sequence[str]:
     since = "?"
     if report.since:
         since = _format_age(time.time() - datetime.datetime.fromisoformat(report.since).timestamp())
@@ -163,38 +163,38 @@ def _format_latency(seconds: float | None) -> str:
     "--user",
     metavar="NAME",
     help="Only sessions of this user.",
-    callback=lambda c, p, name: name and account_name(c, p, name),
+    callback=lambda c, p, name: name and parse_account_name(c, p, name),
 )
-@_json
+@_json_option
 def conns(settings: config.Config, user: str | None, json: bool) -> int:
     """List the sessions on all nodes; exit code 1 if a node does not respond."""
     from zmqchat.web.ops import SESSIONS, OpenSession
 
-    responses = ask_nodes(settings, SESSIONS)
-    found: list[OpenSession] = []
+    responses = query_nodes(settings, SESSIONS)
+    sessions: list[OpenSession] = []
     for response in responses:
         if response.problem:
             click.echo(f"{response.node.name}: {response.problem}", err=True)
         else:
-            found += msgspec.convert(response.data, list[OpenSession])
-    found = [session for session in found if user in (None, session.user)]
-    found.sort(key=lambda session: (-session.waiting_bytes, session.since))
+            sessions += msgspec.convert(response.data, list[OpenSession])
+    sessions = [session for session in sessions if user in (None, session.user)]
+    sessions.sort(key=lambda session: (-session.waiting_bytes, session.since))
     if json:
-        write_json(found)
+        write_json(sessions)
     else:
-        rows = [(o.user, o.role, o.node, o.since, f"{o.waiting_bytes:,}") for o in found]
+        rows = [(o.user, o.role, o.node, o.since, f"{o.waiting_bytes:,}") for o in sessions]
         print_table(("user", "role", "node", "since", "unsent bytes"), rows)
     return ERROR if any(response.problem for response in responses) else SUCCESS
 
 
 @click.command()
 @with_config
-@click.argument("user", callback=account_name)
+@click.argument("user", callback=parse_account_name)
 def kick(settings: config.Config, user: str) -> int:
     """Close all of USER's sessions; the user can reconnect."""
     from zmqchat.web.ops import SESSIONS, Kick, kicked
 
-    responses = ask_nodes(settings, SESSIONS, Kick(user))
+    responses = query_nodes(settings, SESSIONS, Kick(user))
     result = kicked(responses)
     click.echo(f"closed {result.sessions} sessions for {user}")
     for response in responses:
@@ -211,7 +211,7 @@ def drain(settings: config.Config, node: str) -> int:
     """Move NODE's clients to other nodes and stop it, as SIGTERM does."""
     from zmqchat.web.ops import DRAIN
 
-    (response,) = ask_nodes(settings, DRAIN, {}, names=[node])
+    (response,) = query_nodes(settings, DRAIN, {}, names=[node])
     if response.problem:
         raise StartError(f"{node}: {response.problem}")
     deadline = time.monotonic() + STOP_TIMEOUT_S

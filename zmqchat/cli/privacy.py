@@ -13,7 +13,14 @@ import click
 import msgspec
 
 from zmqchat.cli import common
-from zmqchat.cli.common import ERROR, SUCCESS, account_name, confirmed, open_database, with_config
+from zmqchat.cli.common import (
+    ERROR,
+    SUCCESS,
+    confirm_action,
+    open_database,
+    parse_account_name,
+    with_config,
+)
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
 
@@ -21,10 +28,15 @@ _AUDIT_COLUMNS = ("at", "action", "actor", "subject", "address", "node", "detail
 
 COMPACT_HINT_BYTES = 10_000_000
 
-_user = click.option(
-    "--user", "name", required=True, callback=account_name, metavar="NAME", help="Account name."
+_user_option = click.option(
+    "--user",
+    "name",
+    required=True,
+    callback=parse_account_name,
+    metavar="NAME",
+    help="Account name.",
 )
-_yes = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
+_yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 
 
 @click.command()
@@ -61,7 +73,7 @@ def _audit_row(record: dict[str, Any]) -> list[str]:
 
 @click.command()
 @with_config
-@_user
+@_user_option
 @click.option(
     "--output",
     type=click.Path(path_type=Path, dir_okay=False),
@@ -104,16 +116,16 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 
 @click.command()
 @with_config
-@_user
+@_user_option
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
-@_yes
+@_yes_option
 def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
     """Erase all of a user's data; exit code 1 if any remains."""
     from zmqchat.store import privacy
 
     with open_database(settings) as transactions:
         if not verify:
-            if not confirmed(f"Permanently erase all data for {name!r}?", yes=yes):
+            if not confirm_action(f"Permanently erase all data for {name!r}?", yes=yes):
                 return ERROR
             rows = privacy.erase(transactions, name, desk=settings.support.account)
             click.echo(f"erased {name}: {_format_counts(rows)}")
@@ -136,12 +148,12 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
     "--older-than",
     "days",
     required=True,
-    callback=common.days,
+    callback=common.parse_days,
     metavar="DAYS",
     help="Minimum age, such as 90d.",
 )
 @click.option("--dry-run", is_flag=True, help="Delete nothing, only count.")
-@_yes
+@_yes_option
 def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
     """Delete old messages and audit entries, and customers who never sent a message."""
     from zmqchat.store import purge
@@ -149,7 +161,7 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
 
     with open_database(settings) as transactions:
         question = f"Permanently delete data older than {days} days?"
-        if not (dry_run or confirmed(question, yes=yes)):
+        if not (dry_run or confirm_action(question, yes=yes)):
             return ERROR
         with Progress() as progress:
             rows = purge.purge(transactions, days=days, dry_run=dry_run, report=progress)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from zmqchat.cli.common import ERROR, SUCCESS, confirmed, open_database, with_config
+from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, open_database, with_config
 from zmqchat.config import Config, Retention
 from zmqchat.config.yaml_file import read_yaml
 from zmqchat.errors import ConfigError, Refused
@@ -77,7 +77,7 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
         f"Older than the new retention periods: conversations {expired.conversations:,},"
         f" files {expired.files:,}, audit entries {expired.audit_entries:,}"
     )
-    return confirmed("Import, and permanently delete the expired data?", yes=yes)
+    return confirm_action("Import, and permanently delete the expired data?", yes=yes)
 
 
 def _require_accounts(config: Config) -> None:

@@ -21,7 +21,7 @@ from typing import NamedTuple
 from zmqchat.process import EXIT_REPLACED
 
 _MAX_LINE_BYTES = 65_536
-_LAST_OUTPUT_S = 1.0  # timeout for reading the last output of a child
+_OUTPUT_DRAIN_TIMEOUT_S = 1.0  # timeout for reading the last output of a child
 _MAX_POLL_S = 1.0  # maximum interval between heartbeat checks
 _MIN_POLLS = 5  # minimum number of checks before a deadline expires
 _MAX_STATE_BYTES = 4096
@@ -40,7 +40,7 @@ class Times(NamedTuple):
     """Delays and deadlines, in seconds."""
 
     first_delay_s: float = 1.0  # initial restart delay, doubled after each restart
-    longest_delay_s: float = 30.0
+    max_delay_s: float = 30.0
     settled_s: float = 10.0  # a child that ran this long resets the delay
     start_s: float = 30.0  # timeout for the first heartbeat; startup itself may take longer
     silence_s: float = 20.0  # maximum gap between heartbeats
@@ -58,7 +58,7 @@ class Backoff:
         if uptime_s >= self._times.settled_s or not self._delay_s:
             self._delay_s = self._times.first_delay_s
         else:
-            self._delay_s = min(2 * self._delay_s, self._times.longest_delay_s)
+            self._delay_s = min(2 * self._delay_s, self._times.max_delay_s)
         return self._delay_s
 
 
@@ -98,7 +98,7 @@ class Watchdog:
         address = os.fsdecode(self._socket.getsockname())
         return {**os.environ, "NOTIFY_SOCKET": address.replace("\0", "@", 1)}
 
-    async def expired(self) -> str:
+    async def wait_for_timeout(self) -> str:
         """Return the reason once the child has missed the deadline of its phase.
 
         Silence is measured in polls rather than elapsed time, so that the child is not blamed for
@@ -110,12 +110,12 @@ class Watchdog:
             self._receive()
         return self._phase.value.format(self._deadlines[self._phase])
 
-    def ready(self) -> None:
+    def mark_ready(self) -> None:
         """Record that the child is running, even if it never sends a heartbeat."""
         if self._phase is Phase.STARTING:
             self._enter(Phase.UNWATCHED)
 
-    def stopping(self) -> None:
+    def mark_stopping(self) -> None:
         """Note that the child was asked to stop, or is stopping on its own."""
         self._enter(Phase.STOPPING)
 
@@ -133,7 +133,7 @@ class Watchdog:
                 if state == b"WATCHDOG=1":
                     self._enter(Phase.RUNNING)
                 elif state == b"STOPPING=1":
-                    self.stopping()
+                    self.mark_stopping()
 
 
 class Child:
@@ -154,7 +154,7 @@ class Child:
         self._argv = program.argv
         self._times = times
         self._write_line = write_line  # forwards its output
-        self._log = log  # reports what happens to it
+        self._log = log  # logs restarts and timeouts
         self._on_ready = on_ready
         self._process: asyncio.subprocess.Process | None = None
 
@@ -203,19 +203,19 @@ class Child:
         try:
             return await process.wait()
         except asyncio.CancelledError:
-            watchdog.stopping()
+            watchdog.mark_stopping()
             with contextlib.suppress(ProcessLookupError):
                 process.terminate()
             await process.wait()
             raise
         finally:
             watcher.cancel()
-            await asyncio.wait({reader}, timeout=_LAST_OUTPUT_S)
+            await asyncio.wait({reader}, timeout=_OUTPUT_DRAIN_TIMEOUT_S)
             reader.cancel()
             self._process = None
 
     async def _watch(self, watchdog: Watchdog) -> None:
-        reason = await watchdog.expired()
+        reason = await watchdog.wait_for_timeout()
         self._log(f"{self.name} {reason}: killed")
         self.kill()
 
@@ -239,7 +239,7 @@ class Child:
             address = where.partition(" ")[0]
             self.url = address if address.startswith("http") else None
             self.was_ready = self._is_ready = True
-            watchdog.ready()
+            watchdog.mark_ready()
             self._on_ready()
 
 

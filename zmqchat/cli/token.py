@@ -6,14 +6,14 @@ import click
 
 from zmqchat import config
 from zmqchat.cli import common
-from zmqchat.cli.common import account_name, open_database, with_config
-from zmqchat.cli.nodes import nodes_secret
+from zmqchat.cli.common import open_database, parse_account_name, with_config
+from zmqchat.cli.nodes import get_cluster_secret
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.client_events import Role
 
 LIFETIME_S = 100 * 365 * 24 * 3600  # valid until revoked
 
-_name = click.argument("name", callback=account_name)
+_name_argument = click.argument("name", callback=parse_account_name)
 
 
 @click.group("token")
@@ -23,7 +23,7 @@ def token_commands() -> None:
 
 @token_commands.command("create")
 @with_config
-@_name
+@_name_argument
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
 def token_create(settings: config.Config, name: str, display_name: str | None) -> None:
     """Print a new token for the bot NAME, revoking the old one. Creates the bot if needed."""
@@ -36,7 +36,7 @@ def token_create(settings: config.Config, name: str, display_name: str | None) -
     from zmqchat.store import bots
 
     with open_database(settings, may_create=True) as transactions:
-        tokens = Tokens(nodes_secret(transactions), settings.cluster)
+        tokens = Tokens(get_cluster_secret(transactions), settings.cluster)
         bot = bots.renew(transactions, name, display_name)
         now_s = transactions.now_ms() // 1000
     claims = UserToken(
@@ -48,7 +48,7 @@ def token_create(settings: config.Config, name: str, display_name: str | None) -
 
 @token_commands.command("revoke")
 @with_config
-@_name
+@_name_argument
 def token_revoke(settings: config.Config, name: str) -> None:
     """Revoke the token of the bot NAME and close its sessions."""
     from zmqchat.store import bots

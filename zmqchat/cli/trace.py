@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 
 from zmqchat.cli.common import ERROR, SUCCESS, open_database, print_table, with_config, write_json
-from zmqchat.cli.nodes import ask_nodes
+from zmqchat.cli.nodes import query_nodes
 from zmqchat.config import Config
 from zmqchat.errors import StartError
 
@@ -22,7 +22,7 @@ _ID = re.compile("[0-9a-f]{16}")
 _CUSTOMER_AND_SEQ = re.compile("(.+)/([1-9][0-9]{0,17})", re.DOTALL)
 
 
-class Line(NamedTuple):
+class TraceLine(NamedTuple):
     """A delivery step of a message, described for operators."""
 
     at_ms: int
@@ -43,8 +43,8 @@ def trace(settings: Config, message: str, json: bool) -> int:
 
     from zmqchat.web.trace import MessageTrace
 
-    stored = _find(settings, message)
-    responses = ask_nodes(settings, f"/api/trace/{_quoted(stored.conversation)}/{stored.seq}")
+    stored = _find_message(settings, message)
+    responses = query_nodes(settings, f"/api/trace/{_url_quote(stored.conversation)}/{stored.seq}")
     nodes = [
         msgspec.convert(response.data, MessageTrace)
         for response in responses
@@ -58,10 +58,13 @@ def trace(settings: Config, message: str, json: bool) -> int:
         f"{stored.id}: message {stored.seq} of {stored.conversation!r}, by {stored.sender!r}"
     )
     # The sort is stable, so a node's steps with equal timestamps keep their order.
-    lines = sorted((line for node in nodes for line in _lines(node)), key=lambda line: line.at_ms)
+    lines = sorted(
+        (line for node in nodes for line in _trace_lines(node)), key=lambda line: line.at_ms
+    )
     if lines:
         print_table(
-            ["When", "Node", "What"], [(_time(at_ms), node, text) for at_ms, node, text in lines]
+            ["When", "Node", "What"],
+            [(_format_time(at_ms), node, text) for at_ms, node, text in lines],
         )
     stored_ms = datetime.datetime.fromisoformat(stored.create_time).timestamp() * 1000
     for node in nodes:
@@ -73,7 +76,7 @@ def trace(settings: Config, message: str, json: bool) -> int:
     return SUCCESS if nodes else ERROR
 
 
-def _find(settings: Config, message: str) -> Message:
+def _find_message(settings: Config, message: str) -> Message:
     from zmqchat.store import conversations
 
     with open_database(settings) as transactions:
@@ -94,13 +97,13 @@ def _find(settings: Config, message: str) -> Message:
     return stored[0]
 
 
-def _quoted(name: str) -> str:
+def _url_quote(name: str) -> str:
     from urllib.parse import quote
 
     return quote(name, safe="")
 
 
-def _time(at_ms: int) -> str:
+def _format_time(at_ms: int) -> str:
     timestamp = datetime.datetime.fromtimestamp(at_ms / 1000, datetime.UTC)
     return f"{timestamp:%Y-%m-%d %H:%M:%S}.{at_ms % 1000:03}"
 
@@ -110,15 +113,15 @@ def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
     if node.steps:
         return None
     if node.since_ms is not None and node.since_ms > stored_ms:
-        return f"has no records before {_time(node.since_ms)}"
+        return f"has no records before {_format_time(node.since_ms)}"
     if node.follows:
         return "has not received it since it started, but a session there follows the conversation"
     return "has not received it since it started, and no session there follows the conversation"
 
 
-def _lines(node: MessageTrace) -> Iterator[Line]:
+def _trace_lines(node: MessageTrace) -> Iterator[TraceLine]:
     for step in node.steps:
-        yield Line(step.at_ms, node.node, _describe(step, node.steps))
+        yield TraceLine(step.at_ms, node.node, _describe(step, node.steps))
 
 
 def _describe(step: TracedStep, steps: Sequence[TracedStep]) -> str:

@@ -62,8 +62,10 @@ def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
 
     def lines(url: str) -> list[str]:
         result = []
-        if file is None and (used := find_file()) is not None:
-            result.append(f"other commands use {used}; for a configuration here, run: zmqchat init")
+        if file is None and (default_file := find_file()) is not None:
+            result.append(
+                f"other commands use {default_file}; for a configuration here, run: zmqchat init"
+            )
         elif file is None:
             result.append("optional, to change ports or the database: zmqchat init")
         if config.auth.mode == "accounts":
@@ -99,10 +101,10 @@ def run(
     ``welcome`` is a blocking function that builds extra output from a node's URL once all programs
     are ready. Set ``as_json`` if the programs log JSON, so that this process does too.
     """
-    return asyncio.run(_Up(programs, times, welcome, as_json=as_json).run())
+    return asyncio.run(_ClusterRunner(programs, times, welcome, as_json=as_json).run())
 
 
-class _Up:
+class _ClusterRunner:
     """Starts stages of children, and stops them all."""
 
     def __init__(
@@ -133,8 +135,8 @@ class _Up:
         try:
             for stage in self._programs:
                 self._stages.append(dict(map(self._launch, stage)))
-                await self._wait_until(self._are_ready)
-            await self._announce()
+                await self._wait_until(self._all_ready)
+            await self._print_welcome()
             await self._wait_until(lambda: False)
         finally:
             await self._stop_all()
@@ -149,7 +151,7 @@ class _Up:
     def _children(self) -> list[Child]:
         return [child for stage in self._stages for child in stage]
 
-    def _are_ready(self) -> bool:
+    def _all_ready(self) -> bool:
         """Whether all children are ready, except replaced ones."""
         return all(
             child.was_ready or task.done()
@@ -162,7 +164,7 @@ class _Up:
             self._changed.clear()
             await self._changed.wait()
 
-    async def _announce(self) -> None:
+    async def _print_welcome(self) -> None:
         if self._exit_code is not None:
             return
         urls = {child.name: child.url for child in self._children() if child.url is not None}

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from zmqchat.cli import common
-from zmqchat.cli.common import account_name, new_password, open_database, with_config
+from zmqchat.cli.common import open_database, parse_account_name, prompt_new_password, with_config
 from zmqchat.config import Config, text_file
 from zmqchat.protocol.client_events import Role
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 LINK_PATH = "/sign-in#link="
 AUDITOR = "auditor"  # stored as an agent with a flag
 
-_name = click.argument("name", callback=account_name)
-_password_stdin = click.option(
+_name_argument = click.argument("name", callback=parse_account_name)
+_password_stdin_option = click.option(
     "--password-stdin", is_flag=True, help="Read the password from stdin instead of prompting."
 )
 
@@ -31,34 +31,36 @@ def user_commands() -> None:
 
 @user_commands.command("add")
 @with_config
-@_name
+@_name_argument
 @click.option(
     "--role",
     type=click.Choice([*(role.value for role in Role if role is not Role.BOT), AUDITOR]),
     help="Account role. Default: agent (admin for the desk account).",
 )
 @click.option("--display-name", metavar="TEXT", help="Name shown to others, by default NAME.")
-@_password_stdin
+@_password_stdin_option
 def user_add(
     settings: Config, name: str, role: str | None, display_name: str | None, password_stdin: bool
 ) -> None:
     """Create the account NAME and prompt for its password; customers have none."""
     default = Role.ADMIN if name == settings.support.account else Role.AGENT
     auditor = role == AUDITOR
-    chosen = Role.AGENT if auditor else Role(role or default)
+    account_role = Role.AGENT if auditor else Role(role or default)
     if auditor and default is Role.ADMIN:
         raise click.UsageError("the desk's own account cannot be an auditor")
-    if chosen is Role.CUSTOMER and password_stdin:
+    if account_role is Role.CUSTOMER and password_stdin:
         raise click.UsageError("a customer's account has no password")
 
     from zmqchat.store import accounts
 
-    password = None if chosen is Role.CUSTOMER else _new_password(from_stdin=password_stdin)
+    password = (
+        None if account_role is Role.CUSTOMER else _read_new_password(from_stdin=password_stdin)
+    )
     with open_database(settings, may_create=True) as transactions:
         accounts.add_user(
             transactions,
             name,
-            role=chosen,
+            role=account_role,
             display_name=display_name,
             password=password,
             auditor=auditor,
@@ -68,13 +70,13 @@ def user_add(
 
 @user_commands.command("passwd")
 @with_config
-@_name
-@_password_stdin
+@_name_argument
+@_password_stdin_option
 def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
     """Change NAME's password; existing sessions have to sign in again."""
     from zmqchat.store import accounts
 
-    password = _new_password(from_stdin=password_stdin)
+    password = _read_new_password(from_stdin=password_stdin)
     with open_database(settings) as transactions:
         accounts.set_password(transactions, name, password)
     click.echo(f"changed the password for {name}")
@@ -82,7 +84,7 @@ def user_passwd(settings: Config, name: str, password_stdin: bool) -> None:
 
 @user_commands.command("disable")
 @with_config
-@_name
+@_name_argument
 def user_disable(settings: Config, name: str) -> None:
     """Disable the account NAME and close its sessions."""
     from zmqchat.store import accounts
@@ -94,7 +96,7 @@ def user_disable(settings: Config, name: str) -> None:
 
 @user_commands.command("enable")
 @with_config
-@_name
+@_name_argument
 def user_enable(settings: Config, name: str) -> None:
     """Enable the account NAME again."""
     from zmqchat.store import accounts
@@ -118,13 +120,13 @@ def user_list(settings: Config, customers: bool, json: bool) -> None:
         common.write_json([account.to_record() for account in found])
     else:
         columns = ("name", "role", "display name", "password", "state")
-        common.print_table(columns, [_row(account) for account in found])
+        common.print_table(columns, [_account_row(account) for account in found])
 
 
-def _new_password(*, from_stdin: bool) -> str:
+def _read_new_password(*, from_stdin: bool) -> str:
     """Read a password from stdin, without a final line break, or prompt for it."""
     if not from_stdin:
-        return new_password()
+        return prompt_new_password()
     try:
         text = text_file.decode(sys.stdin.buffer.read())
     except ValueError as error:
@@ -132,7 +134,7 @@ def _new_password(*, from_stdin: bool) -> str:
     return text.removesuffix("\n").removesuffix("\r")
 
 
-def _row(account: AccountRecord) -> tuple[str, ...]:
+def _account_row(account: AccountRecord) -> tuple[str, ...]:
     return (
         account.name,
         AUDITOR if account.auditor else account.role,
@@ -144,7 +146,7 @@ def _row(account: AccountRecord) -> tuple[str, ...]:
 
 @user_commands.command("link")
 @with_config
-@_name
+@_name_argument
 def user_link(settings: Config, name: str) -> None:
     """Print a one-time sign-in link for NAME, valid on all nodes."""
     from zmqchat.store import accounts
@@ -153,15 +155,15 @@ def user_link(settings: Config, name: str) -> None:
         if name == settings.support.account:
             accounts.make_desk(transactions, name, name)  # as every node does at startup
         link = accounts.make_link(transactions, name)
-    for url in _urls(settings) or [""]:
+    for url in _node_urls(settings) or [""]:
         click.echo(f"{url}{LINK_PATH}{link}")
     click.echo(
         f"The link can be used once and expires in {accounts.LINK_MINUTES} minutes.", err=True
     )
 
 
-def _urls(settings: Config) -> list[str]:
+def _node_urls(settings: Config) -> list[str]:
     """Return the public URLs of the nodes that the configuration lists."""
     nodes = [node for node in settings.nodes if node.url or node.http_address.port]
     secure = settings.tls.in_use
-    return [node.url_on(node.http_address.port, secure=secure) for node in nodes]
+    return [node.public_url(node.http_address.port, secure=secure) for node in nodes]

@@ -33,14 +33,14 @@ log = logging.getLogger(__name__)
 LOOK_BACK_MS = 10_000  # a change may become visible this long after its timestamp
 
 
-class _Row(msgspec.Struct, rename="camel"):
+class _ConversationRow(msgspec.Struct, rename="camel"):
     conversation: str
     last_seq: int
     updated_at: str
     cursor: str
 
 
-_ROWS = Decoder(RestResponse[list[_Row]])
+_ROWS = Decoder(RestResponse[list[_ConversationRow]])
 
 
 class Backfill:
@@ -61,7 +61,7 @@ class Backfill:
         self._order = MessageOrder()
         self._gaps: asyncio.Queue[str] = asyncio.Queue()
 
-    def connected(self, welcome: Welcome) -> None:
+    def on_connected(self, welcome: Welcome) -> None:
         """Handle a new connection, which now receives live messages."""
         if self._epoch != welcome.database_epoch:  # seqs from a different database are invalid
             self._order.forget()
@@ -152,14 +152,14 @@ class Backfill:
     async def _fetch_recent(self, conversation: str) -> None:
         """Read the messages written since `since_ms` from the history."""
         earliest = iso_time(self._since_ms or 0)
-        found: list[Message] = []
+        messages: list[Message] = []
         page = await self._rest.history(conversation)
         newest = page.data[-1].seq if page.data else 0
         while True:
-            fresh = [message for message in page.data if message.create_time >= earliest]
-            found[:0] = fresh
-            if len(fresh) < len(page.data) or not page.has_more:
+            recent = [message for message in page.data if message.create_time >= earliest]
+            messages[:0] = recent
+            if len(recent) < len(page.data) or not page.has_more:
                 break
             page = await self._rest.history(conversation, before=page.data[0].seq)
-        self._deliver(self._order.add_history(found))
+        self._deliver(self._order.add_history(messages))
         self._deliver(self._order.skip_to(conversation, newest))

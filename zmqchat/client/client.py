@@ -22,8 +22,8 @@ from zmqchat.client.logins import Login
 from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
-from zmqchat.client.scheduling import Due, When, due_fields, to_ms
-from zmqchat.client.transmitter import RECEIPT, Transmitter
+from zmqchat.client.scheduling import DueFields, When, due_fields, to_ms
+from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
@@ -33,20 +33,20 @@ FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_UNREAD = 1000  # maximum events queued while the program is not reading
 SCHEDULED_PATH = "/api/messages/scheduled"
 
-_SCHEDULED_LIST = Decoder(RestResponse[list[ToCome]])
+_SCHEDULED_DECODER = Decoder(RestResponse[list[ToCome]])
 
 
-class _Changed(msgspec.Struct):
+class _CaseResponse(msgspec.Struct):
     case: Case
 
 
-class _Entries(msgspec.Struct):
+class _EntriesResponse(msgspec.Struct):
     data: list[Entry]
     case: Case | None
 
 
-_CHANGED = Decoder(RestResponse[_Changed])
-_ENTRIES = Decoder(_Entries)
+_CASE_DECODER = Decoder(RestResponse[_CaseResponse])
+_ENTRIES_DECODER = Decoder(_EntriesResponse)
 
 
 class Options(TypedDict, total=False):
@@ -74,11 +74,11 @@ class Client:
         tls: SSLContext | None,
     ) -> None:
         self._events: collections.deque[Event] = collections.deque()
-        self._arrived = asyncio.Event()
+        self._events_ready = asyncio.Event()
         self._readers = 0
         self._retries = retries
         self._reconnector = Reconnector(nodes, login, since_ms, tls, self._on_event)
-        self._reconnector.running.add_done_callback(lambda _: self._arrived.set())
+        self._reconnector.connection_task.add_done_callback(lambda _: self._events_ready.set())
         transmitter = Transmitter(self._reconnector, timeout_s)
         self._outbox = SendQueue(transmitter.attempt, retries, timeout_s)
 
@@ -143,12 +143,12 @@ class Client:
             while True:
                 while self._events:
                     yield self._events.popleft()
-                if self._reconnector.running.done():
-                    if not self._reconnector.running.cancelled():
-                        self._reconnector.running.result()
+                if self._reconnector.connection_task.done():
+                    if not self._reconnector.connection_task.cancelled():
+                        self._reconnector.connection_task.result()
                     return
-                self._arrived.clear()
-                await self._arrived.wait()
+                self._events_ready.clear()
+                await self._events_ready.wait()
         finally:
             self._readers -= 1
 
@@ -156,7 +156,7 @@ class Client:
         if not self._readers and len(self._events) >= MAX_UNREAD:
             self._events.popleft()
         self._events.append(event)
-        self._arrived.set()
+        self._events_ready.set()
 
     # Sending.
 
@@ -228,7 +228,7 @@ class Client:
         Raise `Refused` if the conversation does not exist.
         """
         found = await self._reconnector.rest.request(
-            f"{_conversation_path(conversation)}/entries", _ENTRIES
+            f"{_conversation_path(conversation)}/entries", _ENTRIES_DECODER
         )
         if found.case is None:
             raise Refused(ErrorCode.NOT_FOUND, f"no conversation {conversation!r}")
@@ -253,7 +253,9 @@ class Client:
         if team is not None:
             body["team"] = team
         return (
-            await self._reconnector.rest.request(f"{_conversation_path(on)}/case", _CHANGED, body)
+            await self._reconnector.rest.request(
+                f"{_conversation_path(on)}/case", _CASE_DECODER, body
+            )
         ).data.case
 
     # Scheduled messages.
@@ -265,7 +267,7 @@ class Client:
         while has_more:
             after = found[-1].client_id if found else ""
             page = await self._reconnector.rest.request(
-                SCHEDULED_PATH, _SCHEDULED_LIST, sender=self._sender, after=after
+                SCHEDULED_PATH, _SCHEDULED_DECODER, sender=self._sender, after=after
             )
             found += page.data
             has_more = page.has_more
@@ -289,9 +291,9 @@ class Client:
         message expires after ``timeout`` seconds without being sent.
         """
         client_id = new_client_id()
-        held = await self._enqueue(text, to, client_id, {"holdMs": round(timeout * 1000)})
+        receipt = await self._enqueue(text, to, client_id, {"holdMs": round(timeout * 1000)})
         try:
-            yield cast("Receipt", held)
+            yield cast("Receipt", receipt)
         except BaseException:
             with contextlib.suppress(ZmqchatError):  # it expires anyway
                 await self.cancel(client_id)
@@ -310,14 +312,14 @@ class Client:
         body = {"act": act, "sender": self._sender}
         for failures in range(self._retries):
             with contextlib.suppress(Unreachable):
-                return (await self._reconnector.rest.request(path, RECEIPT, body)).data
+                return (await self._reconnector.rest.request(path, RECEIPT_DECODER, body)).data
             await asyncio.sleep(retry_delay_s(failures))
-        return (await self._reconnector.rest.request(path, RECEIPT, body)).data
+        return (await self._reconnector.rest.request(path, RECEIPT_DECODER, body)).data
 
     # Sending.
 
     def _enqueue(
-        self, text: str, to: str | None, client_id: str | None, due: Due | None
+        self, text: str, to: str | None, client_id: str | None, due: DueFields | None
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:

@@ -230,8 +230,8 @@ def encode(event: ClientEvent) -> str:
 def to_exception(code: str, text: str, client_id: str | None = None, *, retryable: bool) -> Refused:
     """Create the exception for an error from a node, even if its code is unknown."""
     try:
-        known = msgspec.convert(code, ErrorCode)
+        error_code = msgspec.convert(code, ErrorCode)
     except msgspec.ValidationError:
-        unknown = ErrorCode.INTERNAL if retryable else ErrorCode.BAD_ARGUMENT
-        return Refused(unknown, f"{code}: {text}", client_id)
-    return Refused(known, text.removeprefix(known.text).removeprefix(": "), client_id)
+        fallback_code = ErrorCode.INTERNAL if retryable else ErrorCode.BAD_ARGUMENT
+        return Refused(fallback_code, f"{code}: {text}", client_id)
+    return Refused(error_code, text.removeprefix(error_code.text).removeprefix(": "), client_id)

@@ -14,24 +14,24 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from zmqchat.client.connection import retry_delay_s
-from zmqchat.client.scheduling import Due
+from zmqchat.client.scheduling import DueFields
 from zmqchat.errors import ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Receipt
 
 MAX_IN_FLIGHT = 16  # maximum unacknowledged messages; a customer may send 20 per second
 RATE_LIMIT_DELAY_S = 1.0  # minimum delay after a rate limit error
-MAX_FAILURES = 3  # further failures do not increase the retry delay
+MAX_BACKOFF_STEPS = 3  # further failures do not increase the retry delay
 
 Outcome = Message | Receipt
-Attempt = Callable[[Send, Due | None], Awaitable[Outcome | None]]
+Attempt = Callable[[Send, DueFields | None], Awaitable[Outcome | None]]
 
 
 class PendingMessage(NamedTuple):
     """A message with the future for its outcome."""
 
     send: Send
-    due: Due | None
+    due: DueFields | None
     outcome: asyncio.Future[Outcome]
 
 
@@ -52,7 +52,7 @@ class SendQueue:
         self._queues: dict[str, collections.deque[PendingMessage]] = {}
         self._workers: set[asyncio.Task[None]] = set()
 
-    def put(self, conversation: str, send: Send, due: Due | None) -> asyncio.Future[Outcome]:
+    def put(self, conversation: str, send: Send, due: DueFields | None) -> asyncio.Future[Outcome]:
         """Queue a message."""
         loop = asyncio.get_running_loop()
         pending = PendingMessage(send, due, loop.create_future())
@@ -60,7 +60,7 @@ class SendQueue:
             queue.append(pending)
         else:
             self._queues[conversation] = collections.deque([pending])
-            worker = loop.create_task(self._work(conversation))
+            worker = loop.create_task(self._process_queue(conversation))
             self._workers.add(worker)
             worker.add_done_callback(self._workers.discard)
         return pending.outcome
@@ -70,17 +70,17 @@ class SendQueue:
         if self._workers:
             await asyncio.wait(self._workers, timeout=within_s)
 
-    async def _work(self, conversation: str) -> None:
+    async def _process_queue(self, conversation: str) -> None:
         queue = self._queues[conversation]
         while queue:
             pending = queue[0]
             if not pending.outcome.done():  # the caller may have been cancelled
-                async with self._lock(pending.send.client_id), self._slots:
+                async with self._get_lock(pending.send.client_id), self._slots:
                     await self._deliver(pending)
             queue.popleft()
         del self._queues[conversation]
 
-    def _lock(self, client_id: str | None) -> asyncio.Lock:
+    def _get_lock(self, client_id: str | None) -> asyncio.Lock:
         """Return the lock of a client id, since an ACK does not contain the conversation."""
         lock = asyncio.Lock()
         return lock if client_id is None else self._locks.setdefault(client_id, lock)
@@ -91,7 +91,7 @@ class SendQueue:
         failure: Exception = Unanswered(client_id or "")
         may_be_stored = False
         wait_s = 0.0
-        for number in range(1 + self._retries if client_id else 1):
+        for attempt_number in range(1 + self._retries if client_id else 1):
             await asyncio.sleep(wait_s)
             wait_s = 0.0
             try:
@@ -101,12 +101,12 @@ class SendQueue:
                 may_be_stored = True
             except Unreachable:
                 may_be_stored = True
-                wait_s = retry_delay_s(min(number, MAX_FAILURES))
+                wait_s = retry_delay_s(min(attempt_number, MAX_BACKOFF_STEPS))
             except Refused as refused:
                 failure = refused
                 if not refused.code.retryable:
                     break
-                wait_s = retry_delay_s(min(number, MAX_FAILURES))
+                wait_s = retry_delay_s(min(attempt_number, MAX_BACKOFF_STEPS))
                 if refused.code is ErrorCode.RATE_LIMITED:
                     wait_s += RATE_LIMIT_DELAY_S
             except Exception as error:  # noqa: BLE001 - passed to the caller

@@ -19,9 +19,9 @@ from zmqchat.protocol.client_frames import Welcome
 
 log = logging.getLogger(__name__)
 
-START_S = 15.0  # timeout for the first connection
+START_TIMEOUT_S = 15.0  # timeout for the first connection
 STABLE_AFTER_S = 5.0  # a connection that lasted this long resets the retry delay
-MAX_NEW_TICKETS = 2  # maximum consecutive retries after a rejected ticket
+MAX_TICKET_RETRIES = 2  # maximum consecutive retries after a rejected ticket
 
 
 class Reconnector:
@@ -44,15 +44,15 @@ class Reconnector:
         self._login_proof: str | None = None  # proves that the next connection is not a new login
         self._last_error: Exception = Unreachable("no node is reachable")
         self._failures = 0  # consecutive failures
-        self._new_tickets = 0
+        self._ticket_retries = 0
         self._session: asyncio.Future[NodeSession] = loop.create_future()  # the one in use
-        self.running = loop.create_task(self._stay_connected())
-        self.running.add_done_callback(self._on_stopped)
+        self.connection_task = loop.create_task(self._stay_connected())
+        self.connection_task.add_done_callback(self._on_stopped)
 
     async def start(self) -> None:
         """Wait for the first connection; raise an error if it fails."""
         try:
-            async with asyncio.timeout(START_S):
+            async with asyncio.timeout(START_TIMEOUT_S):
                 await self.session()
         except TimeoutError:
             raise self._last_error from None
@@ -71,8 +71,8 @@ class Reconnector:
 
     async def close(self) -> None:
         """Close the connection, and stop reconnecting."""
-        self.running.cancel()
-        await asyncio.wait([self.running])
+        self.connection_task.cancel()
+        await asyncio.wait([self.connection_task])
         await self.rest.close()
 
     # Connections.
@@ -99,13 +99,13 @@ class Reconnector:
         proof = [] if self._login_proof is None else [PROOF_PREFIX + self._login_proof]
         connection = await Connection.open(address, PROTOCOL_V1, *proof, tls=self._tls)
         session = NodeSession(connection, lambda event: self._on_event(session, event))
-        parts = (
+        coroutines = (
             session.read(),
             session.keep_alive(),
             session.close_on_drain(),
             self._backfill.run(session),
         )
-        tasks = [asyncio.ensure_future(part) for part in parts]
+        tasks = [asyncio.ensure_future(part) for part in coroutines]
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -128,8 +128,8 @@ class Reconnector:
         if code is not None and not may_reconnect(code):
             # A ticket is valid for seconds only, and not after a restart of its node.
             was_accepted = session.duration_s or code != CloseCode.SIGN_IN_AGAIN
-            self._new_tickets += 1
-            if was_accepted or self._new_tickets > MAX_NEW_TICKETS:
+            self._ticket_retries += 1
+            if was_accepted or self._ticket_retries > MAX_TICKET_RETRIES:
                 raise Closed(code, reason)
         if session.next_url is not None:
             self.rest.nodes.update([session.next_url])
@@ -147,10 +147,10 @@ class Reconnector:
             return
         if isinstance(event, Welcome):
             self.welcome, self._login_proof = event, event.continue_
-            self._new_tickets = 0
+            self._ticket_retries = 0
             self.rest.nodes.update(event.nodes)
             self.rest.renew(event.renewal)
-            self._backfill.connected(event)
+            self._backfill.on_connected(event)
             self._session.set_result(session)
         elif isinstance(event, Erased):
             self._backfill.forget(event.conversation)
@@ -160,9 +160,9 @@ class Reconnector:
         for message in messages:
             self._emit(message)
 
-    def _on_stopped(self, running: asyncio.Task[None]) -> None:
+    def _on_stopped(self, connection_task: asyncio.Task[None]) -> None:
         """Raise an error in all callers that wait for a connection."""
-        error = None if running.cancelled() else running.exception()
+        error = None if connection_task.cancelled() else connection_task.exception()
         if self._session.done():
             self._session = asyncio.get_running_loop().create_future()
         self._session.set_exception(error or Closed(CloseCode.NORMAL, "closed by the program"))

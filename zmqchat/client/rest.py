@@ -38,9 +38,9 @@ class _ErrorBody(msgspec.Struct):
     error: str = ""
 
 
-_ADDRESS = Decoder(RestResponse[str])
-_LOGIN_RESULT = Decoder(RestResponse[LoginResult])
-_MESSAGES = Decoder(RestResponse[list[Message]])
+_ADDRESS_DECODER = Decoder(RestResponse[str])
+_LOGIN_DECODER = Decoder(RestResponse[LoginResult])
+_MESSAGES_DECODER = Decoder(RestResponse[list[Message]])
 _decode_error = Decoder(_ErrorBody).decode
 
 
@@ -106,12 +106,12 @@ class Rest:
     async def socket_address(self) -> str:
         """Return a WebSocket address with a ticket."""
         path = f"/chatMsg/getWebSocketAddress/{quote(self.user, safe='')}"
-        return (await self.request(path, _ADDRESS)).data
+        return (await self.request(path, _ADDRESS_DECODER)).data
 
     async def history(self, conversation: str, **bounds: int) -> RestResponse[list[Message]]:
         """Return the newest messages, or those before or after a seq, oldest first."""
         path = f"/chatMsg/getHistoryChat/{quote(conversation, safe='')}"
-        return await self.request(path, _MESSAGES, limit=PAGE_SIZE, **bounds)
+        return await self.request(path, _MESSAGES_DECODER, limit=PAGE_SIZE, **bounds)
 
     async def request(
         self, path: str, decoder: Decoder[T], body: object = None, **query: str | int
@@ -146,7 +146,7 @@ class Rest:
 
     async def _log_in(self, url: str) -> None:
         async def request(path: str, body: object, token: str | None) -> LoginResult:
-            return (await self._request(url, path, _LOGIN_RESULT, body, token)).data
+            return (await self._request(url, path, _LOGIN_DECODER, body, token)).data
 
         identity = await self._login.log_in(request)
         self.user, self.token = identity.user, identity.token

@@ -7,7 +7,7 @@ from typing import TypedDict
 
 LEVELS_S = (1, 5, 10, 30, *(60 * minutes for minutes in (*range(1, 11), 20, 30, 60, 120)))
 
-Due = dict[str, int]  # the delivery time of a message, as fields of the REST request
+DueFields = dict[str, int]  # the delivery time of a message, as fields of the REST request
 
 
 class When(TypedDict, total=False):
@@ -18,7 +18,7 @@ class When(TypedDict, total=False):
     level: int  # 1 to 18: 1 s, 5 s, 10 s, 30 s, 1 to 10 min, 20 min, 30 min, 1 h, 2 h
 
 
-def due_fields(when: When) -> Due | None:
+def due_fields(when: When) -> DueFields | None:
     """Return the REST fields of a delivery time; raise `ValueError` if it is invalid."""
     if not when:
         return None

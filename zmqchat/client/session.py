@@ -16,7 +16,7 @@ from zmqchat.protocol.client_frames import Ack, Welcome
 
 WELCOME_TIMEOUT_S = 5.0
 PING_TIMEOUT_S = 3.0
-ENDED = "the connection has ended"
+CONNECTION_ENDED = "the connection has ended"
 
 
 class NodeSession:
@@ -30,12 +30,12 @@ class NodeSession:
         self._welcome: asyncio.Future[Welcome] = asyncio.get_running_loop().create_future()
         self._drain: asyncio.Future[Drain] = asyncio.get_running_loop().create_future()
         self._acks: dict[str, asyncio.Future[Ack]] = {}
-        self._resumed: asyncio.Future[Resumed] | None = None
-        self._resuming = ""  # the requested conversation; "" for all heads
+        self._pending_resume: asyncio.Future[Resumed] | None = None
+        self._resume_conversation = ""  # the requested conversation; "" for all heads
         self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
-        self._pings: collections.deque[float] = collections.deque()  # when each was sent
+        self._ping_times: collections.deque[float] = collections.deque()  # when each was sent
         self.confirmed_ms = 0  # database time up to which all events have arrived
 
     async def read(self) -> None:
@@ -46,8 +46,8 @@ class NodeSession:
                     self._on_event(event)
         finally:
             self.closed = True
-            for future in (self._welcome, self._drain, self._resumed, *self._acks.values()):
-                _fail(future, Unreachable(ENDED))
+            for future in (self._welcome, self._drain, self._pending_resume, *self._acks.values()):
+                _fail(future, Unreachable(CONNECTION_ENDED))
 
     async def welcome(self) -> Welcome:
         """Wait for WELCOME; raise `Unreachable` after a timeout."""
@@ -64,7 +64,7 @@ class NodeSession:
                 await asyncio.wait_for(self._ping_requested.wait(), interval_s)
             self._ping_requested.clear()
             sent_at = self._now()
-            self._pings.append(sent_at)
+            self._ping_times.append(sent_at)
             await self.post(Ping())
             await asyncio.sleep(PING_TIMEOUT_S)
             if self.connection.received_at < sent_at:
@@ -104,12 +104,12 @@ class NodeSession:
 
     async def resume(self, request: Resume | ResumeHeads) -> Resumed:
         """Request missed messages, with retries if the node is busy; one request at a time."""
-        self._resuming = request.conversation if isinstance(request, Resume) else ""
+        self._resume_conversation = request.conversation if isinstance(request, Resume) else ""
         while True:
-            self._resumed = self._new_future()
+            self._pending_resume = self._new_future()
             await self.post(request)
             try:
-                return await self._resumed
+                return await self._pending_resume
             except Refused as refused:
                 if not refused.code.retryable:
                     raise
@@ -117,15 +117,15 @@ class NodeSession:
 
     def _new_future(self) -> asyncio.Future[Any]:
         if self.closed:
-            raise Unreachable(ENDED)
+            raise Unreachable(CONNECTION_ENDED)
         return asyncio.get_running_loop().create_future()
 
     def _on_event(self, event: Event) -> None:
         if isinstance(event, Ack):
             _resolve(self._acks.get(event.client_id), event)
         elif isinstance(event, Resumed):
-            if event.conversation == self._resuming:  # otherwise it answers an earlier request
-                _resolve(self._resumed, event)
+            if event.conversation == self._resume_conversation:  # ignore stale responses
+                _resolve(self._pending_resume, event)
         elif isinstance(event, Drain):
             _resolve(self._drain, event)
         elif isinstance(event, Failure):
@@ -133,14 +133,14 @@ class NodeSession:
             if event.client_id:
                 pending = self._acks.get(event.client_id)
             elif event.retryable:  # a node rejects a resume only while it is busy
-                pending = self._resumed
+                pending = self._pending_resume
             if pending is None or pending.done():
                 self._emit(event)
             else:
                 _fail(pending, event.error())
         elif isinstance(event, Pong):
-            if self._pings:
-                after_s = self._pings.popleft() - self._welcome_at
+            if self._ping_times:
+                after_s = self._ping_times.popleft() - self._welcome_at
                 self.confirmed_ms = self._welcome.result().time + round(after_s * 1000)
         else:
             if isinstance(event, Welcome):

@@ -9,12 +9,12 @@ from msgspec.json import Decoder
 
 from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
-from zmqchat.client.scheduling import Due
+from zmqchat.client.scheduling import DueFields
 from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.client_frames import Ack, Receipt
 
-RECEIPT = Decoder(RestResponse[Receipt])
+RECEIPT_DECODER = Decoder(RestResponse[Receipt])
 
 
 class Transmitter:
@@ -24,12 +24,14 @@ class Transmitter:
         self._reconnector = reconnector
         self._timeout_s = timeout_s
 
-    async def attempt(self, send: Send, due: Due | None) -> Message | Receipt | None:
+    async def attempt(self, send: Send, due: DueFields | None) -> Message | Receipt | None:
         """Send a message once; without a connection, or if it is lost, wait for the next one."""
         if due is not None:
             await self._reconnector.session()  # raises if the client is closed
             body = msgspec.to_builtins(send) | due
-            return (await self._reconnector.rest.request("/api/messages", RECEIPT, body)).data
+            return (
+                await self._reconnector.rest.request("/api/messages", RECEIPT_DECODER, body)
+            ).data
         connection_lost = False
         while True:
             session = await self._reconnector.session()
@@ -40,7 +42,7 @@ class Transmitter:
                 self._timeout_s / 2, session.ping_now
             )
             try:
-                return self._stored(send, await session.send(send, send.client_id))
+                return self._message_from_ack(send, await session.send(send, send.client_id))
             except Unreachable:
                 connection_lost = True
             except Refused as refused:
@@ -52,7 +54,7 @@ class Transmitter:
             finally:
                 ping_timer.cancel()
 
-    def _stored(self, send: Send, ack: Ack) -> Message:
+    def _message_from_ack(self, send: Send, ack: Ack) -> Message:
         """Return the stored message."""
         welcome = self._reconnector.welcome
         is_agent = send.sender == welcome.desk

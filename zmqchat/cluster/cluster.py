@@ -13,9 +13,9 @@ from collections.abc import Callable, Collection, Sequence
 from functools import partial
 
 from zmqchat.cluster.engine import AgentsChange, Effect, Engine, Publish
-from zmqchat.cluster.joining import Joining
+from zmqchat.cluster.joining import JoinHandshake
 from zmqchat.cluster.members import MemberEvent, Transition
-from zmqchat.cluster.online import Online, OnlineChange
+from zmqchat.cluster.online import OnlineChange, OnlineUsers
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.mesh_frames import Audience, Control, Header, Probe, SessionEntry, State
@@ -41,11 +41,16 @@ class Cluster:
     """Publishes this node's sessions and state, and tracks those of its peers.
 
     ``own`` is this node's record, whose number and incarnation must match the bus's codec.
-    ``listed`` contains the node names from the configuration.
+    ``configured_names`` lists the nodes in nodes.yaml.
     """
 
     def __init__(
-        self, store: Store, bus: Bus, own: NodeRecord, listed: Collection[str], rng: random.Random
+        self,
+        store: Store,
+        bus: Bus,
+        own: NodeRecord,
+        configured_names: Collection[str],
+        rng: random.Random,
     ) -> None:
         self._loop = asyncio.get_running_loop()
         self._bus = bus
@@ -62,13 +67,13 @@ class Cluster:
             bus,
             self._engine.members,
             own,
-            listed,
+            configured_names,
             rng=rng,
             state=lambda: self._engine.state,
             now=self._loop.time,
         )
-        self._joining = Joining(
-            bus, own.incarnation, self.peers.expected, in_sync=self._engine.sync.knows
+        self._handshake = JoinHandshake(
+            bus, own.incarnation, self.peers.expected, in_sync=self._engine.sync.is_in_sync
         )
         self._on_change: Callable[[OnlineChange], None] = lambda _: None
         self._on_agents: Callable[[Sequence[str]], None] = lambda _: None
@@ -92,7 +97,7 @@ class Cluster:
         return self._engine.state
 
     @property
-    def online(self) -> Online:
+    def online(self) -> OnlineUsers:
         """The customers who are not offline; read-only."""
         return self._engine.online
 
@@ -104,7 +109,7 @@ class Cluster:
     def partitioned(self) -> bool:
         return self._engine.members.partitioned
 
-    def may_be_elsewhere(self, conversation: str, audience: Audience) -> bool:
+    def may_have_remote_recipients(self, conversation: str, audience: Audience) -> bool:
         """Whether any recipient in ``audience`` may be connected to another node.
 
         May be true for a customer who is online on this node only.
@@ -116,8 +121,8 @@ class Cluster:
         customer = audience is not Audience.DESK and conversation in engine.online.users
         return desk or customer
 
-    def less_loaded(self) -> NodeRecord:
-        return self.peers.less_loaded(len(self._engine.own_log))
+    def pick_less_loaded(self) -> NodeRecord:
+        return self.peers.pick_less_loaded(len(self._engine.own_log))
 
     def problem(self) -> str | None:
         """Return why this node is not accepting sessions, or None if it is ready."""
@@ -128,7 +133,7 @@ class Cluster:
         return "stopping"
 
     def _missing_names(self) -> str:
-        return ", ".join(sorted(map(self.peers.name_of, self._joining.missing())))
+        return ", ".join(sorted(map(self.peers.node_name, self._handshake.missing())))
 
     # Starting and stopping.
 
@@ -137,7 +142,7 @@ class Cluster:
         self._apply(self._engine.on_tick(self._loop.time()))
 
     async def join(self) -> None:
-        if await self._joining.finish():
+        if await self._handshake.finish():
             log.warning("no answer from %s, starting without it", self._missing_names())
         self._apply(self._engine.change_state(State.UP, self._loop.time()))
 
@@ -169,11 +174,11 @@ class Cluster:
     # Bus callbacks.
 
     def on_control(self, header: Header, control: Control) -> None:
-        if isinstance(control, Probe) and not self.peers.knows(header):
+        if isinstance(control, Probe) and not self.peers.is_registered(header):
             # The sender retries, and gets a reply once its row has been read.
-            self.peers.refreshing.soon()
+            self.peers.refresh_task.soon()
             return
-        self._joining.on_control(header, control)
+        self._handshake.on_control(header, control)
         self._apply(self._engine.on_frame(header, control, self._loop.time()))
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
@@ -197,9 +202,9 @@ class Cluster:
                     self._bus.publish_control(control, to_node)
                 case MemberEvent(transition, node):
                     level, line = _LOG_LINES[transition]
-                    self.peers.with_name(node, partial(log.log, level, line))
+                    self.peers.resolve_name(node, partial(log.log, level, line))
                     if transition in (Transition.APPEARED, Transition.LEFT):
-                        self.peers.refreshing.soon()
+                        self.peers.refresh_task.soon()
                     self._on_member_event(transition, node)
                 case OnlineChange():
                     self._on_change(effect)

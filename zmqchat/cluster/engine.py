@@ -57,7 +57,8 @@ TICKS_PER_INTERVAL = 5  # maximum number of health checks per beat interval
 MIN_PAUSE_S = 0.5  # a shorter delay does not count as a pause of this process
 MIN_QUIET_S = 1.0  # after a pause, no node is marked as down for this long
 RECONNECTS_PER_S = 100  # expected rate at which a failed node's customers reconnect
-SUSPICIONS = 16  # average number of nodes that report a suspect, to avoid a flood in large clusters
+# Average number of nodes that report a suspect, to avoid a flood in large clusters.
+TARGET_REPORTERS = 16
 
 _CERTAINTY = {
     Health.ALIVE: Certainty.SURE,
@@ -91,7 +92,7 @@ Effect = Publish | OnlineChange | AgentsChange | MemberEvent
 class Engine:
     """Applies the rules above for one node.
 
-    ``settled``, ``relays`` and ``guards_pauses`` exist for simulations. ``settled`` is the size of
+    ``settled``, ``relays`` and ``detect_pauses`` exist for simulations. ``settled`` is the size of
     an already running cluster; the other two can be turned off to measure their effect.
     """
 
@@ -106,7 +107,7 @@ class Engine:
         state: State = State.UP,
         settled: int = 0,
         relays: int = RELAYS,
-        guards_pauses: bool = True,
+        detect_pauses: bool = True,
     ) -> None:
         self.node = node
         self.incarnation = incarnation
@@ -120,7 +121,7 @@ class Engine:
         self.next_wakeup = now
         self._rng = rng
         self._chat_oseq = chat_oseq
-        self._guards_pauses = guards_pauses
+        self._detect_pauses = detect_pauses
         self._effects: list[Effect] = []
         self._started_at = now
         self._beats = BeatSchedule(rng, now, settled)
@@ -152,7 +153,7 @@ class Engine:
 
     def _schedule_publish(self, now: float) -> Sequence[Effect]:
         self._publish_at = min(self._publish_at, now + PUBLISH_AFTER_S)
-        return self._finish(now)
+        return self._collect_effects(now)
 
     # Frames from peers.
 
@@ -163,16 +164,16 @@ class Engine:
                 return ()
             self._handle_member_events(now)
             self._handlers[type(control)](header, control, now)
-            return self._finish(now)
+            return self._collect_effects(now)
         if not self.members.on_beat(node, incarnation, control, now):
             return ()
-        if not self.members.events and self.peer_logs.knows(
+        if not self.members.events and self.peer_logs.is_up_to_date(
             node, incarnation, control.version, control.hash
         ):
             return ()
         self._handle_member_events(now)
         self.sync.compare(header, (control.version, control.hash), now)
-        return self._finish(now)
+        return self._collect_effects(now)
 
     def _on_log(self, header: Header, frame: Delta | Snapshot, now: float) -> None:
         """Apply a part of a peer's log, and update the users whose sessions opened or closed."""
@@ -189,7 +190,7 @@ class Engine:
     def _on_probe(self, header: Header, probe: Probe, now: float) -> None:
         self._effects.append(Publish(ProbeAck(probe.number, probe.with_chat), header.node))
         if probe.with_chat:  # sent by a new node, which should not have to wait for our next beat
-            self._beat_to(header.node, now)
+            self._send_beat(header.node, now)
 
     def _on_suspicion(self, header: Header, suspicion: Suspicion, now: float) -> None:
         if suspicion.node != self.node:
@@ -204,7 +205,7 @@ class Engine:
     ) -> Sequence[Effect]:
         """Handle a peer's link going up or down. ``refused`` means that its port is closed."""
         self.members.on_link(node, now, up=up, refused=refused)
-        return self._finish(now)
+        return self._collect_effects(now)
 
     def on_forwarders(self, now: float, *, up: bool) -> Sequence[Effect]:
         """Handle the first link to a forwarder, or the loss of the last one."""
@@ -217,7 +218,7 @@ class Engine:
             else:
                 self.members.freeze(now)
                 self._frozen_at = now
-        return self._finish(now)
+        return self._collect_effects(now)
 
     def change_state(self, state: State, now: float) -> Sequence[Effect]:
         self.state = state
@@ -229,8 +230,8 @@ class Engine:
         self.state = State.LEAVING
         self._publish()
         for _ in range(LEAVING_BEATS):
-            self._beat(now)
-        return self._finish(now)
+            self._broadcast_beat(now)
+        return self._collect_effects(now)
 
     # Timers.
 
@@ -239,7 +240,7 @@ class Engine:
         if now >= self._publish_at:
             self._publish()
         if now >= self._beats.next:
-            self._beat(now)
+            self._broadcast_beat(now)
         if now >= self._next_health_check():
             self._checked_at = now
             self.members.on_tick(now)
@@ -248,13 +249,13 @@ class Engine:
         self._handle_member_events(now)
         if now >= self._notify_at:
             self._notify()
-        return self._finish(now)
+        return self._collect_effects(now)
 
     def flush_online(self, now: float) -> Sequence[Effect]:
         """Return pending changes for agents now."""
         self._handle_member_events(now)
         self._notify()
-        return self._finish(now)
+        return self._collect_effects(now)
 
     def _notify(self) -> None:
         self._notify_at = math.inf
@@ -265,7 +266,7 @@ class Engine:
 
     def _guard_against_pause(self, now: float) -> None:
         paused_s = now - self.next_wakeup
-        if paused_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._guards_pauses:
+        if paused_s <= max(MIN_PAUSE_S, self._beats.interval_s / 2) or not self._detect_pauses:
             return
         quiet_until = now + max(MIN_QUIET_S, self._beats.interval_s)
         self.members.pause(paused_s, quiet_until, now)
@@ -275,12 +276,12 @@ class Engine:
         self._publish_at = math.inf
         self._effects += [Publish(delta) for delta in self.own_log.take_deltas()]
 
-    def _beat(self, now: float) -> None:
+    def _broadcast_beat(self, now: float) -> None:
         self._beats.interval_s = beat_interval_s(len(self.members.alive) + 1)
         self._effects.append(Publish(self._make_beat(now)))
         self._beats.schedule_next(now)
 
-    def _beat_to(self, node: int, now: float) -> None:
+    def _send_beat(self, node: int, now: float) -> None:
         self._effects.append(Publish(self._make_beat(now), node))
 
     def _make_beat(self, now: float) -> Beat:
@@ -301,7 +302,7 @@ class Engine:
             self.members.next, self._checked_at + self._beats.interval_s / TICKS_PER_INTERVAL
         )
 
-    def _finish(self, now: float) -> Sequence[Effect]:
+    def _collect_effects(self, now: float) -> Sequence[Effect]:
         """Return the effects, and set `next_wakeup`."""
         self._handle_member_events(now)
         if self._presence.changed and self._notify_at == math.inf:
@@ -328,7 +329,7 @@ class Engine:
             self._effects += [
                 Publish(suspicion)
                 for suspicion in members.suspicions
-                if self._rng.random() * others < SUSPICIONS
+                if self._rng.random() * others < TARGET_REPORTERS
             ]
             members.suspicions = []
         if members.probes:
@@ -337,19 +338,21 @@ class Engine:
 
     def _on_member_event(self, event: MemberEvent, now: float) -> None:
         transition, node, before = event
-        was = _CERTAINTY[before] if before is not None else None
+        previous = _CERTAINTY[before] if before is not None else None
         if transition in _HEALTH_AFTER:
             sessions = list(self.peer_logs.sessions(node))
             linger_s = min(LONG_LINGER_S, LINGER_S + len(sessions) / RECONNECTS_PER_S)
-            self._presence.move(sessions, now, was, _CERTAINTY[_HEALTH_AFTER[transition]], linger_s)
+            self._presence.move(
+                sessions, now, previous, _CERTAINTY[_HEALTH_AFTER[transition]], linger_s
+            )
         else:  # this incarnation has ended, so its log is dropped
             linger_s = LONG_LINGER_S if transition is Transition.LEFT else LINGER_S
-            self._presence.move(self.peer_logs.drop(node), now, was, None, linger_s)
+            self._presence.move(self.peer_logs.drop(node), now, previous, None, linger_s)
         if transition in (Transition.DOWN, Transition.LEFT, Transition.APPEARED):
             self.sync.requester.close(node, now)
         is_established = now > self._started_at + STARTUP_S and self.state not in _LEAVING
         if transition is Transition.APPEARED and is_established:
-            self._beat_to(node, now)  # so that the new node does not have to wait for the next beat
+            self._send_beat(node, now)  # so that the new node need not wait for the next beat
         self._effects.append(event)
 
 

@@ -6,8 +6,8 @@ import math
 import random
 
 JITTER = 0.1  # random fraction of the interval, so that nodes do not beat in lockstep
-FIRST_BEATS_S = 0.1  # interval between the first two beats
-FIRST_BEATS_FACTOR = 4  # the interval grows by this factor until it reaches its regular value
+INITIAL_INTERVAL_S = 0.1  # interval between the first two beats
+RAMP_UP_FACTOR = 4  # the interval grows by this factor until it reaches its regular value
 EXTRA_BEATS = 2  # additional beats after a state change, in case one is lost
 EXTRA_BEAT_S = 0.1
 
@@ -32,7 +32,7 @@ class BeatSchedule:
         self.next = now + (rng.uniform(0, beat_interval_s(settled)) if settled else 0)
         self._rng = rng
         self._sent_at = -math.inf
-        self._first_beats_s = math.inf if settled else FIRST_BEATS_S
+        self._ramp_up_interval_s = math.inf if settled else INITIAL_INTERVAL_S
         self._extra_beats = 0
 
     def schedule_next(self, now: float) -> None:
@@ -42,9 +42,9 @@ class BeatSchedule:
         if self._extra_beats:
             self._extra_beats -= 1
             delay_s = EXTRA_BEAT_S
-        if self._first_beats_s < delay_s:
-            delay_s = self._first_beats_s
-            self._first_beats_s *= FIRST_BEATS_FACTOR
+        if self._ramp_up_interval_s < delay_s:
+            delay_s = self._ramp_up_interval_s
+            self._ramp_up_interval_s *= RAMP_UP_FACTOR
         self.next = now + delay_s
 
     def on_state_change(self, now: float) -> None:

@@ -19,8 +19,8 @@ from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.mesh_frames import Beat, Control, Delta, Header, Probe, ProbeAck, Snapshot
 
 TIMEOUT_S = 3.0
-FIRST_PAUSE_S = 0.02  # initial delay between probe rounds; doubles each time
-MAX_PAUSE_S = 0.2
+INITIAL_DELAY_S = 0.02  # initial delay between probe rounds; doubles each time
+MAX_DELAY_S = 0.2
 
 
 class JoinReply(enum.Enum):
@@ -44,7 +44,7 @@ class JoinState:
             ProbeAck(probe.number, probe.with_chat): reply for reply, probe in self._probes.items()
         }
         self.deadline = now + TIMEOUT_S
-        self._pause_s = FIRST_PAUSE_S
+        self._delay_s = INITIAL_DELAY_S
         self._expected: frozenset[int] = frozenset()
         self._out_of_sync: frozenset[int] = frozenset()
         self._seen: dict[int, set[JoinReply]] = {}
@@ -82,8 +82,8 @@ class JoinState:
         """Return the probes to send now, each with the node it is for; none before `next`."""
         if now < self.next:
             return []
-        self.next = min(now + self._pause_s, max(now, self.deadline))
-        self._pause_s = min(2 * self._pause_s, MAX_PAUSE_S)
+        self.next = min(now + self._delay_s, max(now, self.deadline))
+        self._delay_s = min(2 * self._delay_s, MAX_DELAY_S)
         return [
             (probe, node)
             for node in self.missing()
@@ -102,7 +102,7 @@ class JoinState:
         return self._seen.setdefault(header.node, set())
 
 
-class Joining:
+class JoinHandshake:
     """Probes the nodes returned by ``expected``, which is called each round, until all answer.
 
     ``in_sync`` returns whether the session log of a node is complete.

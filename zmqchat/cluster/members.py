@@ -22,19 +22,19 @@ from zmqchat.protocol.mesh_frames import MAX_NODE, Beat, Relay, State, Suspicion
 
 MIN_DOWN_S = 5.0  # lower bound for the timeout D
 DOWN_INTERVALS = 3.5
-SUSPECT_SHARE = 0.6  # fraction of D after which a silent node becomes suspect
+SUSPECT_FRACTION = 0.6  # fraction of D after which a silent node becomes suspect
 FORGET_AFTER_S = 600.0
 PROBES = 3  # number of probes sent to a suspect
-PROBE_EVERY_S = 0.5
+PROBE_INTERVAL_S = 0.5
 REPORTERS = 3  # number of other nodes needed to confirm a suspicion
 CONFIRM_AFTER_S = 1.0  # timeout for a confirmed suspect whose link is broken
-REFUSED_FOR_S = 2.0  # timeout for the last remaining peer if its port is closed
+REFUSED_TIMEOUT_S = 2.0  # timeout for the last remaining peer if its port is closed
 ISOLATION_MIN_NODES = 8  # minimum cluster size for detecting that this node is isolated
-ISOLATION_SHARE = 0.3  # fraction of peers under unconfirmed suspicion that indicates isolation
+ISOLATION_FRACTION = 0.3  # fraction of peers under unconfirmed suspicion that indicates isolation
 ISOLATION_GRACE_S = 10.0  # how long an isolated node waits before marking peers as down
 RELAYS = 8
 URGENT_RELAYS = 8  # additional relays, for nodes that others suspect
-FIRST_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # placeholder until a node's first beat
+PLACEHOLDER_BEAT = Beat(1000, 0, 0, 0, State.JOINING, 0)  # placeholder until a node's first beat
 MAX_NUMBER = 2**64 - 1  # upper bound for beat numbers
 
 
@@ -65,7 +65,7 @@ class MemberEvent(NamedTuple):
     before: Health | None
 
 
-class _Ended(NamedTuple):
+class _Tombstone(NamedTuple):
     """The newest incarnation of a node that has ended, and the number of its last beat."""
 
     incarnation: int
@@ -91,7 +91,7 @@ class Member:
     def __init__(self, incarnation: int, heard_at: float) -> None:
         self.incarnation = incarnation
         self.heard_at = heard_at
-        self.beat = FIRST_BEAT  # the newest beat received directly, not relayed
+        self.beat = PLACEHOLDER_BEAT  # the newest beat received directly, not relayed
         self.down_after_s = MIN_DOWN_S
         self.health = Health.ALIVE
         self.suspicion: _SuspectState | None = None
@@ -107,11 +107,11 @@ class Members:
         self._relays = relays
         # The number of each node's newest beat; MAX_NUMBER for unknown nodes, so that one lookup in
         # a small array shows that a relayed beat can be ignored.
-        self._newest = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
+        self._last_beat_numbers = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
         self._members: dict[int, Member] = {}
-        self._ended: dict[int, _Ended] = {}
+        self._tombstones: dict[int, _Tombstone] = {}
         self._broken_links: dict[int, bool] = {}  # node -> whether the connection was refused
-        self._urgent: dict[int, None] = {}  # nodes that others suspect but we know are alive
+        self._urgent_relays: dict[int, None] = {}  # nodes that others suspect but we know are alive
         self._deadlines: Deadlines[int] = Deadlines()
         self._frozen = False
         self._quiet_until = -math.inf  # no node is marked as down before this
@@ -163,16 +163,16 @@ class Members:
             member = self._find_or_add(node, incarnation, beat.number, now)
             if member is None:
                 return False
-        newest = self._newest
+        newest = self._last_beat_numbers
         if beat.number > newest[node]:
             newest[node] = beat.number
             member.heard_at = now
             if member.suspicion is not None:
                 self._mark_seen(node, member, now, now)
-        known = member.beat
-        if beat.number >= known.number:
+        previous = member.beat
+        if beat.number >= previous.number:
             member.beat = beat
-            if beat.state is not known.state or beat.interval_ms != known.interval_ms:
+            if beat.state is not previous.state or beat.interval_ms != previous.interval_ms:
                 self._apply_state(node, member)
         for other, incarnation, number, age_ms in beat.relays:
             if number > newest[other]:
@@ -182,7 +182,7 @@ class Members:
     def _on_relay(self, node: int, incarnation: int, number: int, at: float, now: float) -> None:
         member = self._members[node]
         if member.incarnation == incarnation:
-            self._newest[node] = number
+            self._last_beat_numbers[node] = number
             self._mark_seen(node, member, at, now)
 
     def _find_or_add(self, node: int, incarnation: int, number: int, now: float) -> Member | None:
@@ -190,14 +190,14 @@ class Members:
         member = self._members.get(node)
         if member is not None and member.incarnation >= incarnation:
             return member if member.incarnation == incarnation else None
-        if _Ended(incarnation, number) <= self._ended.get(node, (0, 0)):
+        if _Tombstone(incarnation, number) <= self._tombstones.get(node, (0, 0)):
             return None
         if member is not None:
-            self._ended[node] = _Ended(member.incarnation, MAX_NUMBER)
+            self._tombstones[node] = _Tombstone(member.incarnation, MAX_NUMBER)
         self._members[node] = Member(incarnation, now)
-        self._newest[node] = 0
+        self._last_beat_numbers[node] = 0
         self._broken_links.pop(node, None)
-        self._deadlines.add(node, now + SUSPECT_SHARE * MIN_DOWN_S)
+        self._deadlines.add(node, now + SUSPECT_FRACTION * MIN_DOWN_S)
         self.events.append(
             MemberEvent(Transition.APPEARED, node, member.health if member is not None else None)
         )
@@ -216,33 +216,33 @@ class Members:
         # Ignore a beat that was sent before the link was lost.
         if node in self._broken_links and suspicion is not None and at < suspicion.since:
             return
-        if now - member.heard_at >= SUSPECT_SHARE * member.down_after_s:
+        if now - member.heard_at >= SUSPECT_FRACTION * member.down_after_s:
             return
         self.events.append(MemberEvent(Transition.RECOVERED, node, member.health))
         member.health, member.suspicion = Health.ALIVE, None
-        self._deadlines.add(node, member.heard_at + SUSPECT_SHARE * member.down_after_s)
+        self._deadlines.add(node, member.heard_at + SUSPECT_FRACTION * member.down_after_s)
 
     def _apply_state(self, node: int, member: Member) -> None:
         beat = member.beat
         member.down_after_s = max(MIN_DOWN_S, DOWN_INTERVALS * beat.interval_ms / 1000)
         if beat.state is State.LEAVING:
-            self._end(node, Transition.LEFT, MAX_NUMBER)
+            self._remove(node, Transition.LEFT, MAX_NUMBER)
 
-    def _end(self, node: int, transition: Transition, number: int) -> None:
+    def _remove(self, node: int, transition: Transition, number: int) -> None:
         member = self._members.pop(node)
-        self._newest[node] = MAX_NUMBER
-        self._ended[node] = _Ended(member.incarnation, number)
+        self._last_beat_numbers[node] = MAX_NUMBER
+        self._tombstones[node] = _Tombstone(member.incarnation, number)
         self._deadlines.discard(node)
-        self._urgent.pop(node, None)
+        self._urgent_relays.pop(node, None)
         self.events.append(MemberEvent(transition, node, member.health))
 
     def relays(self, now: float, sample: Callable[[list[int], int], list[int]]) -> list[Relay]:
         """Choose the beats to relay: those of suspected nodes, and a random selection."""
-        members, newest = self._members, self._newest
+        members, newest = self._members, self._last_beat_numbers
         if not self._relays:
             return []
-        others, urgent = list(members), list(self._urgent)
-        self._urgent.clear()
+        others, urgent = list(members), list(self._urgent_relays)
+        self._urgent_relays.clear()
         # Sample randomly, so that different nodes refute different suspicions.
         chosen = sample(urgent, min(URGENT_RELAYS, len(urgent)))
         chosen += sample(others, min(self._relays, len(others)))
@@ -270,8 +270,8 @@ class Members:
         member = self._members.get(node)
         if member is None or member.incarnation != suspicion.incarnation or node == reporter:
             return
-        if self._newest[node] > suspicion.number and member.health is Health.ALIVE:
-            self._urgent[node] = None
+        if self._last_beat_numbers[node] > suspicion.number and member.health is Health.ALIVE:
+            self._urgent_relays[node] = None
         if member.suspicion is None:
             member.suspicion = _SuspectState()
         member.suspicion.reporters[reporter] = now
@@ -284,7 +284,9 @@ class Members:
         member.health = Health.SUSPECT
         self.events.append(MemberEvent(Transition.SUSPECT, node, Health.ALIVE))
         if node in self._broken_links or len(suspicion.reporters) < REPORTERS:
-            self.suspicions.append(Suspicion(node, member.incarnation, self._newest[node]))
+            self.suspicions.append(
+                Suspicion(node, member.incarnation, self._last_beat_numbers[node])
+            )
         self._deadlines.add(node, now)
 
     # Timeouts.
@@ -296,7 +298,7 @@ class Members:
         for node in self._deadlines.due(now):
             member = self._members[node]
             if member.health is Health.ALIVE:
-                at = member.heard_at + SUSPECT_SHARE * member.down_after_s
+                at = member.heard_at + SUSPECT_FRACTION * member.down_after_s
                 if now < at:
                     self._deadlines.add(node, at)
                 else:
@@ -304,7 +306,7 @@ class Members:
             elif member.health is Health.SUSPECT:
                 self._check_suspect(node, member, now)
             elif now >= member.heard_at + FORGET_AFTER_S:
-                self._end(node, Transition.FORGOTTEN, self._newest[node])
+                self._remove(node, Transition.FORGOTTEN, self._last_beat_numbers[node])
             else:
                 self._deadlines.add(node, member.heard_at + FORGET_AFTER_S)
 
@@ -321,11 +323,11 @@ class Members:
             self.events.append(MemberEvent(Transition.DOWN, node, Health.SUSPECT))
             self._deadlines.add(node, now + FORGET_AFTER_S)
             return
-        probe_at = suspicion.since + suspicion.probes * PROBE_EVERY_S
+        probe_at = suspicion.since + suspicion.probes * PROBE_INTERVAL_S
         if suspicion.probes < PROBES and now >= probe_at:
             self.probes.append(node)
             suspicion.probes += 1
-            probe_at += PROBE_EVERY_S
+            probe_at += PROBE_INTERVAL_S
         self._deadlines.add(node, min(at, probe_at) if suspicion.probes < PROBES else at)
 
     def _down_at(self, node: int, member: Member, suspicion: _SuspectState) -> float:
@@ -335,7 +337,7 @@ class Members:
             return at
         others = [peer.health for other, peer in self._members.items() if other != node]
         if all(health is Health.DOWN for health in others):
-            return min(at, suspicion.since + REFUSED_FOR_S) if self._broken_links[node] else at
+            return min(at, suspicion.since + REFUSED_TIMEOUT_S) if self._broken_links[node] else at
         needed = max(1, min(REPORTERS, others.count(Health.ALIVE)))
         if len(suspicion.reporters) >= needed:
             at = min(at, suspicion.since + CONFIRM_AFTER_S)
@@ -351,7 +353,7 @@ class Members:
             and not member.suspicion.reporters
         )
         nodes = len(self.alive) + 1
-        if nodes < ISOLATION_MIN_NODES or unconfirmed <= ISOLATION_SHARE * (nodes - 1):
+        if nodes < ISOLATION_MIN_NODES or unconfirmed <= ISOLATION_FRACTION * (nodes - 1):
             self._isolation_ends = math.inf
             return now
         if self._isolation_ends == math.inf:

@@ -48,17 +48,17 @@ class OnlineChange(NamedTuple):
     list_changed: bool  # whether any user went offline, or was offline before
 
 
-class Online:
+class OnlineUsers:
     """The users who are not offline, and the changes since the last `take`."""
 
     def __init__(self) -> None:
         self.version = 0
         self._status: dict[str, OnlineStatus] = {}
         self._counts: dict[str, list[int]] = {}  # user -> session counts, indexed by `Certainty`
-        self._lingers: dict[str, float] = {}  # user without a session -> end of the linger
+        self._linger_deadlines: dict[str, float] = {}  # user without a session -> end of the linger
         self._deadlines: Deadlines[str] = Deadlines()
         self._held: dict[str, None] = {}  # users whose grace period ended during a hold
-        self._before: dict[str, OnlineStatus] = {}  # statuses at the last `take`, if changed
+        self._previous: dict[str, OnlineStatus] = {}  # statuses at the last `take`, if changed
 
     @property
     def users(self) -> Mapping[str, OnlineStatus]:
@@ -72,23 +72,23 @@ class Online:
 
     @property
     def changed(self) -> bool:
-        return bool(self._before)
+        return bool(self._previous)
 
     def move(
         self,
         users: Iterable[str],
         now: float,
-        was: Certainty | None,
-        becomes: Certainty | None,
+        old: Certainty | None,
+        new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
         """Change the certainty of one session per user. None stands for a closed session."""
         for user in users:
             counts = self._counts.setdefault(user, [0, 0])
-            if was is not None:
-                counts[was] -= 1
-            if becomes is not None:
-                counts[becomes] += 1
+            if old is not None:
+                counts[old] -= 1
+            if new is not None:
+                counts[new] += 1
             self._update_status(user, counts, now + linger_s)
 
     def _update_status(self, user: str, counts: list[int], linger_ends: float) -> None:
@@ -99,11 +99,11 @@ class Online:
         else:
             del self._counts[user]
             if user in self._status:
-                self._lingers[user] = linger_ends
+                self._linger_deadlines[user] = linger_ends
                 self._deadlines.add(user, linger_ends)
 
     def _set_present(self, user: str, status: OnlineStatus) -> None:
-        self._lingers.pop(user, None)
+        self._linger_deadlines.pop(user, None)
         self._held.pop(user, None)
         self._set(user, status)
 
@@ -111,7 +111,7 @@ class Online:
         before = self._status.get(user, OnlineStatus.OFFLINE)
         if before is status:
             return
-        self._before.setdefault(user, before)
+        self._previous.setdefault(user, before)
         if status is OnlineStatus.OFFLINE:
             del self._status[user]
         else:
@@ -120,7 +120,7 @@ class Online:
     def expire(self, now: float, *, hold: bool) -> None:
         """Mark users whose grace period has ended as offline, or as unknown if ``hold`` is set."""
         for user in self._deadlines.due(now):
-            until = self._lingers.get(user, math.inf)
+            until = self._linger_deadlines.get(user, math.inf)
             if until > now:
                 if until < math.inf:
                     self._deadlines.add(user, until)
@@ -128,19 +128,19 @@ class Online:
                 self._held[user] = None
                 self._set(user, OnlineStatus.UNKNOWN)
             else:
-                del self._lingers[user]
+                del self._linger_deadlines[user]
                 self._set(user, OnlineStatus.OFFLINE)
 
     def release(self, now: float, linger_s: float = LINGER_S) -> None:
         """End the hold and restart all grace periods."""
         self._held.clear()
-        for user, until in self._lingers.items():
-            self._lingers[user] = max(until, now + linger_s)
-            self._deadlines.add(user, self._lingers[user])
+        for user, until in self._linger_deadlines.items():
+            self._linger_deadlines[user] = max(until, now + linger_s)
+            self._deadlines.add(user, self._linger_deadlines[user])
 
     def take(self) -> OnlineChange | None:
         """Return the changes since the last call, or None."""
-        changed, self._before = self._before, {}
+        changed, self._previous = self._previous, {}
         lists: dict[OnlineStatus, list[str]] = {status: [] for status in OnlineStatus}
         list_changed = False
         for user, before in changed.items():

@@ -36,7 +36,7 @@ LEAVE_TIMEOUT_S = 2.0  # if unregistering times out, peers still detect that thi
 class Peers:
     """The other nodes' records.
 
-    ``own`` is this node's record; ``listed`` contains the node names from the configuration.
+    ``own`` is this node's record; ``configured_names`` lists the nodes in nodes.yaml.
     """
 
     def __init__(
@@ -45,14 +45,14 @@ class Peers:
         bus: Bus,
         members: Members,
         own: NodeRecord,
-        listed: Collection[str],
+        configured_names: Collection[str],
         *,
         rng: random.Random,
         state: Callable[[], State],
         now: Callable[[], float],
     ) -> None:
         self.own = own
-        self._listed = frozenset(listed)
+        self._configured_names = frozenset(configured_names)
         self._store = store
         self._bus = bus
         self._members = members
@@ -60,12 +60,12 @@ class Peers:
         self._state = state
         self._now = now
         self._records: dict[int, NodeRecord] = {}
-        self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `with_name`
+        self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `resolve_name`
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
         # (node number, incarnation) -> when the node was first found to be silent
         self._silent_since: dict[tuple[int, int], float] = {}
-        self.refreshing = Repeating(
+        self.refresh_task = Repeating(
             "read the list of nodes", self.refresh, lambda: REFRESH_S, min_s=MIN_REFRESH_S
         )
 
@@ -81,13 +81,13 @@ class Peers:
         )
         is_running = self._state() in (State.JOINING, State.UP)
         if is_running and own is not None:
-            await self._check_own(own)
+            await self._check_own_record(own)
         callbacks, self._name_callbacks = self._name_callbacks, []
         for number, callback in callbacks:
-            callback(self.name_of(number))
+            callback(self.node_name(number))
         await self._expire_silent(self._now())
 
-    async def _check_own(self, found: NodeRecord) -> None:
+    async def _check_own_record(self, found: NodeRecord) -> None:
         """Check whether this node has been replaced, or unregistered by its peers."""
         if found.incarnation > self.own.incarnation:
             if self.replaced_by is None:
@@ -134,26 +134,26 @@ class Peers:
             if now >= since + FORGET_AFTER_S:
                 await self._store.write(nodes.leave, *instance)
 
-    def knows(self, header: Header) -> bool:
+    def is_registered(self, header: Header) -> bool:
         record = self._records.get(header.node)
         return record is not None and record.incarnation >= header.incarnation
 
-    def with_name(self, number: int, callback: Callable[[str], None]) -> None:
+    def resolve_name(self, number: int, callback: Callable[[str], None]) -> None:
         """Call ``callback`` with a node's name as soon as its row has been read."""
         if number in self._records:
-            callback(self.name_of(number))
+            callback(self.node_name(number))
         else:
             self._name_callbacks.append((number, callback))
-            self.refreshing.soon()
+            self.refresh_task.soon()
 
-    def name_of(self, number: int) -> str:
+    def node_name(self, number: int) -> str:
         if number == self.own.number:
             return self.own.name
         record = self._records.get(number)
         return f"node {number}" if record is None else record.name
 
     def health_by_name(self) -> dict[str, str]:
-        """Return the health of each registered peer: alive, suspect, down, or unheard."""
+        """Return each registered peer's health: alive, suspect, down, or unheard (never seen)."""
         found = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
         return {name: "unheard" if peer is None else peer.health.value for name, peer in found}
 
@@ -168,7 +168,11 @@ class Peers:
         The table also lists former nodes, which must not stay trusted.
         """
         alive = self._members.alive
-        known = (r for r in self._records.values() if r.name in self._listed or r.number in alive)
+        known = (
+            r
+            for r in self._records.values()
+            if r.name in self._configured_names or r.number in alive
+        )
         return [self.own.url, *(record.url for record in known)]
 
     def live_urls(self) -> list[str]:
@@ -176,16 +180,16 @@ class Peers:
 
         The others are shuffled, because every client that loses this node tries the next URL first.
         """
-        others = [record.url for record, _ in self._live()]
+        others = [record.url for record, _ in self._live_loads()]
         return [self.own.url, *self._rng.sample(others, len(others))]
 
-    def less_loaded(self, own_sessions: int) -> NodeRecord:
+    def pick_less_loaded(self, own_sessions: int) -> NodeRecord:
         """Pick two live nodes at random and return the one with fewer sessions.
 
         This balances almost as well as always picking the least loaded node, but avoids sending an
         entire burst of clients to one node.
         """
-        loads = self._live()
+        loads = self._live_loads()
         if self._state() is State.UP or not loads:
             loads.append((self.own, own_sessions))
         record, _ = min(self._rng.sample(loads, min(2, len(loads))), key=lambda load: load[1])
@@ -193,10 +197,10 @@ class Peers:
 
     def random_peer(self) -> NodeRecord | None:
         """Pick a live peer to hand a session over to, or return None if there is none."""
-        live = [record for record, _ in self._live()]
+        live = [record for record, _ in self._live_loads()]
         return self._rng.choice(live) if live else None
 
-    def _live(self) -> list[tuple[NodeRecord, int]]:
+    def _live_loads(self) -> list[tuple[NodeRecord, int]]:
         return [
             (self._records[node], member.beat.sessions)
             for node, member in self._members.alive.items()

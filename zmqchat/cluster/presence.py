@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterable
 
 from zmqchat.cluster.members import Members
-from zmqchat.cluster.online import LINGER_S, RETURN_LINGER_S, Certainty, Online
+from zmqchat.cluster.online import LINGER_S, RETURN_LINGER_S, Certainty, OnlineUsers
 from zmqchat.cluster.sync import LogSync
 from zmqchat.protocol.mesh_frames import SessionEntry
 
@@ -19,12 +19,12 @@ class ClusterPresence:
     """Tracks customers and agents by their sessions, and decides when they may go offline."""
 
     def __init__(self, members: Members, sync: LogSync) -> None:
-        self.customers = Online()
-        self.agents = Online()
+        self.customers = OnlineUsers()
+        self.agents = OnlineUsers()
         self.after_outage = False  # the last mesh outage was longer than the grace period
         self._members = members
         self._sync = sync
-        self._held = False
+        self._on_hold = False
         self._quiet_until = -math.inf
 
     @property
@@ -34,15 +34,15 @@ class ClusterPresence:
     @property
     def next(self) -> float:
         """When to call `expire`."""
-        hold_ends = self._hold_ends() if self._held and not self._members.frozen else math.inf
+        hold_ends = self._hold_ends() if self._on_hold and not self._members.frozen else math.inf
         return min(self.customers.next, self.agents.next, hold_ends)
 
     def move(
         self,
         sessions: Iterable[SessionEntry],
         now: float,
-        was: Certainty | None,
-        becomes: Certainty | None,
+        old: Certainty | None,
+        new: Certainty | None,
         linger_s: float = LINGER_S,
     ) -> None:
         """Change the certainty of sessions. None stands for a closed session."""
@@ -50,31 +50,31 @@ class ClusterPresence:
         agents: list[str] = []
         for session in sessions:
             (agents if session.agent else customers).append(session.user)
-        self.customers.move(customers, now, was, becomes, linger_s)
-        self.agents.move(agents, now, was, becomes, linger_s)
+        self.customers.move(customers, now, old, new, linger_s)
+        self.agents.move(agents, now, old, new, linger_s)
 
     def hold_until(self, until: float) -> None:
         """Prevent users from going offline before this time."""
         self._quiet_until = max(self._quiet_until, until)
-        self._held = True
+        self._on_hold = True
 
     def expire(self, now: float) -> None:
         """End the hold if it has expired, and process expired grace periods."""
         if self._members.frozen:
-            self._held = True
-        elif self._held and now >= self._hold_ends():
-            self._held = False
+            self._on_hold = True
+        elif self._on_hold and now >= self._hold_ends():
+            self._on_hold = False
             for users in (self.customers, self.agents):
                 users.release(now, RETURN_LINGER_S if self.after_outage else LINGER_S)
             self.after_outage = False
-        self.customers.expire(now, hold=self._held)
-        self.agents.expire(now, hold=self._held)
+        self.customers.expire(now, hold=self._on_hold)
+        self.agents.expire(now, hold=self._on_hold)
 
     def _hold_ends(self) -> float:
         """Return when the hold ends. After a long outage, allow time for the logs to sync.
 
         Once they are in sync, a user who appears in none of them is known to be offline.
         """
-        if not self.after_outage or self._sync.knows_all():
+        if not self.after_outage or self._sync.all_in_sync():
             return self._quiet_until
         return self._quiet_until + LINGER_S

@@ -78,10 +78,10 @@ class SessionLog:
                 del self._published[op.session]
         self.version += len(pending)
         self.hash = self._newest_hash
-        self._remember(pending)
+        self._add_to_ring(pending)
         return deltas
 
-    def _remember(self, ops: Sequence[_Op]) -> None:
+    def _add_to_ring(self, ops: Sequence[_Op]) -> None:
         if not ops:
             return
         self._chunks = []
@@ -93,8 +93,8 @@ class SessionLog:
 
     def answer(self, request: SyncRequest) -> Sequence[Delta | Snapshot]:
         """Return the frames that update a peer to the current version."""
-        have = request.have_version, request.have_hash
-        if have == (self.version, self.hash):
+        peer_state = request.have_version, request.have_hash
+        if peer_state == (self.version, self.hash):
             return ()
         first, first_hash = self._ring_start
         position = request.have_version - first
@@ -167,7 +167,7 @@ class _Log:
 
 
 class PeerLogs:
-    """Copies of the other nodes' logs; nodes that never had a session have none."""
+    """Copies of the other nodes' logs; a node's copy is created with its first session."""
 
     def __init__(self) -> None:
         self._logs: dict[int, _Log] = {}
@@ -183,7 +183,7 @@ class PeerLogs:
         log = self._logs.get(node)
         return (log.version, log.hash) if log is not None else (0, 0)
 
-    def knows(self, node: int, incarnation: int, version: int, version_hash: int) -> bool:
+    def is_up_to_date(self, node: int, incarnation: int, version: int, version_hash: int) -> bool:
         """Whether the copy is complete, given the version and hash of its owner."""
         log = self._logs.get(node)
         if log is None or log.incarnation != incarnation:
@@ -192,7 +192,7 @@ class PeerLogs:
         return version < log.version or (version == log.version and version_hash == log.hash)
 
     def on_delta(self, node: int, incarnation: int, delta: Delta) -> SessionChanges:
-        log = self._log(node, incarnation)
+        log = self._get_or_create_log(node, incarnation)
         if delta.from_version != log.version or delta.to_version <= delta.from_version:
             return NO_CHANGES
         closed = [log.sessions.pop(key) for key in delta.closed if key in log.sessions]
@@ -206,11 +206,11 @@ class PeerLogs:
 
     def on_snapshot(self, node: int, incarnation: int, snapshot: Snapshot) -> SessionChanges:
         """Store a snapshot chunk, and replace the log once all chunks have arrived."""
-        log = self._log(node, incarnation)
+        log = self._get_or_create_log(node, incarnation)
         published = snapshot.version, snapshot.hash
         if snapshot.version < log.incoming[0] or snapshot.chunk >= snapshot.chunks:
             return NO_CHANGES
-        if self.knows(node, incarnation, *published):
+        if self.is_up_to_date(node, incarnation, *published):
             return NO_CHANGES
         if published != log.incoming:
             log.incoming, log.chunks = published, {}
@@ -234,7 +234,7 @@ class PeerLogs:
         log = self._logs.pop(node, None)
         return list(log.sessions.values()) if log is not None else []
 
-    def _log(self, node: int, incarnation: int) -> _Log:
+    def _get_or_create_log(self, node: int, incarnation: int) -> _Log:
         """Find or create an incarnation's log. The caller must have dropped any older one."""
         log = self._logs.get(node)
         if log is None or log.incarnation != incarnation:

@@ -28,15 +28,15 @@ BURST_BYTES = 256 * 1024
 FRAME_BYTES = 64  # approximate size of a frame without sessions
 ENTRY_BYTES = 12  # approximate size of a session entry, excluding the user name
 
-Answer = Delta | Snapshot
+SyncResponse = Delta | Snapshot
 
 
 class _Gap:
-    __slots__ = ("ask_at", "backoff_s", "in_flight", "target", "timeout_at")
+    __slots__ = ("backoff_s", "in_flight", "request_at", "target", "timeout_at")
 
-    def __init__(self, target: tuple[int, int], ask_at: float) -> None:
+    def __init__(self, target: tuple[int, int], request_at: float) -> None:
         self.target = target  # the owner's version and hash
-        self.ask_at = ask_at  # no request before this time
+        self.request_at = request_at  # no request before this time
         self.in_flight = False
         self.timeout_at = 0.0  # when a request in flight is considered lost
         self.backoff_s = REQUEST_TIMEOUT_S
@@ -69,9 +69,9 @@ class SyncRequester:
         """Request the missing entries up to ``target``, replacing any older target."""
         gap = self._gaps.get(node)
         if gap is None:
-            ask_at = now + self._uniform(*WAIT_S)
-            self._gaps[node] = _Gap(target, ask_at)
-            self._deadlines.add(node, ask_at)
+            request_at = now + self._uniform(*WAIT_S)
+            self._gaps[node] = _Gap(target, request_at)
+            self._deadlines.add(node, request_at)
         elif target[0] >= gap.target[0]:
             gap.target = target
 
@@ -86,19 +86,19 @@ class SyncRequester:
         gap = self._gaps.get(node)
         if gap is not None and gap.in_flight:
             gap.timeout_at = now + REQUEST_TIMEOUT_S
-            gap.ask_at = max(gap.ask_at, gap.timeout_at)
+            gap.request_at = max(gap.request_at, gap.timeout_at)
 
     def on_progress(self, node: int, now: float) -> None:
         """Schedule a follow-up request after an incomplete response."""
         gap = self._gaps.get(node)
         if gap is not None:
             gap.backoff_s = REQUEST_TIMEOUT_S
-            gap.ask_at = gap.timeout_at = now + self._uniform(*WAIT_S)
-            self._deadlines.add(node, gap.ask_at)
+            gap.request_at = gap.timeout_at = now + self._uniform(*WAIT_S)
+            self._deadlines.add(node, gap.request_at)
 
     def due(self, now: float, max_s: Callable[[int], float]) -> list[int]:
         """Return the nodes to ask now; ``max_s`` returns the maximum delay between requests."""
-        ask: list[int] = []
+        due_nodes: list[int] = []
         for node in self._deadlines.due(now):
             gap = self._gaps[node]
             if gap.in_flight and now < gap.timeout_at:
@@ -107,21 +107,21 @@ class SyncRequester:
             if gap.in_flight:
                 gap.in_flight = False
                 if self._free_slot(now):  # the slot went to a node that has waited longer
-                    gap.ask_at = max(gap.ask_at, now + WAIT_S[0])
-            if now < gap.ask_at:
-                self._deadlines.add(node, gap.ask_at)
+                    gap.request_at = max(gap.request_at, now + WAIT_S[0])
+            if now < gap.request_at:
+                self._deadlines.add(node, gap.request_at)
             elif self._in_flight >= MAX_IN_FLIGHT:
                 self._waiting.append(node)
             else:
-                self._ask(node, gap, now, max_s(node))
-                ask.append(node)
-        return ask
+                self._start_request(node, gap, now, max_s(node))
+                due_nodes.append(node)
+        return due_nodes
 
-    def _ask(self, node: int, gap: _Gap, now: float, max_s: float) -> None:
+    def _start_request(self, node: int, gap: _Gap, now: float, max_s: float) -> None:
         self._in_flight += 1
         gap.in_flight = True
         gap.timeout_at = now + REQUEST_TIMEOUT_S
-        gap.ask_at = now + gap.backoff_s
+        gap.request_at = now + gap.backoff_s
         gap.backoff_s = min(2 * gap.backoff_s, MAX_RETRY_S, max(REQUEST_TIMEOUT_S, max_s))
         self._deadlines.add(node, gap.timeout_at)
 
@@ -139,12 +139,13 @@ class SyncRequester:
 class SyncResponder:
     """Serves requests in order of arrival; ``answer`` builds the response frames."""
 
-    def __init__(self, answer: Callable[[SyncRequest], Sequence[Answer]]) -> None:
-        self._answer = answer
+    def __init__(self, answer: Callable[[SyncRequest], Sequence[SyncResponse]]) -> None:
+        self._build_response = answer
         self._requests: dict[int, SyncRequest] = {}
-        self._frames: deque[tuple[int, Answer]] = deque()  # unsent frames of the current response
+        # Unsent frames of the current response.
+        self._frames: deque[tuple[int, SyncResponse]] = deque()
         self._bytes = float(BURST_BYTES)  # token bucket: bytes that may be sent now
-        self._filled_at = -math.inf
+        self._refilled_at = -math.inf
         self.next = math.inf  # when to call `due`
 
     def on_request(self, node: int, request: SyncRequest, now: float) -> None:
@@ -153,16 +154,16 @@ class SyncResponder:
         self._requests.setdefault(node, request)
         self.next = min(self.next, now)
 
-    def due(self, now: float) -> list[tuple[int, Answer]]:
+    def due(self, now: float) -> list[tuple[int, SyncResponse]]:
         """Return the frames that may be sent now, each with its target node."""
         if now < self.next:
             return []
-        filled = self._bytes + (now - self._filled_at) * RATE_BYTES_S
-        self._bytes, self._filled_at = min(filled, BURST_BYTES), now
-        ready: list[tuple[int, Answer]] = []
+        filled = self._bytes + (now - self._refilled_at) * RATE_BYTES_S
+        self._bytes, self._refilled_at = min(filled, BURST_BYTES), now
+        ready: list[tuple[int, SyncResponse]] = []
         while self._bytes > 0 and self._has_frame():
             node, frame = self._frames.popleft()
-            self._bytes -= _size(frame)
+            self._bytes -= _estimate_size(frame)
             ready.append((node, frame))
         pending = self._frames or self._requests
         self.next = now + max(0.0, -self._bytes / RATE_BYTES_S) + 0.001 if pending else math.inf
@@ -171,12 +172,12 @@ class SyncResponder:
     def _has_frame(self) -> bool:
         while not self._frames and self._requests:
             node = next(iter(self._requests))
-            frames = self._answer(self._requests.pop(node))
+            frames = self._build_response(self._requests.pop(node))
             self._frames.extend((node, frame) for frame in frames)
         return bool(self._frames)
 
 
-def _size(frame: Answer) -> int:
+def _estimate_size(frame: SyncResponse) -> int:
     entries = frame.opened if isinstance(frame, Delta) else frame.sessions
     # This estimate assumes one byte per character.
     return FRAME_BYTES + sum(ENTRY_BYTES + len(entry.user) for entry in entries)
@@ -204,17 +205,17 @@ class LogSync:
         """When to call `due`."""
         return min(self.requester.next, self._responder.next)
 
-    def knows(self, node: int) -> bool:
+    def is_in_sync(self, node: int) -> bool:
         """Whether the copy of a node's session log is complete."""
         member = self._members.get(node)
         if member is None:
             return True
         beat = member.beat
-        return self._logs.knows(node, member.incarnation, beat.version, beat.hash)
+        return self._logs.is_up_to_date(node, member.incarnation, beat.version, beat.hash)
 
-    def knows_all(self) -> bool:
+    def all_in_sync(self) -> bool:
         return all(
-            member.health is Health.ALIVE and self.knows(node)
+            member.health is Health.ALIVE and self.is_in_sync(node)
             for node, member in self._members.alive.items()
         )
 
@@ -222,13 +223,13 @@ class LogSync:
         node = header.node
         if self._members.get(node) is None:
             return
-        if not self._logs.knows(node, header.incarnation, *reported):
+        if not self._logs.is_up_to_date(node, header.incarnation, *reported):
             self.requester.open(node, reported, now)
         target = self.requester.target(node)
-        if target is not None and self._logs.knows(node, header.incarnation, *target):
+        if target is not None and self._logs.is_up_to_date(node, header.incarnation, *target):
             self.requester.close(node, now)
 
-    def on_log(self, header: Header, frame: Answer, now: float) -> SessionChanges:
+    def on_log(self, header: Header, frame: SyncResponse, now: float) -> SessionChanges:
         node, incarnation = header.node, header.incarnation
         before = self._logs.version(node)
         if isinstance(frame, Delta):
@@ -249,7 +250,7 @@ class LogSync:
         if request.incarnation == self._incarnation:
             self._responder.on_request(header.node, request, now)
 
-    def due(self, now: float) -> Iterator[tuple[SyncRequest | Answer, int]]:
+    def due(self, now: float) -> Iterator[tuple[SyncRequest | SyncResponse, int]]:
         """Yield the frames to send now, each with its target node."""
         for node in self.requester.due(now, self._max_backoff_s):
             member = self._members.get(node)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from zmqchat.config.formats import parse_address, sqlite_path
 from zmqchat.config.limits import AgentLimits, CustomerLimits, Limits
-from zmqchat.config.loading import NODE_VARIABLE, effective_log, join, load, without_file
+from zmqchat.config.loading import NODE_VARIABLE, default_config, effective_log, join, load
 from zmqchat.config.log import Log
 from zmqchat.config.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.outbound import Mail, Webhook

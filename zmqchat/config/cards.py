@@ -1,7 +1,8 @@
 """Cards: the groups of configuration keys that admins can set in the browser.
 
 A card is a section of nodes.yaml, or one site, webhook or team. Its values are addressed by dotted
-paths such as ``look.colour``. To add a setting, mark its key `SHOP`; to add a card, list it here.
+paths such as ``look.colour``. To add a setting, mark its key `EDITABLE`; to add a card,
+list it here.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
-from zmqchat.config.key_specs import SHOP, KeySpec, keys
+from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.shop import Auth, Files, Retention, Site, Support
@@ -53,26 +54,26 @@ class CardId(NamedTuple):
 
 
 @functools.cache
-def shop_keys(section: str) -> dict[str, KeySpec]:
+def editable_keys(section: str) -> dict[str, KeySpec]:
     """Return the keys of a section's cards, by path."""
-    return dict(_shop_keys(type(DEFAULTS[section]), ""))
+    return dict(_walk_editable_keys(type(DEFAULTS[section]), ""))
 
 
-def _shop_keys(kind: type[msgspec.Struct], prefix: str) -> Iterator[tuple[str, KeySpec]]:
+def _walk_editable_keys(kind: type[msgspec.Struct], prefix: str) -> Iterator[tuple[str, KeySpec]]:
     for name, key in keys(kind).items():
-        if prefix or key.scope is SHOP:
+        if prefix or key.scope is EDITABLE:
             if key.is_section:
-                yield from _shop_keys(key.kind, f"{prefix}{name}.")
+                yield from _walk_editable_keys(key.kind, f"{prefix}{name}.")
             else:
                 yield prefix + name, key
 
 
-def values_of(section: str, part: msgspec.Struct) -> Values:
-    return {path: operator.attrgetter(path)(part) for path in shop_keys(section)}
+def get_card_values(section: str, part: msgspec.Struct) -> Values:
+    return {path: operator.attrgetter(path)(part) for path in editable_keys(section)}
 
 
 def without_defaults(section: str, values: Mapping[str, Any]) -> Values:
-    defaults = values_of(section, DEFAULTS[section])
+    defaults = get_card_values(section, DEFAULTS[section])
     return {path: value for path, value in values.items() if value != defaults[path]}
 
 

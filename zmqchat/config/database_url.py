@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
-SCHEMES = ("mysql", "mariadb")  # the same protocol
+SCHEMES = ("mysql", "mariadb")  # both use the MySQL protocol
 FORMAT = "mysql://user@host[:port]/name[?option=value]"
 DEFAULT_PORT = 3306
 
@@ -31,8 +31,8 @@ class ServerUrl(NamedTuple):
     ssl_verify_identity: bool = True  # the certificate must be for this host
 
     def __str__(self) -> str:
-        place = self.socket or f"{self.host}:{self.port}"
-        return f"{self.scheme}://{self.user}@{place}/{self.name}"
+        location = self.socket or f"{self.host}:{self.port}"
+        return f"{self.scheme}://{self.user}@{location}/{self.name}"
 
 
 def is_server_url(text: str) -> bool:
@@ -63,11 +63,11 @@ def parse(text: str) -> ServerUrl:
         parts.hostname or "",
         port,
         name,
-        **_options(parts),  # type: ignore[arg-type]  # each value matches its field's type
+        **_parse_options(parts),  # type: ignore[arg-type]  # each value matches its field's type
     )
 
 
-def _options(parts: SplitResult) -> dict[str, str | bool]:
+def _parse_options(parts: SplitResult) -> dict[str, str | bool]:
     options: dict[str, str | bool] = {}
     for option, value in parse_qsl(parts.query, keep_blank_values=True):
         if option not in OPTIONS:

@@ -65,12 +65,12 @@ class Address(NamedTuple):
 
     @property
     def is_loopback(self) -> bool:
-        ip = _ip(self.host)
+        ip = _parse_ip(self.host)
         return self.host == "localhost" if ip is None else ip.is_loopback
 
     @property
     def is_wildcard(self) -> bool:
-        ip = _ip(self.host)
+        ip = _parse_ip(self.host)
         return ip is not None and ip.is_unspecified
 
 
@@ -156,10 +156,10 @@ def _is_http_url(text: str) -> bool:
 def _is_host(text: str) -> bool:
     # A host that starts with a bracket or ends in a number must be an IP address.
     looks_numeric = text.startswith("[") or text.rpartition(".")[2].isdecimal()
-    return not looks_numeric or _ip(text.strip("[]")) is not None
+    return not looks_numeric or _parse_ip(text.strip("[]")) is not None
 
 
-def _ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def _parse_ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     try:
         return ipaddress.ip_address(host)
     except ValueError:

@@ -18,10 +18,10 @@ class Scope(enum.Enum):
     """Where a key can be set."""
 
     FILE = "file"  # in nodes.yaml only
-    SHOP = "shop"  # also in the browser; on a section, this applies to all its keys
+    EDITABLE = "editable"  # also in the browser; on a section, this applies to all its keys
 
 
-SHOP = Scope.SHOP
+EDITABLE = Scope.EDITABLE
 
 
 class KeySpec(NamedTuple):
@@ -84,7 +84,7 @@ def key_spec(hint: Any, default: Any = msgspec.NODEFAULT) -> KeySpec:
     value_format = next((extra for extra in extras if isinstance(extra, ValueFormat)), None)
     description = next((extra for extra in extras if isinstance(extra, str)), "")
     meta = next((extra for extra in extras if isinstance(extra, Meta)), Meta())
-    scope = SHOP if SHOP in extras else Scope.FILE
+    scope = EDITABLE if EDITABLE in extras else Scope.FILE
     key = KeySpec(kind, value_format, description, default, meta, scope)
     if key.is_section and not description:
         return key._replace(description=" ".join(kind.__doc__.split()))

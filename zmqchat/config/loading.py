@@ -55,7 +55,7 @@ def load(path: str | Path, environ: Mapping[str, str] = os.environ) -> Config:
     return _build_config(raw, Path(path), environ)
 
 
-def without_file(http: str, environ: Mapping[str, str] = os.environ) -> Config:
+def default_config(http: str, environ: Mapping[str, str] = os.environ) -> Config:
     """Return the default single-node configuration, rooted in the current directory."""
     return _build_config({"nodes": [{"name": "n1", "http": http}]}, Path("nodes.yaml"), environ)
 
@@ -123,7 +123,7 @@ def _resolve_database(key: str, url: str, file: Path) -> str:
         return url
     if (database := sqlite_path(url)) is None:
         raise ConfigError(f"{key}: expected {DATABASE.expected}, got {_format_value(url)}")
-    # The path begins after the third slash, so an absolute one makes it four.
+    # The path begins after the third slash, so an absolute path results in four slashes.
     absolute = f"sqlite:///{file.resolve().parent / database}"
     if sqlite_path(absolute) is None:
         raise ConfigError(f"{key}: expected a path without ? and #, got {absolute}")
@@ -165,9 +165,9 @@ def normalize(value: Any, key: KeySpec) -> Any:
     Invalid values are not changed; `find_errors` reports them.
     """
     if key.is_section and isinstance(value, dict):
-        known = keys(key.kind)
+        specs = keys(key.kind)
         return {
-            name: normalize(item, known[name]) if name in known else item
+            name: normalize(item, specs[name]) if name in specs else item
             for name, item in value.items()
         }
     if key.item is not None and isinstance(value, list):
@@ -202,17 +202,17 @@ def find_errors(value: object, key: KeySpec, path: str) -> Iterator[str]:
             yield from find_errors(tag, _LANGUAGE_TAG, path)
             yield from find_errors(text, _TRANSLATION, f"{path}.{_format_value(tag)}")
     elif not _is_valid(value, key):
-        advice = _advice(value, key)
+        advice = _quoting_hint(value, key)
         # A single value supplied in place of a list may also be a secret.
         value_format = (key.item or key).value_format
         is_secret = (
             value_format is not None and value_format.secret and isinstance(value, str | int)
         )
-        got = f"{len(str(value))} characters" if is_secret else _format_value(value)
-        yield f"{path}: expected {key.expected}, got {got}{advice}"
+        actual = f"{len(str(value))} characters" if is_secret else _format_value(value)
+        yield f"{path}: expected {key.expected}, got {actual}{advice}"
 
 
-def _advice(value: object, key: KeySpec) -> str:
+def _quoting_hint(value: object, key: KeySpec) -> str:
     if not isinstance(value, str) and _is_valid(str(value), key):
         return "; put it in quotes"
     if isinstance(value, str) and key.range is not None and value.isdecimal():
@@ -221,18 +221,18 @@ def _advice(value: object, key: KeySpec) -> str:
 
 
 def _section_errors(
-    values: dict[Any, Any], known: dict[str, KeySpec], prefix: str
+    values: dict[Any, Any], specs: dict[str, KeySpec], prefix: str
 ) -> Iterator[str]:
     suggested = set()
     for name, value in values.items():
-        if name in known:
-            yield from find_errors(value, known[name], f"{prefix}{name}")
+        if name in specs:
+            yield from find_errors(value, specs[name], f"{prefix}{name}")
             continue
-        close = difflib.get_close_matches(str(name), known, n=1, cutoff=0.7)
-        suggested.update(close)
-        advice = f"did you mean {close[0]}?" if close else f"expected one of {', '.join(known)}"
+        matches = difflib.get_close_matches(str(name), specs, n=1, cutoff=0.7)
+        suggested.update(matches)
+        advice = f"did you mean {matches[0]}?" if matches else f"expected one of {', '.join(specs)}"
         yield f"{prefix}{_format_value(name)}: unknown key; {advice}"
-    for name, key in known.items():
+    for name, key in specs.items():
         if key.required and name not in values and name not in suggested:
             yield f"{prefix}{name}: missing; expected {key.expected}"
 

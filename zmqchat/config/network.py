@@ -128,7 +128,7 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError(f"{self.name}: expected {LISTENER.expected}, got {self.http}")
         return address
 
-    def url_on(self, port: int, *, secure: bool = False) -> str:
+    def public_url(self, port: int, *, secure: bool = False) -> str:
         """Return the URL for browsers, with the port actually bound; ``secure`` means TLS."""
         scheme = "https" if secure else "http"
         return self.url or f"{scheme}://{self.http_address._replace(port=port)}"

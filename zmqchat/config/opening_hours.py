@@ -39,14 +39,14 @@ def parse_shifts(text: str) -> list[Shift] | None:
     shifts = []
     for part in re.split(r"[,;]|\band\b|&", text):
         match = _SHIFT.fullmatch(part.strip())
-        shift = _shift(*match.groups()) if match is not None else None
+        shift = _make_shift(*match.groups()) if match is not None else None
         if shift is None:
             return None
         shifts.append(shift)
     return shifts
 
 
-def _shift(
+def _make_shift(
     start_h: str,
     start_min: str | None,
     start_am_pm: str | None,
@@ -55,10 +55,10 @@ def _shift(
     end_am_pm: str | None,
 ) -> Shift | None:
     """Return a shift from two times, None if they are invalid or ambiguous."""
-    end = _minutes(end_h, end_min, end_am_pm)
-    start = _minutes(start_h, start_min, start_am_pm)
+    end = _to_minutes(end_h, end_min, end_am_pm)
+    start = _to_minutes(start_h, start_min, start_am_pm)
     if end_am_pm and not start_am_pm:  # 1-5pm is all in the afternoon, 9-5pm is not
-        later = _minutes(start_h, start_min, end_am_pm)
+        later = _to_minutes(start_h, start_min, end_am_pm)
         start = later if later is not None and end is not None and later < end else start
     if start is None or end is None or start == end or start == 24 * 60:
         return None
@@ -67,7 +67,7 @@ def _shift(
     return Shift(start, end if end > start else end + 24 * 60)
 
 
-def _minutes(hour: str, minute: str | None, am_pm: str | None) -> int | None:
+def _to_minutes(hour: str, minute: str | None, am_pm: str | None) -> int | None:
     hours, minutes = int(hour), int(minute or 0)
     if am_pm is not None:
         if not 1 <= hours <= 12:
@@ -118,7 +118,7 @@ def openings(
     zone = zoneinfo.ZoneInfo(time_zone)
     today = now.astimezone(zone).date()
     periods: list[tuple[int, int]] = []
-    for start, end in _shifts(week, zone, closed, today - datetime.timedelta(days=1)):
+    for start, end in _iter_shifts(week, zone, closed, today - datetime.timedelta(days=1)):
         if end <= now.timestamp() * 1000:
             continue
         if periods and start <= periods[-1][1]:  # no break in between
@@ -128,7 +128,7 @@ def openings(
     return periods
 
 
-def _shifts(
+def _iter_shifts(
     week: Sequence[str], zone: zoneinfo.ZoneInfo, closed: Collection[str], first: datetime.date
 ) -> Iterator[tuple[int, int]]:
     for number in range(LOOKAHEAD_DAYS + 1):

@@ -19,7 +19,7 @@ from zmqchat.config.formats import (
     TEXT,
     TITLE,
 )
-from zmqchat.config.key_specs import SHOP
+from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 
 
@@ -29,7 +29,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     url: Annotated[
         str,
         HTTP_URL,
-        SHOP,
+        EDITABLE,
         "URL that each event is posted to.",
         Meta(examples=["https://shop.example.com/chat-events"]),
     ]
@@ -42,7 +42,7 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ]
     events: Annotated[
         list[Annotated[str, EVENT]],
-        SHOP,
+        EDITABLE,
         "Events to send. message: any message; opened: a conversation was started or reopened;"
         " waiting: a customer started to wait for an answer; done: a conversation was marked as"
         " done; rated: a customer rated a conversation.",
@@ -52,10 +52,10 @@ class Webhook(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Allow http://, and hosts on this machine or in a private network. Otherwise such addresses"
         " are rejected, even if the host name resolves to one only at connection time.",
     ] = False
-    paused: Annotated[bool, SHOP, "Suspend deliveries to this webhook."] = False
+    paused: Annotated[bool, EDITABLE, "Suspend deliveries to this webhook."] = False
     teams: Annotated[
         list[Annotated[str, TEAM_ID]],
-        SHOP,
+        EDITABLE,
         "Send events only for conversations of these teams. If empty, all events are sent.",
     ] = []
 
@@ -64,36 +64,41 @@ class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """E-mail notifications of replies that customers have not read; see docs/mail.md."""
 
     server: Annotated[
-        str | None, HOST_PORT, SHOP, "SMTP server that sends the mail. Without it, no mail is sent."
+        str | None,
+        HOST_PORT,
+        EDITABLE,
+        "SMTP server that sends the mail. Without it, no mail is sent.",
     ] = None
     security: Annotated[
         Literal["starttls", "tls", "none"],
-        SHOP,
+        EDITABLE,
         "Usually tls for port 465 and starttls for port 587. none is allowed only for a server on"
         " this machine.",
     ] = "starttls"
-    user: Annotated[str | None, TEXT, SHOP, "User name, if the server requires authentication."] = (
-        None
-    )
+    user: Annotated[
+        str | None, TEXT, EDITABLE, "User name, if the server requires authentication."
+    ] = None
     password_file: Annotated[
         str | None,
         FILE,
         "File containing the password. The path is relative to nodes.yaml.",
     ] = None
-    sender: Annotated[str | None, EMAIL, SHOP, "Sender address, such as chat@shop.example.com."] = (
+    sender: Annotated[
+        str | None, EMAIL, EDITABLE, "Sender address, such as chat@shop.example.com."
+    ] = None
+    name: Annotated[str | None, TITLE, EDITABLE, "Sender name, for sites without a look.name."] = (
         None
     )
-    name: Annotated[str | None, TITLE, SHOP, "Sender name, for sites without a look.name."] = None
     colour: Annotated[
-        str | None, COLOUR, SHOP, "Accent colour for e-mails, for sites without a look.colour."
+        str | None, COLOUR, EDITABLE, "Accent colour for e-mails, for sites without a look.colour."
     ] = None
     after_s: Annotated[
-        float, Meta(ge=1, le=86_400), SHOP, "Seconds before an unread reply is sent by e-mail."
+        float, Meta(ge=1, le=86_400), EDITABLE, "Seconds before an unread reply is sent by e-mail."
     ] = 600
     url: Annotated[
         str | None,
         ORIGIN,
-        SHOP,
+        EDITABLE,
         "Base URL for links in e-mails. Defaults to the sending node's url.",
     ] = None
     internal: Annotated[

@@ -32,7 +32,7 @@ _STARTER_KEYS = ("nodes", "database")
 def as_yaml(config: Config) -> str:
     """Format a configuration as YAML that can be loaded, with fingerprints instead of mesh keys."""
     text: str = yaml.safe_dump(
-        msgspec.to_builtins(_without_secrets(config)),
+        msgspec.to_builtins(_redact(config)),
         sort_keys=False,
         allow_unicode=True,
         default_flow_style=False,
@@ -42,22 +42,20 @@ def as_yaml(config: Config) -> str:
 
 def as_json(config: Config) -> str:
     """Format a configuration as indented JSON, with mesh keys as in `as_yaml`."""
-    return (
-        msgspec.json.format(msgspec.json.encode(_without_secrets(config)), indent=2).decode() + "\n"
-    )
+    return msgspec.json.format(msgspec.json.encode(_redact(config)), indent=2).decode() + "\n"
 
 
 def default_yaml() -> str:
-    return _file(_DEFAULTS_HEADER, keys(Config))
+    return _format_file(_DEFAULTS_HEADER, keys(Config))
 
 
 def starter_yaml() -> str:
     """Return the initial nodes.yaml, with only the deployment keys."""
-    return _file(_STARTER_HEADER, _STARTER_KEYS)
+    return _format_file(_STARTER_HEADER, _STARTER_KEYS)
 
 
-def _file(header: str, names: Iterable[str]) -> str:
-    entries = ("\n".join(_entry(name, keys(Config)[name], "")) for name in names)
+def _format_file(header: str, names: Iterable[str]) -> str:
+    entries = ("\n".join(_format_entry(name, keys(Config)[name], "")) for name in names)
     return "\n\n".join([header, *entries]) + "\n"
 
 
@@ -77,7 +75,7 @@ _DEFAULT_FILES_HASH = "e7123912"
 
 def shared_hashes(config: Config) -> dict[str, str]:
     """Return a short hash of each section that must be the same on all nodes."""
-    shared = _comparable(_without_secrets(config))
+    shared = _normalize_for_hash(_redact(config))
     hashes = {
         name: hashlib.sha256(msgspec.json.encode(section, order="sorted")).hexdigest()[:8]
         for name, section in shared.items()
@@ -88,47 +86,47 @@ def shared_hashes(config: Config) -> dict[str, str]:
     return hashes
 
 
-def _comparable(value: Any) -> Any:
+def _normalize_for_hash(value: Any) -> Any:
     if isinstance(value, msgspec.Struct):
         return {
-            name: _comparable(getattr(value, name))
+            name: _normalize_for_hash(getattr(value, name))
             for name, key in keys(type(value)).items()
             if key.value_format is not FILE
             if name not in _NEW_KEYS.get(type(value), ()) or getattr(value, name) != key.default
         }
     if isinstance(value, dict):  # the previous release always has these two languages
         return {"en": "", "zh": ""} | value
-    return [_comparable(item) for item in value] if isinstance(value, list) else value
+    return [_normalize_for_hash(item) for item in value] if isinstance(value, list) else value
 
 
-def _without_secrets(config: Config) -> Config:
+def _redact(config: Config) -> Config:
     fingerprints = [f"a secret with the fingerprint {fingerprint(key)}" for key in config.mesh.keys]
     mesh = msgspec.structs.replace(config.mesh, keys=fingerprints)
     return msgspec.structs.replace(config, mesh=mesh)
 
 
-def _section(kind: type[msgspec.Struct], indent: str = "") -> Iterator[str]:
+def _format_section(kind: type[msgspec.Struct], indent: str = "") -> Iterator[str]:
     for name, key in keys(kind).items():
-        yield from _entry(name, key, indent)
+        yield from _format_entry(name, key, indent)
 
 
-def _entry(name: str, key: KeySpec, indent: str) -> Iterator[str]:
-    yield from _comment(key, indent)
+def _format_entry(name: str, key: KeySpec, indent: str) -> Iterator[str]:
+    yield from _format_comment(key, indent)
     if key.is_section:
         yield f"{indent}{name}:"
-        yield from _section(key.kind, indent + "  ")
+        yield from _format_section(key.kind, indent + "  ")
     elif key.item is not None and key.item.is_section:
         yield f"{indent}{name}:{'' if key.required else ' []'}"
         prefix = "" if key.required else "# "
-        yield from (f"{prefix}{line}" for line in _item(key.item.kind, indent + "  "))
+        yield from (f"{prefix}{line}" for line in _format_item(key.item.kind, indent + "  "))
     else:
-        yield f"{indent}{name}: {json.dumps(_default(key), ensure_ascii=False)}"
+        yield f"{indent}{name}: {json.dumps(_default_or_example(key), ensure_ascii=False)}"
 
 
-def _item(kind: type[msgspec.Struct], indent: str) -> Iterator[str]:
+def _format_item(kind: type[msgspec.Struct], indent: str) -> Iterator[str]:
     """Format a list item, with a dash before its first key."""
     dash: str | None = "- "
-    for line in _section(kind):
+    for line in _format_section(kind):
         if dash is None or line.startswith("#"):
             yield f"{indent}{'' if dash else '  '}{line}"
         else:
@@ -136,7 +134,7 @@ def _item(kind: type[msgspec.Struct], indent: str) -> Iterator[str]:
             dash = None
 
 
-def _comment(key: KeySpec, indent: str) -> list[str]:
+def _format_comment(key: KeySpec, indent: str) -> list[str]:
     text = key.description
     if not (key.is_section or key.item is not None):
         text += f" Expected: {key.expected}."
@@ -145,5 +143,5 @@ def _comment(key: KeySpec, indent: str) -> list[str]:
     )
 
 
-def _default(key: KeySpec) -> Any:
+def _default_or_example(key: KeySpec) -> Any:
     return key.default if not key.required else next(iter(key.meta.examples or ()), None)

@@ -28,7 +28,7 @@ def rule_violations(config: Config) -> Iterator[str]:
 
 def find_warnings(config: Config) -> Iterator[str]:
     """Yield warnings about values that nodes accept, but that cannot work as intended."""
-    yield from _duplicates(
+    yield from _find_duplicates(
         (f"nodes[{index}].url", node.url)
         for index, node in enumerate(config.nodes)
         if node.url is not None  # a browser picks a node by its url
@@ -42,7 +42,9 @@ def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: 
     if address.port >= MESH_PORTS_END:
         raise ConfigError(f"{path}: {_port_problem(address)}")
     if not (address.is_loopback or keys or insecure):
-        raise ConfigError(f"{path}: {_exposed(address)}, or pass --keys-file or --insecure")
+        raise ConfigError(
+            f"{path}: {_exposure_problem(address)}, or pass --keys-file or --insecure"
+        )
     return text
 
 
@@ -60,14 +62,14 @@ _Named = TypeVar("_Named", Node, Forwarder)
 
 def find_node(config: Config, name: str | None = None) -> Node:
     """Return the named node, or the only node if ``name`` is None; raise `ConfigError`."""
-    return _pick("node", config.nodes, name)
+    return _find_by_name("node", config.nodes, name)
 
 
 def find_forwarder(config: Config, name: str | None = None) -> Forwarder:
-    return _pick("forwarder", config.forwarders, name)
+    return _find_by_name("forwarder", config.forwarders, name)
 
 
-def _pick(kind: str, candidates: Sequence[_Named], name: str | None) -> _Named:
+def _find_by_name(kind: str, candidates: Sequence[_Named], name: str | None) -> _Named:
     if name is None and len(candidates) == 1:
         return candidates[0]
     for candidate in candidates:
@@ -89,11 +91,13 @@ def _check_counts(config: Config) -> Iterator[str]:
 
 
 def _check_unique_names(config: Config) -> Iterator[str]:
-    yield from _duplicates((f"{path}.name", process.name) for path, process in _processes(config))
+    yield from _find_duplicates(
+        (f"{path}.name", process.name) for path, process in _processes(config)
+    )
 
 
 def _check_unique_addresses(config: Config) -> Iterator[str]:
-    yield from _duplicates(
+    yield from _find_duplicates(
         (path, str(address._replace(host=address.host.replace("localhost", "127.0.0.1"))))
         for path, address in _addresses(config)
         if address.port and not address.is_wildcard  # wildcards may be on different machines
@@ -107,7 +111,7 @@ def _check_mesh_endpoints(config: Config) -> Iterator[str]:
         if address.is_wildcard:
             yield f"{path}: expected an address that nodes can connect to, got {address}"
         elif not (address.is_loopback or config.mesh.keys or config.mesh.insecure):
-            yield f"{path}: {_exposed(address)}, or set mesh.keys or mesh.insecure: true"
+            yield f"{path}: {_exposure_problem(address)}, or set mesh.keys or mesh.insecure: true"
 
 
 def _check_forwarder_ports(config: Config) -> Iterator[str]:
@@ -118,7 +122,7 @@ def _check_forwarder_ports(config: Config) -> Iterator[str]:
 
 def _check_sites(config: Config) -> Iterator[str]:
     auth = config.auth
-    yield from _duplicates(
+    yield from _find_duplicates(
         (f"auth.sites[{index}].name", site.name) for index, site in enumerate(auth.sites)
     )
     has_secret = any(site.secret_file is not None for site in auth.sites)
@@ -127,7 +131,7 @@ def _check_sites(config: Config) -> Iterator[str]:
 
 
 def _check_teams(config: Config) -> Iterator[str]:
-    yield from _duplicates(
+    yield from _find_duplicates(
         (f"teams[{index}].id", team.id) for index, team in enumerate(config.teams)
     )
     if config.teams and config.auth.mode == "open":
@@ -213,11 +217,11 @@ def _port_problem(address: Address) -> str:
     return f"expected a port below {MESH_PORTS_END}, got {address.port}"
 
 
-def _exposed(address: Address) -> str:
+def _exposure_problem(address: Address) -> str:
     return f"{address} would expose unencrypted frames to the network; use a loopback address"
 
 
-def _duplicates(values: Iterator[tuple[str, str]]) -> Iterator[str]:
+def _find_duplicates(values: Iterator[tuple[str, str]]) -> Iterator[str]:
     """Yield an error for each duplicate; ``values`` are pairs of path and value."""
     first: dict[str, str] = {}
     for path, value in values:
@@ -234,10 +238,10 @@ def _processes(config: Config) -> Iterator[tuple[str, Node | Forwarder]]:
 
 def _mesh_endpoints(config: Config) -> Iterator[tuple[str, Address]]:
     for path, process in _processes(config):
-        yield from _endpoints_of(path, process)
+        yield from _process_endpoints(path, process)
 
 
-def _endpoints_of(path: str, process: Node | Forwarder) -> Iterator[tuple[str, Address]]:
+def _process_endpoints(path: str, process: Node | Forwarder) -> Iterator[tuple[str, Address]]:
     for key in ("mesh",) if isinstance(process, Node) else ("xsub", "xpub"):
         if (address := parse_endpoint(getattr(process, key))) is not None:
             yield f"{path}.{key}", address
@@ -246,6 +250,6 @@ def _endpoints_of(path: str, process: Node | Forwarder) -> Iterator[tuple[str, A
 def _addresses(config: Config) -> Iterator[tuple[str, Address]]:
     """Yield every address with its path, grouped by process."""
     for path, process in _processes(config):
-        yield from _endpoints_of(path, process)
+        yield from _process_endpoints(path, process)
         if isinstance(process, Node) and (address := parse_listener(process.http)) is not None:
             yield f"{path}.http", address

@@ -1,8 +1,8 @@
 """The keys of nodes.yaml: their types, formats, defaults and descriptions.
 
 The annotations of a field and the docstring of its section are the only source: validation,
-`zmqchat config default` and docs/configuration.md read them. Keys marked `SHOP` can also be set in
-the browser; see `cards`.
+`zmqchat config default` and docs/configuration.md read them. Keys marked `EDITABLE` can also be
+set in the browser; see `cards`.
 """
 
 from __future__ import annotations

@@ -99,8 +99,8 @@ def _key_errors(where: str, keys: list[str]) -> Iterator[str]:
         yield f"{where}: expected 1 or {MAX_KEYS} keys, got {len(keys) or 'none'}"
     for number, key in enumerate(keys, 1):
         if not MESH_KEY.is_valid(key):
-            got = f"{len(key)} characters"
-            yield f"{where}: key {number}: expected {MESH_KEY.expected}, got {got}"
+            actual = f"{len(key)} characters"
+            yield f"{where}: key {number}: expected {MESH_KEY.expected}, got {actual}"
     if len({key.lower() for key in keys}) < len(keys):
         yield f"{where}: the same key is listed twice"
 

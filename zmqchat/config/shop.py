@@ -21,7 +21,7 @@ from zmqchat.config.formats import (
     TITLE,
     ZONE,
 )
-from zmqchat.config.key_specs import SHOP
+from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.protocol.names import DESK
 
@@ -56,13 +56,13 @@ class Support(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = DESK
     hours: Annotated[
         Hours,
-        SHOP,
+        EDITABLE,
         "Opening hours of the desk. If set, customers see the next opening time while no agent is"
         " available.",
     ] = Hours()
     visits: Annotated[
         bool,
-        SHOP,
+        EDITABLE,
         "Show agents the customer's current page, language, browser and local time. With false,"
         " browsers do not send them.",
     ] = True
@@ -111,20 +111,20 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
     origins: Annotated[
         list[Annotated[str, ORIGIN]],
-        SHOP,
+        EDITABLE,
         "Origins of the pages that may embed the chat in a frame.",
     ] = []
-    look: Annotated[Look, SHOP] = Look()
+    look: Annotated[Look, EDITABLE] = Look()
     hours: Annotated[
-        Hours, SHOP, "Opening hours for customers of this site, instead of support.hours."
+        Hours, EDITABLE, "Opening hours for customers of this site, instead of support.hours."
     ] = Hours()
     language: Annotated[
-        str, LANGUAGE, SHOP, "Fallback for texts that are missing in the customer's language."
+        str, LANGUAGE, EDITABLE, "Fallback for texts that are missing in the customer's language."
     ] = "en"
     away_message: Annotated[
-        dict[str, str], SHOP, "Shown while no agent is available, instead of the built-in text."
+        dict[str, str], EDITABLE, "Shown while no agent is available, instead of the built-in text."
     ] = {}
-    contact: Annotated[ContactForm, SHOP] = ContactForm()
+    contact: Annotated[ContactForm, EDITABLE] = ContactForm()
 
 
 class Auth(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -138,7 +138,7 @@ class Auth(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = "accounts"
     identity: Annotated[
         Literal["off", "optional", "required"],
-        SHOP,
+        EDITABLE,
         "Which customers are accepted: off, anonymous visitors only; optional, visitors and users"
         " that a site has identified; required, identified users only.",
     ] = "optional"
@@ -167,7 +167,7 @@ class Files(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     types: Annotated[
         list[Annotated[str, FILE_TYPE]],
-        SHOP,
+        EDITABLE,
         "Allowed file types; an empty list disables files. The first bytes of a file determine its"
         " type.",
     ] = msgspec.field(default_factory=lambda: list(FILE_TYPES))
@@ -180,7 +180,7 @@ class Retention(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """How long data is retained; by default, forever. One node deletes older data once a day."""
 
     conversations_days: Annotated[
-        _Days, SHOP, "Days until messages, notes and customer details are deleted."
+        _Days, EDITABLE, "Days until messages, notes and customer details are deleted."
     ] = None
-    files_days: Annotated[_Days, SHOP, "Days until a file is deleted."] = None
-    audit_days: Annotated[_Days, SHOP, "Days until an audit log entry is deleted."] = None
+    files_days: Annotated[_Days, EDITABLE, "Days until a file is deleted."] = None
+    audit_days: Annotated[_Days, EDITABLE, "Days until an audit log entry is deleted."] = None

@@ -8,28 +8,28 @@ import msgspec
 from msgspec import Meta
 
 from zmqchat.config.formats import LABEL, LANGUAGE, PAGE_PREFIX, TEAM_ID, TITLE
-from zmqchat.config.key_specs import SHOP
+from zmqchat.config.key_specs import EDITABLE
 
 
 class Team(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A team of agents. A new conversation must match all of its non-empty rules."""
 
     id: Annotated[str, TEAM_ID, "Permanent identifier of the team.", Meta(examples=["sales"])]
-    name: Annotated[str, TITLE, SHOP, "Name shown to agents.", Meta(examples=["Sales"])]
-    label: Annotated[dict[str, str], SHOP, "Name shown to customers; defaults to name."] = {}
+    name: Annotated[str, TITLE, EDITABLE, "Name shown to agents.", Meta(examples=["Sales"])]
+    label: Annotated[dict[str, str], EDITABLE, "Name shown to customers; defaults to name."] = {}
     offered: Annotated[
-        bool, SHOP, "Let customers choose this team if routing.ask_customer is enabled."
+        bool, EDITABLE, "Let customers choose this team if routing.ask_customer is enabled."
     ] = True
     sites: Annotated[
-        list[Annotated[str, LABEL]], SHOP, "Rule: the customer is on one of these sites."
+        list[Annotated[str, LABEL]], EDITABLE, "Rule: the customer is on one of these sites."
     ] = []
     pages: Annotated[
         list[Annotated[str, PAGE_PREFIX]],
-        SHOP,
+        EDITABLE,
         "Rule: the customer's page starts with one of these URLs or paths.",
     ] = []
     languages: Annotated[
-        list[Annotated[str, LANGUAGE]], SHOP, "Rule: the customer uses one of these languages."
+        list[Annotated[str, LANGUAGE]], EDITABLE, "Rule: the customer uses one of these languages."
     ] = []
 
 
@@ -37,42 +37,44 @@ class Routing(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """Assignment and visibility of conversations; see docs/teams.md."""
 
     default_team: Annotated[
-        str | None, TEAM_ID, SHOP, "Team for new conversations that match no team's rules."
+        str | None, TEAM_ID, EDITABLE, "Team for new conversations that match no team's rules."
     ] = None
     ask_customer: Annotated[
-        bool, SHOP, "Ask customers to choose a team before their first message."
+        bool, EDITABLE, "Ask customers to choose a team before their first message."
     ] = False
     visibility: Annotated[
         Literal["all", "teams"],
-        SHOP,
+        EDITABLE,
         "With teams, agents see only conversations that belong to their teams, are assigned to"
         " them, or have no team. Admins, auditors and bots always see all conversations.",
     ] = "all"
     auto_assign: Annotated[
-        bool, SHOP, "Assign waiting conversations to the available agent with the fewest open ones."
+        bool,
+        EDITABLE,
+        "Assign waiting conversations to the available agent with the fewest open ones.",
     ] = False
     max_open: Annotated[
         int,
         Meta(ge=1, le=1000),
-        SHOP,
+        EDITABLE,
         "Automatic assignment skips agents who have this many open conversations.",
     ] = 5
     reaction_s: Annotated[
         int,
         Meta(ge=1, le=86_400),
-        SHOP,
+        EDITABLE,
         "Seconds that an agent has to respond before a waiting conversation is reassigned.",
     ] = 120
     prefer_known_agent: Annotated[
-        bool, SHOP, "Assign returning customers to their previous agent, if available."
+        bool, EDITABLE, "Assign returning customers to their previous agent, if available."
     ] = True
     show_queue_position: Annotated[
-        bool, SHOP, "Show waiting customers how many people are ahead of them."
+        bool, EDITABLE, "Show waiting customers how many people are ahead of them."
     ] = False
 
 
 class ReadLog(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A log of who opened, searched and exported conversations."""
 
-    enabled: Annotated[bool, SHOP, "Record read access by agents, admins and auditors."] = False
-    days: Annotated[int, Meta(ge=1, le=3650), SHOP, "Days until an entry is deleted."] = 90
+    enabled: Annotated[bool, EDITABLE, "Record read access by agents, admins and auditors."] = False
+    days: Annotated[int, Meta(ge=1, le=3650), EDITABLE, "Days until an entry is deleted."] = 90

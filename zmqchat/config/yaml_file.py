@@ -13,7 +13,7 @@ from zmqchat.errors import ConfigError
 from zmqchat.file_access import reason
 
 _MAX_DEPTH = 20  # maximum nesting of lists and mappings; the schema needs 5
-_UNREADABLE = "\ufffd"  # replaces a byte that could not be decoded
+_REPLACEMENT_CHAR = "\ufffd"  # replaces a byte that could not be decoded
 
 # Typos that YAML accepts as something else, or reports in a later line.
 _KEY = r"^[\s-]*[A-Za-z_]+"
@@ -36,7 +36,7 @@ class _Loader(yaml.SafeLoader):
     depth = 0
 
     def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
-        """Build a node; the plain loader recurses until Python gives up."""
+        """Build a node; the plain loader recurses until it hits the recursion limit."""
         if self.depth > _MAX_DEPTH:
             raise yaml.composer.ComposerError(
                 problem=f"nested more than {_MAX_DEPTH} levels deep",
@@ -45,7 +45,7 @@ class _Loader(yaml.SafeLoader):
         self.depth += 1
         node: yaml.Node | None = super().compose_node(parent, index)
         self.depth -= 1
-        if isinstance(node, yaml.ScalarNode) and _UNREADABLE in node.value:
+        if isinstance(node, yaml.ScalarNode) and _REPLACEMENT_CHAR in node.value:
             raise yaml.composer.ComposerError(
                 problem="a character is not UTF-8; save the file as UTF-8",
                 problem_mark=node.start_mark,
@@ -53,7 +53,7 @@ class _Loader(yaml.SafeLoader):
         return node
 
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:
-        """Build a mapping; the plain loader would silently take the last of equal keys."""
+        """Build a mapping; the plain loader would silently keep the last duplicate key."""
         lines: dict[str, int] = {}
         for key, _ in node.value:
             if (name := str(key.value)) in lines:
@@ -90,7 +90,7 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
         raw: object = yaml.load(text, loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
-        where = f"{_position(text, error)}: " if mark else ""
+        where = f"{_error_position(text, error)}: " if mark else ""
         cause = " ".join(", ".join(filter(None, [error.context, error.problem])).split())
         problem = f"{where}{cause}"
         if typo := _find_typo(text):
@@ -111,7 +111,7 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
     return raw
 
 
-def _position(text: str, error: yaml.MarkedYAMLError) -> str:
+def _error_position(text: str, error: yaml.MarkedYAMLError) -> str:
     """Return the position of an error; YAML reports some in a later line than their cause."""
     mark, start = error.problem_mark or error.context_mark, error.context_mark
     assert mark is not None  # nosec B101 # noqa: S101 - the caller has checked it
@@ -123,11 +123,11 @@ def _position(text: str, error: yaml.MarkedYAMLError) -> str:
     previous = content_lines[-1] if content_lines else current
     if "simple key" in (error.context or "") and start is not None and start.line + 1 < current:
         return f"line {start.line + 1}"  # a key without a colon
-    is_first = current > len(lines) or not lines[current - 1][: mark.column].strip(" -")
-    is_open = is_first and "flow" in (error.context or "")  # a bracket that was not closed
+    starts_line = current > len(lines) or not lines[current - 1][: mark.column].strip(" -")
+    is_unclosed = starts_line and "flow" in (error.context or "")  # a bracket that was not closed
     # A key without a colon, and the next line, are read as one long key.
     is_joined = "mapping values are not allowed" in (error.problem or "")
-    if (is_open or (is_joined and ":" not in lines[previous - 1])) and previous < current:
+    if (is_unclosed or (is_joined and ":" not in lines[previous - 1])) and previous < current:
         return f"line {previous} or {current}"
     return f"line {current}, column {mark.column + 1}"
 

@@ -40,7 +40,7 @@ _REASONS = {
 
 _ZAP_VERSION = b"1.0"
 _ZAP_FIELDS = 8  # message parts that precede the credentials, including the ROUTER envelope
-_WATCHED = (
+_MONITORED_EVENTS = (
     zmq.Event.ACCEPTED
     | zmq.Event.DISCONNECTED
     | zmq.Event.HANDSHAKE_SUCCEEDED
@@ -50,9 +50,9 @@ _WATCHED = (
 
 
 class Authenticator:
-    """Authenticates peers of the ``guarded`` sockets. Create it before binding them.
+    """Authenticates peers of ``server_sockets``. Create it before binding them.
 
-    ``connected`` is called in the authenticator's thread for every accepted peer.
+    ``on_connected`` is called in the authenticator's thread for every accepted peer.
     """
 
     def __init__(
@@ -60,53 +60,53 @@ class Authenticator:
         context: zmq.SyncContext,
         keys: Keys,
         counts: BusCounts,
-        *guarded: zmq.SyncSocket,
-        connected: Callable[[], None] = lambda: None,
+        *server_sockets: zmq.SyncSocket,
+        on_connected: Callable[[], None] = lambda: None,
     ) -> None:
-        self._connected = connected
-        self._known = keys.public
+        self._on_connected = on_connected
+        self._allowed_keys = keys.public
         self._counts = counts
-        self._reports = RateLimitedLog(log)
+        self._throttled_log = RateLimitedLog(log)
         self._zap: zmq.SyncSocket = context.socket(zmq.ROUTER)
         self._zap.bind(ZAP_ENDPOINT)
         stop = f"inproc://authenticator-{id(self)}"
-        self._stopped: zmq.SyncSocket = context.socket(zmq.PAIR)
-        self._stopped.bind(stop)
-        self._stop: zmq.SyncSocket = context.socket(zmq.PAIR)
-        self._stop.connect(stop)
-        self._watches = {}
-        for socket in guarded:
-            keys.serve(socket)
-            self._watches[open_monitor(socket, _WATCHED)] = _Watch(socket)
+        self._stop_receiver: zmq.SyncSocket = context.socket(zmq.PAIR)
+        self._stop_receiver.bind(stop)
+        self._stop_sender: zmq.SyncSocket = context.socket(zmq.PAIR)
+        self._stop_sender.connect(stop)
+        self._monitors = {}
+        for socket in server_sockets:
+            keys.configure_server(socket)
+            self._monitors[open_monitor(socket, _MONITORED_EVENTS)] = _MonitorState(socket)
         self._thread = threading.Thread(target=self._run, name="authenticator")
         self._thread.start()
 
     def close(self) -> None:
         """Stop accepting new peers. Call this before closing the sockets."""
-        self._stop.send(b"")
+        self._stop_sender.send(b"")
         self._thread.join()
-        for monitor, watch in self._watches.items():
-            if not watch.socket.closed:
-                watch.socket.monitor(None, 0)
+        for monitor, state in self._monitors.items():
+            if not state.socket.closed:
+                state.socket.monitor(None, 0)
             monitor.close()
-        for socket in (self._zap, self._stop, self._stopped):
+        for socket in (self._zap, self._stop_sender, self._stop_receiver):
             socket.close(linger=0)
 
     def _run(self) -> None:
         # Leave signal handling to the main thread; see `ForwarderProxy._run_proxy`.
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         poller = zmq.Poller()
-        for socket in (self._zap, self._stopped, *self._watches):
+        for socket in (self._zap, self._stop_receiver, *self._monitors):
             poller.register(socket, zmq.POLLIN)
         while True:
             for socket, _ in poller.poll():
-                if socket is self._stopped:
+                if socket is self._stop_receiver:
                     return
                 parts = socket.recv_multipart()
                 if socket is self._zap:
                     self._on_request(parts)
                 else:
-                    self._on_event(self._watches[socket], parts)
+                    self._on_event(self._monitors[socket], parts)
 
     # -- after a successful handshake -----------------------------------------------------------
 
@@ -116,48 +116,48 @@ class Authenticator:
         sender, empty, version, number, domain, address, _, mechanism, *credentials = parts
         if (empty, version, domain, mechanism) != (b"", _ZAP_VERSION, ZAP_DOMAIN, b"CURVE"):
             return
-        known = len(credentials) == 1 and credentials[0] in self._known
-        if not known:
-            self._refuse(WRONG_KEY, address.decode(errors="replace"))
-        status = (b"200", b"OK") if known else (b"300", b"unknown key")
+        is_allowed = len(credentials) == 1 and credentials[0] in self._allowed_keys
+        if not is_allowed:
+            self._record_rejection(WRONG_KEY, address.decode(errors="replace"))
+        status = (b"200", b"OK") if is_allowed else (b"300", b"unknown key")
         self._zap.send_multipart([sender, b"", _ZAP_VERSION, number, *status, b"", b""])
 
     # -- failed handshakes ----------------------------------------------------------------------
 
-    def _on_event(self, watch: _Watch, parts: list[bytes]) -> None:
+    def _on_event(self, state: _MonitorState, parts: list[bytes]) -> None:
         event, value = EVENT.unpack(parts[0])
         match event:
             case zmq.Event.ACCEPTED:
-                watch.addresses[value] = _peer_address(value, parts[1].decode())
+                state.addresses[value] = _peer_address(value, parts[1].decode())
             case zmq.Event.HANDSHAKE_SUCCEEDED:
-                self._connected()
+                self._on_connected()
             case zmq.Event.HANDSHAKE_FAILED_NO_DETAIL:
                 self._counts.refused[UNFINISHED] += 1
             case zmq.Event.HANDSHAKE_FAILED_PROTOCOL:
-                watch.failed = (
+                state.failure = (
                     NO_KEY if value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH else WRONG_KEY
                 )
             case zmq.Event.DISCONNECTED:
                 # This event directly follows the failure, as libzmq has a single I/O thread.
                 address = (
-                    watch.addresses.pop(value, None) or f"unknown address on {parts[1].decode()}"
+                    state.addresses.pop(value, None) or f"unknown address on {parts[1].decode()}"
                 )
-                if watch.failed is not None:
-                    self._refuse(watch.failed, address)
-                    watch.failed = None
+                if state.failure is not None:
+                    self._record_rejection(state.failure, address)
+                    state.failure = None
 
-    def _refuse(self, reason: str, address: str) -> None:
+    def _record_rejection(self, reason: str, address: str) -> None:
         self._counts.refused[reason] += 1
-        self._reports.warn(_REASONS[reason], address)
+        self._throttled_log.warn(_REASONS[reason], address)
 
 
-class _Watch:
+class _MonitorState:
     """The connections of one socket, as reported by its monitor."""
 
     def __init__(self, socket: zmq.SyncSocket) -> None:
         self.socket = socket
         self.addresses: dict[int, str | None] = {}  # file descriptor -> peer address
-        self.failed: str | None = None  # handshake failure to report at the next DISCONNECTED
+        self.failure: str | None = None  # handshake failure to report at the next DISCONNECTED
 
 
 def _peer_address(descriptor: int, endpoint: str) -> str | None:

@@ -24,7 +24,7 @@ from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.socket_options import bind, open_socket
 from zmqchat.process import notify
 
-WAKE_S = 1.0  # maximum delay before a signal is noticed
+WAKE_INTERVAL_S = 1.0  # maximum delay before a signal is noticed
 
 
 class ForwarderProxy:
@@ -41,7 +41,7 @@ class ForwarderProxy:
         self._keys = keys
         self._authenticator: Authenticator | None = None
         # Unlike an Event, a SimpleQueue is reentrant and safe to use from a signal handler.
-        self._stops: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
+        self._stop_queue: queue.SimpleQueue[Exception | None] = queue.SimpleQueue()
 
     def bind(self) -> None:
         """Bind both endpoints; if one fails, release everything and raise `StartError`."""
@@ -49,8 +49,8 @@ class ForwarderProxy:
         self._frontend = open_socket(self._context, zmq.XSUB)
         self._backend = open_socket(self._context, zmq.XPUB)
         if self._keys:
-            ends = (self._frontend, self._backend)
-            self._authenticator = Authenticator(self._context, self._keys, self.counts, *ends)
+            sockets = (self._frontend, self._backend)
+            self._authenticator = Authenticator(self._context, self._keys, self.counts, *sockets)
         try:
             self.xsub = bind(self._frontend, self.xsub)
             self.xpub = bind(self._backend, self.xpub)
@@ -72,7 +72,7 @@ class ForwarderProxy:
 
     def stop(self) -> None:
         """Make `run` return, even if it starts later. Thread-safe and signal-safe."""
-        self._stops.put(None)
+        self._stop_queue.put(None)
 
     def _wait_for_stop(self) -> Exception | None:
         """Wait until `stop` is called or the proxy fails.
@@ -84,7 +84,7 @@ class ForwarderProxy:
         while True:
             notify("WATCHDOG=1")
             with contextlib.suppress(queue.Empty):
-                return self._stops.get(timeout=WAKE_S)
+                return self._stop_queue.get(timeout=WAKE_INTERVAL_S)
 
     def _close_authenticator(self) -> None:
         if self._authenticator is not None:
@@ -99,7 +99,7 @@ class ForwarderProxy:
         except zmq.ContextTerminated:
             pass
         except zmq.ZMQError as error:
-            self._stops.put(error)
+            self._stop_queue.put(error)
         finally:
             self._frontend.close()
             self._backend.close()

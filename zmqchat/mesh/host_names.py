@@ -51,7 +51,7 @@ class _Host:
         self.timer: asyncio.TimerHandle | None = None
 
 
-class HostNames:
+class HostResolver:
     """Resolves and caches ``tcp://host:port`` endpoints.
 
     ``look_up`` may block. Callbacks added with `on_change` are called in the event loop when the
@@ -82,10 +82,10 @@ class HostNames:
 
     def resolved(self, endpoint: str) -> str | None:
         """Return the endpoint with its host replaced by an IP address, or None if unresolved."""
-        name, port = _split(endpoint)
+        name, port = _split_endpoint(endpoint)
         if name is None:
             return endpoint
-        if (address := _canonical(name)) is None:
+        if (address := _canonical_ip(name)) is None:
             host = self._hosts.get(name)
             if host is None:
                 host = self._hosts[name] = _Host(self._now())
@@ -98,7 +98,7 @@ class HostNames:
 
     def on_link(self, endpoint: str, *, connected: bool) -> None:
         """Record that a link to an endpoint is up, or was lost."""
-        name, _ = _split(endpoint)
+        name, _ = _split_endpoint(endpoint)
         host = self._hosts.get(name or "")
         if name is None or host is None or host.connected.get(endpoint) is connected:
             return
@@ -109,7 +109,7 @@ class HostNames:
             self._resolve(name)
 
     def forget(self, endpoint: str) -> None:
-        name, _ = _split(endpoint)
+        name, _ = _split_endpoint(endpoint)
         if name is None or (host := self._hosts.get(name)) is None:
             return
         host.connected.pop(endpoint, None)
@@ -156,7 +156,7 @@ class HostNames:
         before = host.address
         if addresses:
             if host.problem:
-                log.info("resolved %s again", name)
+                log.info("DNS lookup for %s recovered", name)
             host.problem = ""
             host.address = self._choose_address(host, addresses, up=up)
         elif not host.problem:
@@ -185,14 +185,14 @@ class HostNames:
         return ordered[(ordered.index(current) + 1) % len(ordered)]
 
 
-def _split(endpoint: str) -> tuple[str | None, str]:
+def _split_endpoint(endpoint: str) -> tuple[str | None, str]:
     """Return (host, port). The host is None if the endpoint is invalid; libzmq reports that."""
     scheme, _, address = endpoint.partition("://")
     host, _, port = address.rpartition(":")
     return (host.strip("[]") if scheme == "tcp" and host else None), port
 
 
-def _canonical(host: str) -> str | None:
+def _canonical_ip(host: str) -> str | None:
     """Return an IP address in libzmq's notation, or None if ``host`` is a name."""
     try:
         return str(ipaddress.ip_address(host))

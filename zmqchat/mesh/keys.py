@@ -45,7 +45,7 @@ class Keys:
         """The public keys of accepted peers, 32 bytes each."""
         return frozenset(zmq.utils.z85.decode(pair.public) for pair in self._pairs)
 
-    def serve(self, socket: zmq.SyncSocket) -> None:
+    def configure_server(self, socket: zmq.SyncSocket) -> None:
         """Make a socket accept only authenticated peers; call this before it binds."""
         socket.setsockopt(zmq.CURVE_SERVER, 1)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._pairs[0].secret)
@@ -76,10 +76,10 @@ class ServerKeys:
         if self._keys:
             self._keys.configure_client(socket, self._expected.get(endpoint, 0))
 
-    def succeeded(self, endpoint: str) -> None:
+    def record_success(self, endpoint: str) -> None:
         self._failures.pop(endpoint, None)
 
-    def failed(self, endpoint: str) -> bool:
+    def record_failure(self, endpoint: str) -> bool:
         """Count a failed handshake; return True if the next attempt must use another key."""
         failures = self._failures.get(endpoint, 0) + 1
         switch = failures >= MAX_FAILURES and len(self._keys) > 1

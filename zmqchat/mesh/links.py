@@ -18,7 +18,7 @@ we disconnected                       nothing
 ====================================  ==========================================================
 
 CONNECT_RETRIED normally follows a loss immediately. If neither it nor HANDSHAKE_SUCCEEDED follows a
-DISCONNECTED within `GIVEN_UP_AFTER_S`, libzmq has abandoned the link. The link is then counted as
+DISCONNECTED within `ABANDONED_AFTER_S`, libzmq has abandoned the link. The link is then counted as
 broken, reconnected, and counted as repaired once a handshake succeeds. A connected but silent link
 is left alone: libzmq's heartbeats detect dead connections, and `cluster.members` decides whether
 the node is alive.
@@ -30,7 +30,7 @@ and an unreachable host fails only after a long timeout.
 A DISCONNECTED on a link that is not up is a failed handshake. During a key rotation the other end
 may use the other mesh key: `ServerKeys` decides when to try it.
 
-libzmq is only given IP addresses; `HostNames` resolves host names.
+libzmq is only given IP addresses; `HostResolver` resolves host names.
 """
 
 from __future__ import annotations
@@ -48,16 +48,18 @@ import zmq
 
 from zmqchat.log import RateLimitedLog
 from zmqchat.mesh.bus import BusCounts
-from zmqchat.mesh.host_names import HostNames, is_ipv6
+from zmqchat.mesh.host_names import HostResolver, is_ipv6
 from zmqchat.mesh.keys import NO_KEYS, Keys, ServerKeys
 from zmqchat.mesh.receiving import SocketReader
 
 log = logging.getLogger(__name__)
 
-GIVEN_UP_AFTER_S = 0.5
+ABANDONED_AFTER_S = 0.5
 
 EVENT = struct.Struct("=HI")  # first part of a monitor message: event and value
-_WATCHED = zmq.Event.DISCONNECTED | zmq.Event.CONNECT_RETRIED | zmq.Event.HANDSHAKE_SUCCEEDED
+_MONITORED_EVENTS = (
+    zmq.Event.DISCONNECTED | zmq.Event.CONNECT_RETRIED | zmq.Event.HANDSHAKE_SUCCEEDED
+)
 _monitor_numbers = itertools.count(1)
 
 
@@ -92,7 +94,7 @@ class Links:
         counts: BusCounts,
         on_socket_call: Callable[[], None],
         on_change: Callable[[str, Link], None],
-        names: HostNames,
+        names: HostResolver,
         keys: Keys = NO_KEYS,
     ) -> None:
         self.socket = socket
@@ -100,12 +102,12 @@ class Links:
         self._on_socket_call = on_socket_call
         self._on_change = on_change
         self._server_keys = ServerKeys(keys)
-        self._reports = RateLimitedLog(log)
-        self._events = Monitor(socket, _WATCHED, self._on_event)
-        self._names = names
+        self._throttled_log = RateLimitedLog(log)
+        self._events = Monitor(socket, _MONITORED_EVENTS, self._on_event)
+        self._resolver = names
         names.on_change(self._connect_resolved)
-        self._wanted: frozenset[str] = frozenset()  # unresolved endpoints passed to `follow`
-        self._followed: dict[str, str] = {}  # resolved endpoint -> unresolved endpoint
+        self._requested: frozenset[str] = frozenset()  # unresolved endpoints passed to `follow`
+        self._resolved: dict[str, str] = {}  # resolved endpoint -> unresolved endpoint
         self._states: dict[str, Link] = {}  # omits links that have never been up
         self._watchdogs: dict[str, asyncio.TimerHandle] = {}
         self._broken: set[str] = set()  # links abandoned by libzmq and not yet reconnected
@@ -117,25 +119,25 @@ class Links:
     def follow(self, endpoints: Iterable[str]) -> None:
         """Connect to exactly these endpoints, once their host names are resolved."""
         wanted = frozenset(endpoints)
-        if wanted == self._wanted:
+        if wanted == self._requested:
             return
-        for endpoint in self._wanted - wanted:
-            self._names.forget(endpoint)
-        self._wanted = wanted
+        for endpoint in self._requested - wanted:
+            self._resolver.forget(endpoint)
+        self._requested = wanted
         self._connect_resolved()
 
     def _connect_resolved(self) -> None:
-        followed: dict[str, str] = {}
-        for requested in sorted(self._wanted):
-            if (endpoint := self._names.resolved(requested)) is not None:
-                followed.setdefault(endpoint, requested)
-        before, self._followed = self._followed, followed
-        for endpoint, requested in before.items() - followed.items():
-            if requested in self._wanted:  # its host's address has changed
+        resolved_endpoints: dict[str, str] = {}
+        for requested in sorted(self._requested):
+            if (endpoint := self._resolver.resolved(requested)) is not None:
+                resolved_endpoints.setdefault(endpoint, requested)
+        before, self._resolved = self._resolved, resolved_endpoints
+        for endpoint, requested in before.items() - resolved_endpoints.items():
+            if requested in self._requested:  # its host's address has changed
                 self._set_state(endpoint, Link.LOST, requested)
             self._forget(endpoint)
             self._disconnect(endpoint)
-        for endpoint, _ in followed.items() - before.items():
+        for endpoint, _ in resolved_endpoints.items() - before.items():
             self._connect(endpoint)
         self._on_socket_call()
 
@@ -171,7 +173,7 @@ class Links:
         event, _ = EVENT.unpack(parts[0])
         endpoint = parts[1].decode()
         before, self._last_lost = self._last_lost, None
-        if endpoint not in self._followed:
+        if endpoint not in self._resolved:
             return
         if event == zmq.Event.DISCONNECTED:
             self._last_lost = endpoint
@@ -181,32 +183,32 @@ class Links:
         if event == zmq.Event.HANDSHAKE_SUCCEEDED:
             self._on_up(endpoint)
         elif before != endpoint:
-            self._set_state(endpoint, Link.REFUSED, self._followed[endpoint])
+            self._set_state(endpoint, Link.REFUSED, self._resolved[endpoint])
 
     def _on_lost(self, endpoint: str) -> None:
-        if self._states.get(endpoint) is not Link.UP and self._server_keys.failed(endpoint):
+        if self._states.get(endpoint) is not Link.UP and self._server_keys.record_failure(endpoint):
             self._reconnect(endpoint)
         else:
             self._start_watchdog(endpoint)
-        self._set_state(endpoint, Link.LOST, self._followed[endpoint])
+        self._set_state(endpoint, Link.LOST, self._resolved[endpoint])
 
     def _on_up(self, endpoint: str) -> None:
-        self._server_keys.succeeded(endpoint)
+        self._server_keys.record_success(endpoint)
         if endpoint in self._broken:
             self._broken.remove(endpoint)
             self._counts.repaired_links += 1
-        self._set_state(endpoint, Link.UP, self._followed[endpoint])
+        self._set_state(endpoint, Link.UP, self._resolved[endpoint])
 
     def _set_state(self, endpoint: str, link: Link, requested: str) -> None:
         if link in _TRANSITIONS[self._states.get(endpoint)]:
             self._states[endpoint] = link
-            self._names.on_link(requested, connected=link is Link.UP)
+            self._resolver.on_link(requested, connected=link is Link.UP)
             self._on_change(requested, link)
 
     def _start_watchdog(self, endpoint: str) -> None:
         self._cancel_watchdog(endpoint)
         loop = asyncio.get_running_loop()
-        self._watchdogs[endpoint] = loop.call_later(GIVEN_UP_AFTER_S, self._on_watchdog, endpoint)
+        self._watchdogs[endpoint] = loop.call_later(ABANDONED_AFTER_S, self._on_watchdog, endpoint)
 
     def _cancel_watchdog(self, endpoint: str) -> None:
         if (timer := self._watchdogs.pop(endpoint, None)) is not None:
@@ -216,7 +218,7 @@ class Links:
         self._events.run()  # after a process pause, a queued event may cancel the watchdog
         if self._watchdogs.pop(endpoint, None) is None:
             return
-        self._reports.warn(
+        self._throttled_log.warn(
             "connection failed: the peer does not speak ZeroMQ, reconnecting", endpoint
         )
         self._counts.broken_links += 1
@@ -234,10 +236,10 @@ class Monitor(SocketReader[list[bytes]]):
     """Passes a socket's connection events to ``handle``."""
 
     def __init__(
-        self, socket: zmq.SyncSocket, watched: int, handle: Callable[[list[bytes]], None]
+        self, socket: zmq.SyncSocket, event_mask: int, handle: Callable[[list[bytes]], None]
     ) -> None:
         self._socket = socket
-        self._monitor = open_monitor(socket, watched)
+        self._monitor = open_monitor(socket, event_mask)
         receive = functools.partial(self._monitor.recv_multipart, zmq.DONTWAIT)
         super().__init__(self._monitor, receive, handle)
 
@@ -249,9 +251,9 @@ class Monitor(SocketReader[list[bytes]]):
         self._monitor.close()
 
 
-def open_monitor(socket: zmq.SyncSocket, watched: int) -> zmq.SyncSocket:
+def open_monitor(socket: zmq.SyncSocket, event_mask: int) -> zmq.SyncSocket:
     address = f"inproc://monitor-{next(_monitor_numbers)}"
-    socket.monitor(address, watched)
+    socket.monitor(address, event_mask)
     monitor: zmq.SyncSocket = socket.context.socket(zmq.PAIR)
     # Use an unbounded queue: a full one would block libzmq's I/O thread instead of dropping events.
     monitor.setsockopt(zmq.RCVHWM, 0)

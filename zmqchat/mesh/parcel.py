@@ -16,30 +16,31 @@ from zmqchat.protocol.mesh_codec import TOPIC_CHAT
 
 # Queue limits count messages, not bytes, so this bounds the memory used for a frozen peer.
 PARCEL_BYTES = 4096
-_PARCEL = TOPIC_CHAT + b"\0"  # parcel prefix; a plain frame has a non-zero version byte instead
-_LENGTH = 4  # size of the length prefix in bytes
+# Parcel prefix; a plain frame has a non-zero version byte instead.
+_PARCEL_PREFIX = TOPIC_CHAT + b"\0"
+_LENGTH_BYTES = 4  # size of the length prefix in bytes
 
 
 def pack(frames: Sequence[bytes]) -> bytes:
     """Join length-prefixed chat frames into a parcel; return a single frame unchanged."""
     if len(frames) == 1:
         return frames[0]
-    pieces = [_PARCEL]
+    pieces = [_PARCEL_PREFIX]
     for frame in frames:
-        pieces += (len(frame).to_bytes(_LENGTH, "big"), frame)
+        pieces += (len(frame).to_bytes(_LENGTH_BYTES, "big"), frame)
     return b"".join(pieces)
 
 
 def is_parcel(part: bytes) -> bool:
-    return part.startswith(_PARCEL)
+    return part.startswith(_PARCEL_PREFIX)
 
 
 def unpack(parcel: bytes) -> Iterator[bytes]:
     """Yield the frames of a parcel; if the parcel is truncated, the last one is incomplete."""
-    start = len(_PARCEL)
+    start = len(_PARCEL_PREFIX)
     while start < len(parcel):
-        end = start + _LENGTH + int.from_bytes(parcel[start : start + _LENGTH], "big")
-        yield parcel[start + _LENGTH : end]
+        end = start + _LENGTH_BYTES + int.from_bytes(parcel[start : start + _LENGTH_BYTES], "big")
+        yield parcel[start + _LENGTH_BYTES : end]
         start = end
 
 

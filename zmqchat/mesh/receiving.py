@@ -116,8 +116,8 @@ class FrameDispatcher:
     def dispatch(self, frame: bytes) -> None:
         try:
             decoded = self._decode(frame)
-        except BadFrame as bad:
-            self._counts.dropped[bad.reason] += 1
+        except BadFrame as error:
+            self._counts.dropped[error.reason] += 1
             return
         if decoded is None or self._sink is None:
             return

@@ -21,7 +21,7 @@ import zmq
 from zmqchat.errors import StartError
 from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import BusCounts, Peer, Sink
-from zmqchat.mesh.host_names import HostNames, LookUp, look_up
+from zmqchat.mesh.host_names import HostResolver, LookUp, look_up
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import Link, Links, Monitor
 from zmqchat.mesh.parcel import PARCEL_BYTES, Unpacker, pack
@@ -36,10 +36,10 @@ from zmqchat.protocol.mesh_frames import (
     uses_chat_sockets,
 )
 
-_NODE_OF_TOPIC = {node_topic(node): node for node in range(1, MAX_NODE + 1)}
+_NODE_BY_TOPIC = {node_topic(node): node for node in range(1, MAX_NODE + 1)}
 
 
-def _ignore(_endpoint: str, _link: Link) -> None:
+def _ignore_link(_endpoint: str, _link: Link) -> None:
     """Ignore chat links: only control links show whether a node is alive."""
 
 
@@ -61,12 +61,12 @@ class _ZeroMqBus:
         self._dispatcher = FrameDispatcher(codec, self.counts)
         self._sink: Sink | None = None
         self._loop: asyncio.AbstractEventLoop | None = None  # None until it is started
-        self._names = HostNames(look_up)
+        self._resolver = HostResolver(look_up)
         self._links: list[Links] = []
         self._parcel: list[bytes] = []  # chat frames to send in this event-loop iteration
         self._parcel_bytes = 0
-        self._control = self._listen(control_topics(codec.node), self._on_control_link)
-        self._chat = self._listen(chat_topics(codec.node))
+        self._control = self._subscribe(control_topics(codec.node), self._on_control_link)
+        self._chat = self._subscribe(chat_topics(codec.node))
         self._subscribers = (self._control, self._chat)
         self._readers: list[SocketReader[Any]] = [
             subscriber.reader for subscriber in self._subscribers
@@ -84,7 +84,7 @@ class _ZeroMqBus:
         self._loop = asyncio.get_running_loop()
         self._dispatcher.open(sink)
         self._sink = sink
-        self._names.start()
+        self._resolver.start()
         for links in self._links:
             links.start()
         for reader in self._readers:
@@ -121,34 +121,34 @@ class _ZeroMqBus:
     def _release(self, linger_ms: int | None = None) -> None:
         for reader in self._readers:
             reader.stop()
-        self._names.close()
+        self._resolver.close()
         for links in self._links:
             links.close()
         self._context.destroy(linger_ms)
 
-    def _publish_through(self, *, control: zmq.SyncSocket, chat: zmq.SyncSocket) -> None:
+    def _set_publishers(self, *, control: zmq.SyncSocket, chat: zmq.SyncSocket) -> None:
         self._send_control = control.send
         self._send_chat = chat.send
 
     def _on_control_link(self, endpoint: str, link: Link) -> None:
         raise NotImplementedError
 
-    def _listen(
-        self, topics: Iterable[bytes], on_change: Callable[[str, Link], None] = _ignore
+    def _subscribe(
+        self, topics: Iterable[bytes], on_change: Callable[[str, Link], None] = _ignore_link
     ) -> _Subscriber:
         socket = open_socket(self._context, zmq.SUB)
         for topic in topics:
             socket.setsockopt(zmq.SUBSCRIBE, topic)
         reader = SocketReader(socket, Unpacker(socket), self._dispatcher.dispatch)
-        return _Subscriber(self._watch(socket, reader.schedule, on_change), reader)
+        return _Subscriber(self._create_links(socket, reader.schedule, on_change), reader)
 
-    def _watch(
+    def _create_links(
         self,
         socket: zmq.SyncSocket,
         on_socket_call: Callable[[], None],
         on_change: Callable[[str, Link], None],
     ) -> Links:
-        links = Links(socket, self.counts, on_socket_call, on_change, self._names, self._keys)
+        links = Links(socket, self.counts, on_socket_call, on_change, self._resolver, self._keys)
         self._links.append(links)
         return links
 
@@ -166,13 +166,13 @@ class DirectBus(_ZeroMqBus):
         super().__init__(codec, keys, look_up)
         self._peers: tuple[Peer, ...] = ()
         publisher = open_socket(self._context, zmq.PUB)
-        self._publish_through(control=publisher, chat=publisher)
+        self._set_publishers(control=publisher, chat=publisher)
         self._authenticator: Authenticator | None = None
         self._peer_monitor: Monitor | None = None
         # A socket can have only one monitor, so the authenticator owns it when keys are in use.
         if keys:
             self._authenticator = Authenticator(
-                self._context, keys, self.counts, publisher, connected=self._on_authenticated
+                self._context, keys, self.counts, publisher, on_connected=self._on_authenticated
             )
         else:
             self._peer_monitor = Monitor(
@@ -238,7 +238,7 @@ class ForwardedBus(_ZeroMqBus):
     ) -> None:
         super().__init__(codec, keys, look_up)
         self._forwarders = tuple(forwarders)
-        self._up: set[str] = set()  # forwarder endpoints with a working control link
+        self._up_endpoints: set[str] = set()  # forwarder endpoints with a working control link
         self._any_complete = False
         for subscriber in self._subscribers:
             subscriber.links.follow(xpub for _, xpub in forwarders)
@@ -249,15 +249,15 @@ class ForwardedBus(_ZeroMqBus):
         self._readers.append(self._subscriptions)
         chat = open_socket(self._context, zmq.PUB)
         for links in (
-            self._watch(control, self._subscriptions.schedule, self._on_control_link),
-            self._watch(chat, _never_read, _ignore),
+            self._create_links(control, self._subscriptions.schedule, self._on_control_link),
+            self._create_links(chat, _skip_read, _ignore_link),
         ):
             links.follow(xsub for xsub, _ in forwarders)
-        self._publish_through(control=control, chat=chat)
+        self._set_publishers(control=control, chat=chat)
 
     @property
     def forwarders_up(self) -> Sequence[bool]:
-        return [self._up.issuperset(ends) for ends in self._forwarders]
+        return [self._up_endpoints.issuperset(endpoint_pair) for endpoint_pair in self._forwarders]
 
     def follow(self, peers: Iterable[Peer]) -> None:
         """Do nothing: forwarders already relay frames from every node."""
@@ -281,16 +281,18 @@ class ForwardedBus(_ZeroMqBus):
 
     def _on_control_link(self, endpoint: str, link: Link) -> None:
         if link is Link.UP:
-            self._up.add(endpoint)
+            self._up_endpoints.add(endpoint)
         else:
-            self._up.discard(endpoint)
-        complete = any(self._up.issuperset(ends) for ends in self._forwarders)
+            self._up_endpoints.discard(endpoint)
+        complete = any(
+            self._up_endpoints.issuperset(endpoint_pair) for endpoint_pair in self._forwarders
+        )
         if complete is not self._any_complete and self._sink is not None:
             self._any_complete = complete
             self._sink.on_forwarders(up=complete)
 
     def _on_subscription(self, message: zmq.Frame) -> None:
-        node = _NODE_OF_TOPIC.get(message.bytes[1:])
+        node = _NODE_BY_TOPIC.get(message.bytes[1:])
         if node is None or node == self._codec.node or self._sink is None:
             return
         up = message.bytes[:1] == b"\x01"
@@ -312,7 +314,7 @@ class ForwardedBus(_ZeroMqBus):
             missing -= socket.recv(zmq.DONTWAIT) == echo
 
 
-def _never_read() -> None:
+def _skip_read() -> None:
     """Do nothing after a call on a PUB, since it is never read."""
 
 

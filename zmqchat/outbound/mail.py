@@ -21,7 +21,7 @@ from zmqchat.outbound.smtp import MailServer, Outgoing, describe_error
 from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import Message, Role
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
-from zmqchat.protocol.names import site_of
+from zmqchat.protocol.names import get_customer_site
 from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.settings.live import LiveSettings
@@ -126,16 +126,16 @@ class Mailer:
         """Build the mail; return None without an address, or if the customer has unsubscribed."""
         customer = first.conversation
         profile = await self._store.read(customer_profile.find, customer)
-        if not profile.any_email:
+        if not profile.preferred_email:
             return None
         try:
-            to = smtp_address(clean_email(profile.any_email))
+            to = smtp_address(clean_email(profile.preferred_email))
         except ValueError:  # stored by a version with weaker checks
             log.warning("cannot send mail to %s: the e-mail address is not valid", customer)
             return None
         current_key = customer_profile.address_key(self._store.name_hash, to)
         legacy_key = customer_profile.address_key(
-            self._store.name_hash, profile.any_email
+            self._store.name_hash, profile.preferred_email
         )  # as stored by release 0.2
         for key in {current_key, legacy_key}:
             if await self._store.read(customer_profile.has_stopped_mail, key):
@@ -149,7 +149,7 @@ class Mailer:
             sender=self.server.sender,
             to=to,
             language=profile.visit.language,
-            branding=self.branding(site_of(customer)),
+            branding=self.branding(get_customer_site(customer)),
             links=MailLinks(
                 f"{self.base_url}/mail#open={open_token}",
                 f"{self.base_url}/mail#stop={stop_token}",

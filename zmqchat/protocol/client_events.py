@@ -161,7 +161,7 @@ class Ping(msgspec.Struct, frozen=True, gc=False):
 ClientEvent = Send | MarkRead | Typing | Resume | ResumeHeads | Ping | Rate
 
 
-class _Incoming(msgspec.Struct, rename="camel", gc=False):
+class _IncomingEvent(msgspec.Struct, rename="camel", gc=False):
     key: int | msgspec.UnsetType = msgspec.UNSET
     msg: str | msgspec.UnsetType = msgspec.UNSET
     sender: str | msgspec.UnsetType = msgspec.UNSET
@@ -182,7 +182,7 @@ class _ClientId(msgspec.Struct, rename="camel", gc=False):
 
 
 _decode_client_id = msgspec.json.Decoder(_ClientId).decode
-_decode_incoming = msgspec.json.Decoder(_Incoming).decode
+_decode_incoming = msgspec.json.Decoder(_IncomingEvent).decode
 _decode_send = msgspec.json.Decoder(Send).decode
 _decode_read = msgspec.json.Decoder(MarkRead).decode
 _decode_rate = msgspec.json.Decoder(Rate).decode
@@ -201,9 +201,9 @@ def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> C
     try:
         event = _decode_incoming(text)
         if event.key is msgspec.UNSET:
-            return checked_send(_bare_send(event), message_bytes)
+            return validate_send(_parse_legacy_send(event), message_bytes)
         if event.key == Key.MESSAGE:
-            return checked_send(_decode_send(_require_data(event)), message_bytes)
+            return validate_send(_decode_send(_require_data(event)), message_bytes)
         if event.key == Key.READ:
             read = _decode_read(_require_data(event))
             check_name(read.conversation, "conversation")
@@ -214,13 +214,13 @@ def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> C
                 check_name(typing.conversation, "conversation")
             return typing
         if event.key == Key.RESUME:
-            return _checked_resume(_decode_resume(_require_data(event)))
+            return _validate_resume(_decode_resume(_require_data(event)))
         if event.key == Key.RATE:
-            return _checked_rate(_decode_rate(_require_data(event)))
+            return _validate_rate(_decode_rate(_require_data(event)))
         if event.key == Key.PING:
             return Ping()
     except msgspec.ValidationError as error:
-        raise Refused(ErrorCode.BAD_EVENT, _error_text(error), client_id_of(text)) from None
+        raise Refused(ErrorCode.BAD_EVENT, _error_text(error), extract_client_id(text)) from None
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise Refused(ErrorCode.BAD_JSON, str(error)) from None
     except RecursionError:
@@ -233,7 +233,7 @@ def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> C
     )
 
 
-def _bare_send(event: _Incoming) -> Send:
+def _parse_legacy_send(event: _IncomingEvent) -> Send:
     if (
         event.msg is msgspec.UNSET
         or event.sender is msgspec.UNSET
@@ -246,23 +246,23 @@ def _bare_send(event: _Incoming) -> Send:
     return Send(event.msg, event.sender, event.receiver, event.client_id)
 
 
-def _require_data(event: _Incoming) -> msgspec.Raw:
+def _require_data(event: _IncomingEvent) -> msgspec.Raw:
     if not event.data:
         raise msgspec.ValidationError("Object missing required field `data`")
     return event.data
 
 
-def client_id_of(text: bytes | str) -> str | None:
+def extract_client_id(text: bytes | str) -> str | None:
     """Return the client id of a rejected event, without validating the rest of it."""
     try:
-        found = _decode_client_id(text)
-        client_id = found.client_id if found.data is None else found.data.client_id
+        decoded = _decode_client_id(text)
+        client_id = decoded.client_id if decoded.data is None else decoded.data.client_id
         return None if client_id is None else check_name(client_id)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError, Refused):
         return None
 
 
-def checked_send(send: Send, message_bytes: int) -> Send:
+def validate_send(send: Send, message_bytes: int) -> Send:
     """Validate and normalize a message, or raise `Refused`."""
     client_id = send.client_id
     if client_id is not None:
@@ -286,13 +286,13 @@ def checked_send(send: Send, message_bytes: int) -> Send:
     return send
 
 
-def _checked_rate(rate: Rate) -> Rate:
+def _validate_rate(rate: Rate) -> Rate:
     if (size := len(rate.msg.encode())) > MAX_RATING_BYTES:
         raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{size} bytes; the limit is {MAX_RATING_BYTES}")
     return msgspec.structs.replace(rate, msg=" ".join(rate.msg.split()))
 
 
-def _checked_resume(resume: _ResumeFields) -> Resume | ResumeHeads:
+def _validate_resume(resume: _ResumeFields) -> Resume | ResumeHeads:
     conversation, after, since = resume.conversation, resume.after, resume.since
     if since is not msgspec.UNSET and conversation is after is msgspec.UNSET:
         return ResumeHeads(since)

@@ -24,7 +24,7 @@ MAX_FIELD_CHARS = 200
 MAX_EMAIL_CHARS = 254
 
 _EXPECTED_EMAIL = f"an e-mail address of at most {MAX_EMAIL_CHARS} characters"
-_LOCAL = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]{1,64}", re.ASCII)
+_LOCAL_PART = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]{1,64}", re.ASCII)
 _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
 _DOMAIN = re.compile(rf"(?:{_LABEL}\.)+(?!\d+$){_LABEL}", re.IGNORECASE | re.ASCII)
 _MAX_DOMAIN_CHARS = 253
@@ -50,7 +50,7 @@ class Visit(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
 
 
 class RawFacts(msgspec.Struct, frozen=True):
-    """Unvalidated customer attributes sent by a site; see `check_facts`."""
+    """Unvalidated customer attributes sent by a site; see `check_attributes`."""
 
     email: Annotated[Any, Meta(extra_json_schema={"type": ["string", "null"]})] = None
     fields: Annotated[Any, Meta(extra_json_schema={"type": ["object", "null"]})] = None
@@ -72,7 +72,7 @@ class Details(msgspec.Struct, frozen=True, omit_defaults=True):
     proven: Facts = Facts()  # verified values from a token signed by the site
 
     @property
-    def any_email(self) -> str:
+    def preferred_email(self) -> str:
         """The preferred e-mail address, or "" if there is none."""
         return self.email or self.proven.email or self.said.email
 
@@ -121,7 +121,7 @@ def smtp_address(email: str) -> str:
     ('info@xn--strae-oqa.de', '"a..b"@example.com')
     """
     local, _, domain = email.rpartition("@")
-    if len(email) > MAX_EMAIL_CHARS or not _LOCAL.fullmatch(local):
+    if len(email) > MAX_EMAIL_CHARS or not _LOCAL_PART.fullmatch(local):
         raise ValueError(_EXPECTED_EMAIL)
     quoted = local if all(local.split(".")) else f'"{local}"'
     return f"{quoted}@{ascii_domain(domain)}"
@@ -147,7 +147,7 @@ def check_visit(visit: Visit) -> Visit:
     return visit
 
 
-def check_facts(raw: RawFacts) -> tuple[Facts, list[str]]:
+def check_attributes(raw: RawFacts) -> tuple[Facts, list[str]]:
     """Return the valid attributes as strings, and an error message for each invalid one.
 
     Null counts as missing, as does the empty list that PHP produces for an empty object.
@@ -171,13 +171,13 @@ def check_facts(raw: RawFacts) -> tuple[Facts, list[str]]:
             )
             break
         try:
-            fields |= _checked_field(name, value)
+            fields |= _validate_field(name, value)
         except Refused as refused:
             problems.append(refused.detail)
     return Facts(email, fields), problems
 
 
-def _checked_field(name: str, value: object) -> dict[str, Any]:
+def _validate_field(name: str, value: object) -> dict[str, Any]:
     label = unicodedata.normalize("NFC", name).strip()
     if len(label) > MAX_FIELD_NAME_CHARS or name_problem(label):
         raise _bad_argument("fields", f"names of 1 to {MAX_FIELD_NAME_CHARS} characters", name)
@@ -189,15 +189,15 @@ def _checked_field(name: str, value: object) -> dict[str, Any]:
     return {label: text}
 
 
-def _to_text(what: str, value: object) -> str:
+def _to_text(field: str, value: object) -> str:
     if isinstance(value, bool):
         return str(value).lower()
     if not isinstance(value, str | int | float):
-        raise _bad_argument(what, "text, a number or a boolean", type(value).__name__)
+        raise _bad_argument(field, "text, a number or a boolean", type(value).__name__)
     # Replace lone surrogates, which appear when JavaScript cuts an emoji in half and cannot be
     # stored.
     return str(value).encode(errors="replace").decode().strip()
 
 
-def _bad_argument(what: str, expected: str, got: str) -> Refused:
-    return Refused(ErrorCode.BAD_ARGUMENT, f"{what}: expected {expected}, got {got[:80]!r}")
+def _bad_argument(field: str, expected: str, actual: str) -> Refused:
+    return Refused(ErrorCode.BAD_ARGUMENT, f"{field}: expected {expected}, got {actual[:80]!r}")

@@ -51,8 +51,8 @@ class FileType(NamedTuple):
 
 
 FILE_TYPES: dict[str, FileType] = {
-    known.mime: known
-    for known in (
+    supported.mime: supported
+    for supported in (
         FileType("image/png", FileFormat.PNG, (".png",), is_picture=True),
         FileType("image/jpeg", FileFormat.JPEG, (".jpg", ".jpeg", ".jfif"), is_picture=True),
         FileType("image/gif", FileFormat.GIF, (".gif",), is_picture=True),
@@ -129,8 +129,8 @@ def detect_format(head: bytes) -> FileFormat:
 
 def _detect_by_brand(head: bytes) -> FileFormat:
     """Distinguish images from MP4 media by the four-byte brands in the ``ftyp`` box."""
-    listed = head[8 : int.from_bytes(head[:4], "big")]
-    brands = {listed[at : at + 4] for at in range(0, len(listed), 4)}
+    brand_bytes = head[8 : int.from_bytes(head[:4], "big")]
+    brands = {brand_bytes[at : at + 4] for at in range(0, len(brand_bytes), 4)}
     if b"avif" in brands:
         return FileFormat.AVIF
     return FileFormat.HEIC if brands & _HEIC_BRANDS else FileFormat.MP4
@@ -146,15 +146,15 @@ def check_file_type(declared: str, name: str, head: bytes, allowed: Collection[s
     mime = declared.partition(";")[0].strip().lower()
     mime = _MIME_ALIASES.get(mime, mime)
     file_format = detect_format(head)
-    known = _find_type(mime, name, file_format, allowed)
-    if known is None:
+    supported = _find_type(mime, name, file_format, allowed)
+    if supported is None:
         problem = f"it looks like {file_format.value}"
         if mime not in UNSPECIFIED_TYPES:
             problem = f"it was sent as {mime[:80]}, but looks like {file_format.value}"
         raise Refused(ErrorCode.FILE_TYPE, problem)
-    if known.mime not in allowed:
-        raise Refused(ErrorCode.FILE_TYPE, f"files.types does not list {known.mime}")
-    return known
+    if supported.mime not in allowed:
+        raise Refused(ErrorCode.FILE_TYPE, f"files.types does not list {supported.mime}")
+    return supported
 
 
 def _find_type(
@@ -166,21 +166,21 @@ def _find_type(
     ]
     if not candidates:
         return None
-    general = candidates[0]
+    default_type = candidates[0]
     declared = next((candidate for candidate in candidates if candidate.mime == mime), None)
-    if declared is not None and declared is not general:
+    if declared is not None and declared is not default_type:
         return declared
     extensions = (
         (candidate, candidate.extensions) for candidate in candidates if candidate.mime in allowed
     )
     by_name = next(
-        (candidate for candidate, known in extensions if name.lower().endswith(known)), None
+        (candidate for candidate, suffixes in extensions if name.lower().endswith(suffixes)), None
     )
     if by_name is not None or declared is not None:
         return by_name or declared
     is_unambiguous = file_format not in _AMBIGUOUS or mime in UNSPECIFIED_TYPES
     # An MP4 file that is not labelled as audio is usually a video, which is not supported.
-    return general if is_unambiguous and file_format is not FileFormat.MP4 else None
+    return default_type if is_unambiguous and file_format is not FileFormat.MP4 else None
 
 
 def safe_file_name(declared: str, file_type: FileType) -> str:
@@ -216,5 +216,5 @@ def _strip_image_extension(name: str, file_type: FileType) -> str:
         if candidate.is_picture and candidate is not file_type
     )
     extensions = (extension for other in others for extension in other.extensions)
-    wrong = next((extension for extension in extensions if name.lower().endswith(extension)), "")
-    return name[: len(name) - len(wrong)] or name
+    mismatch = next((extension for extension in extensions if name.lower().endswith(extension)), "")
+    return name[: len(name) - len(mismatch)] or name

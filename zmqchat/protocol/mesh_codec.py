@@ -83,7 +83,7 @@ class FrameType(enum.IntEnum):
     ANNOUNCED = 11
 
 
-_TYPE_OF: dict[type, FrameType] = {
+_FRAME_TYPES: dict[type, FrameType] = {
     Beat: FrameType.BEAT,
     Delta: FrameType.DELTA,
     SyncRequest: FrameType.SYNC_REQUEST,
@@ -96,9 +96,9 @@ _TYPE_OF: dict[type, FrameType] = {
     Announced: FrameType.ANNOUNCED,
 }
 _CONTROL_DECODERS: dict[int, msgspec.msgpack.Decoder[Any]] = {
-    frame_type: msgspec.msgpack.Decoder(body_type) for body_type, frame_type in _TYPE_OF.items()
+    frame_type: msgspec.msgpack.Decoder(body_type) for body_type, frame_type in _FRAME_TYPES.items()
 }
-_TOPIC_OF: dict[type, bytes] = {
+_TOPICS: dict[type, bytes] = {
     Beat: TOPIC_BEAT,
     Suspicion: TOPIC_BEAT,
     Delta: TOPIC_PRESENCE,
@@ -139,27 +139,29 @@ class Codec:
         flags = _REPUBLISHED if chat.republished else 0
         body = chat.body
         if len(body) > COMPRESS_OVER_BYTES:
-            body, flags = _compressed(body, flags)
+            body, flags = _compress(body, flags)
         if chat.kind is _UNCOUNTED:
             oseq = 0
         else:
             oseq = self.chat_oseq = self.chat_oseq + 1
-        header = self._header(FrameType.CHAT, flags, oseq)
+        header = self._pack_header(FrameType.CHAT, flags, oseq)
         routing = _CHAT.pack(chat.kind, chat.audience, chat.seq, len(conversation))
         return b"".join((TOPIC_CHAT, header, routing, conversation, body))
 
     def encode_control(self, control: Control, to_node: int | None = None) -> bytes:
         body, flags = _encode_msgpack(control), 0
         if len(body) > COMPRESS_OVER_BYTES:
-            body, flags = _compressed(body, flags)
+            body, flags = _compress(body, flags)
         if to_node is None:
-            topic = _TOPIC_OF[type(control)]
+            topic = _TOPICS[type(control)]
         else:
             topic = node_topic(to_node, with_chat=uses_chat_sockets(control))
         self.control_oseq += 1
-        return topic + self._header(_TYPE_OF[type(control)], flags, self.control_oseq) + body
+        return (
+            topic + self._pack_header(_FRAME_TYPES[type(control)], flags, self.control_oseq) + body
+        )
 
-    def _header(self, frame_type: FrameType, flags: int, oseq: int) -> bytes:
+    def _pack_header(self, frame_type: FrameType, flags: int, oseq: int) -> bytes:
         return _HEADER.pack(
             VERSION, frame_type, flags, self._tag, self.node, self.incarnation, oseq
         )
@@ -204,7 +206,7 @@ def _decode_chat(frame: bytes, start: int, flags: int) -> ChatFrame:
     except UnicodeDecodeError:
         raise BadFrame("malformed") from None
     return ChatFrame(
-        kind, audience, conversation, seq, _body(frame, end, flags), bool(flags & _REPUBLISHED)
+        kind, audience, conversation, seq, _read_body(frame, end, flags), bool(flags & _REPUBLISHED)
     )
 
 
@@ -212,19 +214,19 @@ def _decode_control(
     decoder: msgspec.msgpack.Decoder[Any], frame: bytes, start: int, flags: int
 ) -> Control:
     try:
-        control: Control = decoder.decode(_body(frame, start, flags))
+        control: Control = decoder.decode(_read_body(frame, start, flags))
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         raise BadFrame("malformed") from None
     return control
 
 
-def _compressed(body: bytes, flags: int) -> tuple[bytes, int]:
+def _compress(body: bytes, flags: int) -> tuple[bytes, int]:
     if len(body) > MAX_FRAME_BYTES:
         raise ValueError(f"body of {len(body)} bytes exceeds {MAX_FRAME_BYTES}")
     return zlib.compress(body, level=1), flags | _COMPRESSED
 
 
-def _body(frame: bytes, start: int, flags: int) -> bytes:
+def _read_body(frame: bytes, start: int, flags: int) -> bytes:
     if not flags & _COMPRESSED:
         if len(frame) - start > MAX_FRAME_BYTES:
             raise BadFrame("too_large")

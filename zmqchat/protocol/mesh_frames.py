@@ -155,7 +155,7 @@ class Takeover(msgspec.Struct, frozen=True, array_like=True):
     login_epoch: Count  # assigned by the database; sessions with a lower one are closed
     session: Annotated[
         str, msgspec.Meta(max_length=MAX_LOGIN_CHARS)
-    ]  # the login's name: a page that reconnects logs in under the same one
+    ]  # the login name, which a page reuses when it reconnects
 
 
 class AccountChanged(msgspec.Struct, frozen=True, array_like=True):

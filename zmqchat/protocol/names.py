@@ -21,23 +21,23 @@ _INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Zs", "Zl", "Zp", "Mn", "Mc", "Me"})
 _BLANKS = frozenset("\u115f\u1160\u2800\u3164\uffa0")  # letters and a symbol that look like spaces
 
 
-def name_problem(text: str, what: str = "name") -> str | None:
+def name_problem(text: str, label: str = "name") -> str | None:
     """Return why a name is invalid, in one sentence, or None if it is valid."""
     if not 1 <= len(text) <= MAX_NAME_CHARS:
-        return f"{what} has {len(text)} characters; expected 1 to {MAX_NAME_CHARS}"
+        return f"{label} has {len(text)} characters; expected 1 to {MAX_NAME_CHARS}"
     if text != text.strip():
-        return f"{what} {text!r} begins or ends with a space"
+        return f"{label} {text!r} begins or ends with a space"
     if text.isascii() and text.isprintable():  # the fast path for nearly all names and client ids
         return None
     # Cc: control, Cs: surrogate, Zl and Zp: line and paragraph separators.
     if any(unicodedata.category(character) in {"Cc", "Cs", "Zl", "Zp"} for character in text):
-        return f"{what} {text!r} contains a control character"
+        return f"{label} {text!r} contains a control character"
     if any(unicodedata.bidirectional(character) in _BIDI_CONTROLS for character in text):
-        return f"{what} {text!r} contains a character that changes the text direction"
+        return f"{label} {text!r} contains a character that changes the text direction"
     if not unicodedata.is_normalized("NFC", text):
-        return f"{what} {text!r} is not in Unicode normal form C"
+        return f"{label} {text!r} is not in Unicode normal form C"
     if is_blank(text):
-        return f"{what} {text!r} has no visible characters"
+        return f"{label} {text!r} has no visible characters"
     return None
 
 
@@ -54,11 +54,13 @@ def is_blank(text: str) -> bool:
     )
 
 
-def site_of(customer: str) -> str:
+def get_customer_site(customer: str) -> str:
     """Return a customer's site, or "" if it is unknown.
 
-    >>> site_of("shop:42"), site_of("v-0123456789abcdef@shop"), site_of("v-0123456789abcdef")
-    ('shop', 'shop', '')
+    >>> get_customer_site("shop:42"), get_customer_site("v-0123456789abcdef@shop")
+    ('shop', 'shop')
+    >>> get_customer_site("v-0123456789abcdef")
+    ''
     """
     site, colon, _ = customer.partition(":")
     if colon:
@@ -72,13 +74,13 @@ def clean_name(text: str) -> str:
     >>> clean_name(" Mu\u0308ller\t& Co "), clean_name("\u200b")
     ('Müller & Co', '')
     """
-    kept = "".join(
+    filtered = "".join(
         character
         for character in " ".join(text.split())
         if unicodedata.category(character) not in {"Cc", "Cs"}
         and unicodedata.bidirectional(character) not in _BIDI_CONTROLS
     )
-    truncated = unicodedata.normalize("NFC", kept).strip()[:MAX_NAME_CHARS].rstrip()
+    truncated = unicodedata.normalize("NFC", filtered).strip()[:MAX_NAME_CHARS].rstrip()
     return truncated if name_problem(truncated) is None else ""
 
 
@@ -93,9 +95,9 @@ def normalize_name(text: str) -> str:
     return unicodedata.normalize("NFC", text).strip()
 
 
-def read_name(text: str, what: str = "name") -> str:
+def parse_name(text: str, label: str = "name") -> str:
     """Normalize and check a name entered by a user; raise `Refused` with ``bad_name``."""
-    return check_name(normalize_name(text), what)
+    return check_name(normalize_name(text), label)
 
 
 def name_key(name: str) -> str:
@@ -107,8 +109,8 @@ def name_key(name: str) -> str:
     return unicodedata.normalize("NFKC", unicodedata.normalize("NFKC", name).casefold())
 
 
-def check_name(text: str, what: str = "name") -> str:
+def check_name(text: str, label: str = "name") -> str:
     """Return the name unchanged, or raise `Refused` with ``bad_name``."""
-    if (problem := name_problem(text, what)) is not None:
+    if (problem := name_problem(text, label)) is not None:
         raise Refused(ErrorCode.BAD_NAME, problem)
     return text

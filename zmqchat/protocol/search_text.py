@@ -28,7 +28,7 @@ _LETTERS = str.maketrans(
 )
 _NUMBER = re.compile("[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]")
 _SEPARATOR = re.compile("[^0-9]+")
-PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not joined
+MIN_PHONE_DIGITS = 7  # adjacent numbers with fewer digits in total are not joined
 
 # Unicode normalization is quadratic in the number of unordered combining marks, and holds the GIL.
 # Text is therefore folded in chunks, split before a non-combining character where possible.
@@ -48,14 +48,14 @@ def fold_letters(text: str) -> str:
     """Fold characters without joining phone numbers; used for query terms."""
     if text.isascii():
         return text.lower()
-    return "".join(map(_fold_piece, PIECE.findall(text)))
+    return "".join(map(_fold_chunk, PIECE.findall(text)))
 
 
-def _fold_piece(piece: str) -> str:
-    plain = _IGNORED.sub("", unicodedata.normalize("NFKD", piece)).lower()
+def _fold_chunk(chunk: str) -> str:
+    plain = _IGNORED.sub("", unicodedata.normalize("NFKD", chunk)).lower()
     return unicodedata.normalize("NFC", plain.translate(_LETTERS))
 
 
 def _join_phone_digits(number: re.Match[str]) -> str:
     digits = _SEPARATOR.sub("", number[0])
-    return digits if len(digits) >= PHONE_DIGITS else number[0]
+    return digits if len(digits) >= MIN_PHONE_DIGITS else number[0]

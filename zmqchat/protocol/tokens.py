@@ -56,7 +56,7 @@ class Proofs:
         return hmac.digest(self._key, f"{user}\0{session}".encode(), "sha256")
 
 
-def offered_proof(subprotocols: str) -> str | None:
+def find_proof(subprotocols: str) -> str | None:
     """Find a proof in the Sec-WebSocket-Protocol header of a client."""
     for offered in subprotocols.split(","):
         if (text := offered.strip()).startswith(PROOF_PREFIX):
@@ -64,15 +64,15 @@ def offered_proof(subprotocols: str) -> str | None:
     return None
 
 
-TICKET_S = 30  # lifetime of a ticket
-COMMAND_S = 60  # lifetime of a command token
+TICKET_LIFETIME_S = 30  # lifetime of a ticket
+COMMAND_LIFETIME_S = 60  # lifetime of a command token
 COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
 
 ALGORITHM = "HS256"
 _HEADER = base64.urlsafe_b64encode(b'{"alg":"HS256","typ":"JWT"}') + b"."  # needs no padding
 MAX_TOKEN_CHARS = 3072  # the longest names, with each character escaped, need 2,500
 MAX_SITE_TOKEN_CHARS = 8192  # site tokens can carry custom fields and are sent in a request body
-MAX_AHEAD_MS = 5 * 60 * 1000  # maximum lifetime of a site's token
+MAX_SITE_TOKEN_LIFETIME_MS = 5 * 60 * 1000  # maximum lifetime of a site's token
 LEEWAY_MS = 30 * 1000  # maximum clock skew allowed for a site
 
 Name = Annotated[str, msgspec.Meta(min_length=1, max_length=MAX_NAME_CHARS)]
@@ -83,7 +83,7 @@ class Purpose(enum.StrEnum):
 
     IDENTITY = "identity"  # a customer without a password, on all nodes
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
-    RENEWAL = "renewal"  # the same on all nodes; also the token of a bot
+    RENEWAL = "renewal"  # like COOKIE, but valid on all nodes; also used for bots
     TICKET = "ticket"  # one WebSocket on one node
     DEVICE = "device"  # exempts a known device from sign-in delays caused by others
     MAIL = "mail"  # an identity, from the link in an e-mail
@@ -164,7 +164,7 @@ class Tokens:
     def command(self, now_ms: int) -> str:
         """Create the Authorization header of an operator command."""
         now_s = now_ms // 1000
-        token = UserToken("operator", "", "", now_s, now_s + COMMAND_S)
+        token = UserToken("operator", "", "", now_s, now_s + COMMAND_LIFETIME_S)
         return f"{COMMAND_SCHEME} {self.make(Purpose.COMMAND, token)}"
 
     def check_command(self, header: str, now_ms: int) -> bool:
@@ -209,7 +209,7 @@ def _check_times(claims: SiteClaims, now_ms: int) -> None:
         raise msgspec.ValidationError("`exp` has passed")
     if (claims.nbf or 0) * 1000 > now_ms + LEEWAY_MS:
         raise msgspec.ValidationError("`nbf` is in the future")
-    if claims.exp * 1000 > now_ms + MAX_AHEAD_MS + LEEWAY_MS:
+    if claims.exp * 1000 > now_ms + MAX_SITE_TOKEN_LIFETIME_MS + LEEWAY_MS:
         raise msgspec.ValidationError("`exp` is more than 5 minutes ahead; expected seconds")
 
 

@@ -28,9 +28,9 @@ from zmqchat.config.cards import (
     SINGLE_SECTIONS,
     CardId,
     Values,
+    editable_keys,
     file_cards,
-    shop_keys,
-    values_of,
+    get_card_values,
     webhook_id,
     with_values,
     without_defaults,
@@ -111,10 +111,10 @@ class Card:
 
     @property
     def values(self) -> Values:
-        keys = shop_keys(self.id.section)
+        keys = editable_keys(self.id.section)
         return {
             path: normalize_hours(value) if keys[path].value_format is SHIFTS and value else value
-            for path, value in values_of(self.id.section, self.part).items()
+            for path, value in get_card_values(self.id.section, self.part).items()
         }
 
     @property
@@ -263,7 +263,7 @@ def duplicate_url(card_id: CardId) -> SettingProblem:
 
 def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
     for card_id, part in file_cards(sources.file).items():
-        locked = list(without_defaults(card_id.section, values_of(card_id.section, part)))
+        locked = list(without_defaults(card_id.section, get_card_values(card_id.section, part)))
         if "hours.weekdays" in locked:  # single days would override it
             locked += [day for day in _WEEKDAYS if day not in locked]
         secret = sources.file_secrets.get(card_id)

@@ -13,7 +13,14 @@ from urllib.parse import quote, urlsplit
 import msgspec
 
 from zmqchat.config import formats
-from zmqchat.config.cards import LIST_SECTIONS, SINGLE, SINGLE_SECTIONS, CardId, Values, shop_keys
+from zmqchat.config.cards import (
+    LIST_SECTIONS,
+    SINGLE,
+    SINGLE_SECTIONS,
+    CardId,
+    Values,
+    editable_keys,
+)
 from zmqchat.config.key_specs import KeySpec
 from zmqchat.config.loading import find_errors, normalize
 from zmqchat.config.opening_hours import parse_shifts
@@ -69,7 +76,7 @@ def check_id(section: str, item: str) -> CardId:
 
 def parse_changes(card: CardId, typed: Mapping[str, Any]) -> Values:
     """Return the normal form of each value; empty ones become the default. Raise `Refused`."""
-    keys = shop_keys(card.section)
+    keys = editable_keys(card.section)
     values = {
         path: _parse(value, keys[path]) if path in keys else value for path, value in typed.items()
     }
@@ -79,7 +86,7 @@ def parse_changes(card: CardId, typed: Mapping[str, Any]) -> Values:
 
 
 def check_value(card: CardId, path: str, value: object) -> SettingProblem | None:
-    key = shop_keys(card.section).get(path)
+    key = editable_keys(card.section).get(path)
     if key is None:
         return problem(card, path[:100], "unknown", "unknown key, or allowed in nodes.yaml only")
     if value is None and key.required:

@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from zmqchat.config import Retention
-from zmqchat.config.cards import SINGLE, CardId, Values, shop_keys
+from zmqchat.config.cards import SINGLE, CardId, Values, editable_keys
 from zmqchat.errors import ConfigError
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.settings.parsing import check_id, parse_changes
@@ -90,7 +90,7 @@ def _flatten(section: str, part: dict[str, Any], prefix: str = "") -> Iterator[t
     for name, value in part.items():
         path = f"{prefix}{name}"
         if isinstance(value, dict) and any(
-            key.startswith(f"{path}.") for key in shop_keys(section)
+            key.startswith(f"{path}.") for key in editable_keys(section)
         ):
             yield from _flatten(section, value, f"{path}.")
         else:

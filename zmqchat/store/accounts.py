@@ -15,7 +15,7 @@ from typing import Any
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.names import check_name, name_key, read_name
+from zmqchat.protocol.names import check_name, name_key, parse_name
 from zmqchat.store import audit_log
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import UserTable, fetch_rows
@@ -45,7 +45,7 @@ def add_user(
 ) -> AccountRecord:
     """Create an account; raise `Refused` if it exists, or if the name was erased."""
     hashed = None if password is None else hash_password(check_password(password, name))
-    display_name = read_name(display_name or name, "display name")
+    display_name = parse_name(display_name or name, "display name")
     detail = f"role {role_name(role, auditor=auditor)}"
     with audited(transactions, "user_added", name, detail, by=by, exclusive=True) as now_ms:
         database = transactions.database
@@ -112,7 +112,7 @@ def enable_user(transactions: Transactions, name: str, *, by: str | None = None)
 def rename_user(
     transactions: Transactions, name: str, display_name: str, *, by: str | None = None
 ) -> AccountRecord:
-    display_name = read_name(display_name, "display name")
+    display_name = parse_name(display_name, "display name")
     with audited(transactions, "user_renamed", name, by=by) as now_ms:
         return change(transactions.database, now_ms, name, display_name=display_name)
 

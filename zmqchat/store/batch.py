@@ -13,7 +13,7 @@ from typing import cast
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.protocol.names import site_of
+from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.dialects.base import (
     Cursor,
     FileAttachment,
@@ -338,7 +338,7 @@ class Batch:
             if draft.by_desk and draft.conversation in ended:
                 ended.remove(draft.conversation)
                 head = heads[draft.conversation]
-                since, site = cast("int", head.waited_since), site_of(head.customer)
+                since, site = cast("int", head.waited_since), get_customer_site(head.customer)
                 waits.append(NewWait(head.id, site, since, now_ms, draft.author))
         statements.end_waits(cursor, waits)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.names import read_name
+from zmqchat.protocol.names import parse_name
 from zmqchat.store import accounts
 from zmqchat.store.records import AccountRecord
 from zmqchat.store.transactions import Transactions
@@ -20,7 +20,7 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
     Raise `Refused` if the account is not a bot's.
     """
     if display_name is not None:
-        display_name = read_name(display_name, "display name")
+        display_name = parse_name(display_name, "display name")
     with accounts.audited(transactions, "token_made", name) as now_ms:
         database = transactions.database
         existing = accounts.find(database, name)

@@ -11,7 +11,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating
 from zmqchat.protocol.client_events import Role, iso_time
-from zmqchat.protocol.names import site_of
+from zmqchat.protocol.names import get_customer_site
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.entry_ids import insert_entry
@@ -127,7 +127,7 @@ def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
     ((row_id, since),) = found
     if since is None:
         return
-    wait = {"conversation": row_id, "site": site_of(conversation), "since": since}
+    wait = {"conversation": row_id, "site": get_customer_site(conversation), "since": since}
     EndedWaitTable.insert(wait, ended_at=now_ms).execute(database)
     ConversationTable.update(waiting_since=None).where(ConversationTable.id == row_id).execute(
         database

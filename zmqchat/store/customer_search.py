@@ -82,7 +82,7 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     rows = fetch_rows(
         database, query.order_by(ConversationTable.updated_at.desc()).limit(MAX_RESULTS)
     )
-    return [FoundCustomer(name, _decode(details or "{}").any_email) for name, details in rows]
+    return [FoundCustomer(name, _decode(details or "{}").preferred_email) for name, details in rows]
 
 
 def _trimmed(part: str) -> str:

@@ -7,7 +7,7 @@ from urllib.parse import unquote
 
 from zmqchat.config import Routing, Team
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.names import site_of
+from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.dialects.base import Cursor, HeadRow, HeadUpdate, Statements
 from zmqchat.store.records import Draft
 
@@ -24,7 +24,7 @@ class Router:
         chosen = self._teams.get(route.team)
         if chosen is not None and chosen.offered and self._routing.ask_customer:
             return chosen.id
-        site = site_of(customer) or route.site
+        site = get_customer_site(customer) or route.site
         matches = {
             team.id: specificity
             for team in self._teams.values()

@@ -57,7 +57,7 @@ def set_secret(database: Database, card: CardId, encrypted: str | None) -> None:
 
 
 def has_customers(database: Database, site: str) -> bool:
-    """Whether a conversation belongs to a site; see `names.site_of`."""
+    """Whether a conversation belongs to a site; see `names.get_customer_site`."""
     name = ConversationTable.customer
     query = ConversationTable.select().where(
         name.startswith(f"{site}:") | name.endswith(f"@{site}")

@@ -18,7 +18,7 @@ import peewee
 from peewee import fn
 
 from zmqchat.protocol.cases import Rating
-from zmqchat.protocol.names import site_of
+from zmqchat.protocol.names import get_customer_site
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable
@@ -194,7 +194,7 @@ def _ratings(database: Database, days: Days, teams: Collection[str] | None) -> l
     if teams is not None:
         query = query.where(CaseEntryTable.conversation.in_(_conversations_in(teams)))
     return [
-        _Rated(kind == Rating.GOOD, agent, site_of(customer), days.start_of(at))
+        _Rated(kind == Rating.GOOD, agent, get_customer_site(customer), days.start_of(at))
         for kind, agent, customer, at in _rows(database, query)
     ]
 

@@ -20,11 +20,11 @@ from zmqchat.chat.hub import Session
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import CloseCode, ErrorCode, Limited, Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
-from zmqchat.protocol.client_events import PROTOCOL_V1, client_id_of, decode_event
+from zmqchat.protocol.client_events import PROTOCOL_V1, decode_event, extract_client_id
 from zmqchat.protocol.client_frames import Welcome, erased_frame, error_frame, welcome_frame
 from zmqchat.protocol.mesh_frames import State
 from zmqchat.protocol.names import name_problem
-from zmqchat.protocol.tokens import offered_proof
+from zmqchat.protocol.tokens import find_proof
 from zmqchat.tasks import retrieve_exception
 from zmqchat.web.auth.authentication import BadTicket
 from zmqchat.web.handler import SECURITY_HEADERS, MethodHandler, set_security_headers
@@ -112,7 +112,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             self._end_code = CloseCode.SIGN_IN_AGAIN
             return True
         session = self._new_session(identity)
-        proof = offered_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
+        proof = find_proof(self.request.headers.get("Sec-WebSocket-Protocol", ""))
         try:
             slot = self._slot = self._limiter.sockets.open_websocket(
                 self.request, user, agent=session.agent
@@ -238,7 +238,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         if refusal is None:
             self._end_session(CloseCode.FLOODING)
         elif session.outbox.has_room():
-            refusal.client_id = client_id_of(payload)
+            refusal.client_id = extract_client_id(payload)
             session.push(error_frame(refusal))
 
     def check_alive(self) -> None:
@@ -286,14 +286,14 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             connection.stream.close()  # a close frame would wait behind the unsent data
             return
         self._writing = True
-        session.writing = len(data)
+        session.in_flight_bytes = len(data)
         written.add_done_callback(functools.partial(self._on_written, slot))
 
     def _on_written(self, slot: Slot, future: asyncio.Future[None]) -> None:
         slot.release()
         self._writing = False
         if self._session is not None:
-            self._session.writing = 0
+            self._session.in_flight_bytes = 0
         if not future.cancelled() and future.exception() is None:
             self.write_outbox()
             if self._end_after_writing is not None and not self._writing:

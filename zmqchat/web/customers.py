@@ -12,8 +12,8 @@ from zmqchat.protocol.customer_profile import (
     Details,
     RawFacts,
     Visit,
+    check_attributes,
     check_email,
-    check_facts,
     check_visit,
 )
 from zmqchat.store import accounts, customer_profile
@@ -93,7 +93,7 @@ class CustomerHandler(ApiHandler):
             services.chat.typing.notify_customer_changed(
                 name, account.display_name if account else name
             )
-        self.respond(ProfileUpdateResult(profile.any_email, ignored))
+        self.respond(ProfileUpdateResult(profile.preferred_email, ignored))
 
     def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
         """Return the valid details and the reasons for ignoring the rest; may raise `Refused`."""
@@ -108,11 +108,11 @@ class CustomerHandler(ApiHandler):
                 )
             changes["visit"] = check_visit(update.visit)
         if update.said is not None:
-            changes["said"], ignored = check_facts(update.said)
+            changes["said"], ignored = check_attributes(update.said)
         sign_ins = self.services.access.sign_ins
         if update.token is not None and sign_ins is not None:
             site_facts = sign_ins.site_facts(update.token, name)
             if site_facts is not None:
-                changes["proven"], problems = check_facts(site_facts)
+                changes["proven"], problems = check_attributes(site_facts)
                 ignored += [f"token: {problem}" for problem in problems]
         return changes, ignored

@@ -10,7 +10,7 @@ from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
-from zmqchat.protocol.names import check_name, is_blank, read_name
+from zmqchat.protocol.names import check_name, is_blank, parse_name
 from zmqchat.store import accounts, cases, conversations, replies
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.visibility import visible
@@ -201,7 +201,7 @@ class RepliesHandler(ApiHandler):
         body = self.body(ReplyChange)
         reply = await self.services.store.write(
             replies.save,
-            read_name(body.name),
+            parse_name(body.name),
             _reply_texts(body),
             instead_of=body.instead_of,
             keep_other_languages=body.texts is None,
@@ -231,14 +231,14 @@ class TeamHandler(ApiHandler):
     @operation("/api/team", Right.AGENT, "List all agents and bots", response=list[Colleague])
     async def get(self) -> None:
         agents = await self.services.store.read(accounts.agents)
-        presence_of = self.services.chat.availability.presence_of
+        get_presence = self.services.chat.availability.get_presence
         self.respond(
             [
                 Colleague(
                     agent.name,
                     agent.display_name,
                     agent.role,
-                    presence_of(agent.name) == "here",
+                    get_presence(agent.name) == "here",
                     agent.picture_url,
                 )
                 for agent in agents

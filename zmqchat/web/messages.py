@@ -9,7 +9,7 @@ import msgspec
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.client_events import Announcement, Number, Send, To, checked_send
+from zmqchat.protocol.client_events import Announcement, Number, Send, To, validate_send
 from zmqchat.protocol.client_frames import Receipt, ToCome
 from zmqchat.protocol.names import check_name
 from zmqchat.store import scheduled
@@ -98,7 +98,7 @@ class MessagesHandler(SenderHandler):
         sender = identity.user if sender is None else sender
         send = Send(body.msg, sender, receiver, body.client_id, body.file, body.route)
         return await self.services.chat.scheduled.send(
-            checked_send(send, self.services.limiter.limits.message_bytes),
+            validate_send(send, self.services.limiter.limits.message_bytes),
             identity,
             self._due_at(body),
             is_held=body.hold_ms is not None,

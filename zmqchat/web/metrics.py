@@ -103,7 +103,7 @@ class NodeCollector(Collector):
         help_text = "Database checks for messages missed by the mesh"
         yield _counter("zmqchat_rechecks", help_text, chat.recovery.rechecks)
         help_text = "Resumed sessions; after an incomplete one the client loads the history"
-        answers = {"complete": 0, "incomplete": 0} | chat.resumes.answers
+        answers = {"complete": 0, "incomplete": 0} | chat.resumes.response_counts
         yield _counter("zmqchat_resumes", help_text, answers, "result")
 
     def _sessions(self) -> Iterator[Metric]:
@@ -154,7 +154,7 @@ def make_registry(
     registry.register(
         NodeCollector(bus.counts, store.counts, chat, sockets, limiter, monitor, outbound)
     )
-    registry.register(chat.delivery.seconds)
+    registry.register(chat.delivery.latency_histogram)
     registry.register(store.counts.commit_seconds)
     return registry
 

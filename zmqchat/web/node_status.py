@@ -172,7 +172,7 @@ class NodeMonitor:
             cpu=round((now.cpu_s - recent.cpu_s) / elapsed, 3),
             loop_lag=round(self.loop_lag, 4),
             commit_p95=_p95(counts.commit_seconds, minute.commits, now.commits),
-            delivery_p95=_p95(chat.delivery.seconds, minute.deliveries, now.deliveries),
+            delivery_p95=_p95(chat.delivery.latency_histogram, minute.deliveries, now.deliveries),
             messages_per_second=round((now.messages - recent.messages) / elapsed, 1),
             writes_waiting=counts.queue_length,
             hears=cluster.peers.health_by_name(),
@@ -220,7 +220,7 @@ class NodeMonitor:
             time.process_time(),
             counts.stored,
             [count for _, count in _buckets(counts.commit_seconds)],
-            [count for _, count in _buckets(self._chat.delivery.seconds)],
+            [count for _, count in _buckets(self._chat.delivery.latency_histogram)],
         )
 
     def _memory_bytes(self) -> int | None:

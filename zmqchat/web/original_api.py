@@ -31,7 +31,7 @@ class WebSocketAddressHandler(ApiHandler):
     async def get(self, user: str) -> None:
         name = checked_user(user)
         services = self.services
-        node = services.cluster.less_loaded()
+        node = services.cluster.pick_less_loaded()
         query = services.access.authenticator.websocket_query(self.caller, name, node)
         address = node.url.replace("http", "ws", 1).rstrip("/")
         self.respond(f"{address}/websocket/mq/chat/{quote(name, safe='')}{query}")

@@ -7,7 +7,7 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
-from zmqchat.protocol.names import read_name
+from zmqchat.protocol.names import parse_name
 from zmqchat.store import accounts, profiles
 from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.api import AuthHandler, SignedIn
@@ -68,7 +68,7 @@ class ProfileHandler(AuthHandler):
         body, user = self.body(ProfileChange), self.caller.user
         if self.caller.role is Role.BOT and body != ProfileChange():
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot change its profile")
-        name = None if body.display_name is None else read_name(body.display_name, "displayName")
+        name = None if body.display_name is None else parse_name(body.display_name, "displayName")
         email = None if body.email is None else check_email(body.email)
         if email is not None:
             await self.sign_ins.check_credentials(user, body.current_password, self.request)

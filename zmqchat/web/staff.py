@@ -10,7 +10,7 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
-from zmqchat.protocol.names import read_name
+from zmqchat.protocol.names import parse_name
 from zmqchat.store import accounts, profiles
 from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.rights import Right
@@ -87,7 +87,7 @@ class StaffHandler(ApiHandler):
             account.role,
             account.password_hash is not None,
             account.disabled,
-            self.services.chat.availability.presence_of(account.name),
+            self.services.chat.availability.get_presence(account.name),
             account.email if sees_email else "",
             account.picture_url,
             account.auditor,
@@ -115,8 +115,8 @@ class AccountsHandler(StaffHandler):
     async def post(self) -> None:
         """Give the colleague the address `/sign-in#link=` followed by the returned `link`."""
         body = self.body(Invitation)
-        name = read_name(body.user, "user name")
-        display_name = read_name(body.display_name.strip() or name, "displayName")
+        name = parse_name(body.user, "user name")
+        display_name = parse_name(body.display_name.strip() or name, "displayName")
         await self.services.store.write(
             accounts.add_user,
             name,
@@ -154,7 +154,7 @@ class AccountChangesHandler(StaffHandler):
             auditor = stays_auditor if body.auditor is None else body.auditor
             account = await store.write(accounts.set_role, name, role, auditor=auditor, by=by)
         if body.display_name is not None:
-            display_name = read_name(body.display_name, "displayName")
+            display_name = parse_name(body.display_name, "displayName")
             account = await store.write(accounts.rename_user, name, display_name, by=by)
         if email is not None:
             account = await store.write(profiles.update, name, by=by, email=email)

@@ -67,7 +67,7 @@ class TraceHandler(ApiHandler):
                 services.cluster.peers.own.name,
                 [
                     self._describe_step(step, offset_ms, open_sessions)
-                    for step in trace.steps_of(conversation, int(digits))
+                    for step in trace.get_steps(conversation, int(digits))
                 ],
                 None if trace.since is None else round(offset_ms + trace.since * 1000),
                 follows=bool(open_sessions),
@@ -84,5 +84,5 @@ class TraceHandler(ApiHandler):
             user = None if session is None else session.user
             waits = session is not None and len(session.outbox) > 0
             recipients.append(TracedSession(peers.own.session_name(number), user, waits))
-        by = peers.name_of(record.node) if record.node else None
+        by = peers.node_name(record.node) if record.node else None
         return TracedStep(round(offset_ms + record.at_s * 1000), record.step, by, recipients)

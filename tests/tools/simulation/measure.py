@@ -137,7 +137,7 @@ def make_world(
     direct: bool = False,
     loss: float = 0.0,
     relays: int = RELAYS,
-    guards_pauses: bool = True,
+    detect_pauses: bool = True,
     decode_each: bool = False,
 ) -> World:
     """Create a settled cluster, and exempt its millions of objects from garbage collection."""
@@ -148,7 +148,7 @@ def make_world(
         forwarders=() if direct else ("f1",),
         loss=loss,
         relays=relays,
-        guards_pauses=guards_pauses,
+        detect_pauses=detect_pauses,
         decode_each=decode_each,
     )
     gc.freeze()

@@ -42,11 +42,11 @@ class World(Transport):
         loss: float = 0.0,
         decode_each: bool = False,
         relays: int = RELAYS,
-        guards_pauses: bool = True,
+        detect_pauses: bool = True,
     ) -> None:
         super().__init__(seed, forwarders, loss=loss, decode_each=decode_each)
         self._relays = relays
-        self._guards_pauses = guards_pauses
+        self._guards_pauses = detect_pauses
         self._next_session = itertools.count(1)
         self._given_up: set[int] = set()  # nodes that forwarders currently report as lost
         for number in range(1, nodes + 1):
@@ -103,7 +103,7 @@ class World(Transport):
             self.clock(host),
             settled=settled,
             relays=self._relays,
-            guards_pauses=self._guards_pauses,
+            detect_pauses=self._guards_pauses,
         )
         for watcher in self.watchers:
             watcher.on_start(host)

@@ -25,7 +25,7 @@ from zmqchat.protocol.names import (
     name_key,
     name_problem,
     normalize_name,
-    read_name,
+    parse_name,
 )
 from zmqchat.protocol.tokens import BadToken, Purpose, SiteTokens, UserToken
 from zmqchat.store import access_checks, accounts, customer_profile, profiles
@@ -256,4 +256,4 @@ class SignIns:
 
 
 def _checked_display_name(text: str) -> str:
-    return read_name(text, "displayName")
+    return parse_name(text, "displayName")

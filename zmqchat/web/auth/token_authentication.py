@@ -28,7 +28,7 @@ from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
-from zmqchat.protocol.tokens import TICKET_S, BadToken, Purpose, Ticket, Tokens, UserToken
+from zmqchat.protocol.tokens import TICKET_LIFETIME_S, BadToken, Purpose, Ticket, Tokens, UserToken
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store import access_checks
 from zmqchat.store.database import Store
@@ -264,7 +264,7 @@ class TokenAuthenticator:
             identity.user,
             identity.role,
             identity.display_name,
-            self._now_ms() // 1000 + TICKET_S,
+            self._now_ms() // 1000 + TICKET_LIFETIME_S,
             secrets.token_urlsafe(NONCE_BYTES),
             node.number,
             node.incarnation,
