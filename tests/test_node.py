@@ -17,7 +17,7 @@ from zmqchat import node
 from zmqchat.config import Config, Node
 from zmqchat.errors import ConfigError, DatabaseDown, StartError
 from zmqchat.store.database import Store
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 
 def config_of(folder: Path) -> Config:
@@ -32,10 +32,10 @@ def test_node_stops_when_a_background_loop_ends(
 ) -> None:
     """It exits so that it is restarted, instead of running without that loop."""
 
-    async def fail(_: Repeating) -> None:
+    async def fail(_: PeriodicTask) -> None:
         raise LookupError("a mistake")
 
-    monkeypatch.setattr(Repeating, "run", fail)
+    monkeypatch.setattr(PeriodicTask, "run", fail)
     config = config_of(tmp_path)
     with pytest.raises(StartError, match="n1: a background task failed, see the log"):
         asyncio.run(asyncio.wait_for(node._run(config, config.nodes[0]), PATIENCE_S))
@@ -92,7 +92,7 @@ async def test_a_node_waits_for_its_database_server(
 
     monkeypatch.setattr(Store, "open", open_later)
     config = config_of(tmp_path)
-    async with node.running(config, config.nodes[0], awaits_database=True):
+    async with node.running(config, config.nodes[0], wait_for_db=True):
         pass
     with pytest.raises(DatabaseDown):
         async with node.running(config, config.nodes[0]):

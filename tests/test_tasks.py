@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StoreUnavailable
-from zmqchat.tasks import Repeating, Tasks
+from zmqchat.tasks import PeriodicTask, Tasks
 
 
 async def test_failed_task_is_logged_and_reported(caplog: pytest.LogCaptureFixture) -> None:
@@ -70,12 +70,12 @@ async def test_periodic_work_runs_again_on_request() -> None:
         done.release()
         await gate.wait()
 
-    repeating = Repeating("work", work, lambda: 3600.0, min_s=0)
+    repeating = PeriodicTask("work", work, lambda: 3600.0, min_s=0)
     tasks = Tasks()
     tasks.spawn(repeating.run())
-    repeating.soon()
+    repeating.run_soon()
     await asyncio.wait_for(done.acquire(), PATIENCE_S)
-    repeating.soon()
+    repeating.run_soon()
     gate.set()
     await asyncio.wait_for(done.acquire(), PATIENCE_S)
     await tasks.cancel()
@@ -94,7 +94,7 @@ async def test_database_outage_is_logged_once(caplog: pytest.LogCaptureFixture) 
             raise StoreUnavailable("away")
 
     tasks = Tasks()
-    tasks.spawn(Repeating("read", read, lambda: 0.0, min_s=0).run())
+    tasks.spawn(PeriodicTask("read", read, lambda: 0.0, min_s=0).run())
     await asyncio.wait_for(over.wait(), PATIENCE_S)
     await tasks.cancel()
     assert [record.getMessage() for record in caplog.records] == [

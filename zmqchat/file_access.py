@@ -10,7 +10,7 @@ import stat
 from pathlib import Path
 
 
-def reason(error: OSError) -> str:
+def describe_os_error(error: OSError) -> str:
     """Describe a file error. For a permission error, name the owner and the current user."""
     text = error.strerror or str(error)
     if error.errno != errno.EACCES or not isinstance(error.filename, str | bytes | os.PathLike):
@@ -35,9 +35,11 @@ def write_problem(path: Path) -> str:
     try:
         is_read_only = os.statvfs(path).f_flag & os.ST_RDONLY
     except OSError as error:
-        return reason(error)
+        return describe_os_error(error)
     number = errno.EROFS if is_read_only else errno.EACCES
-    return f"cannot be written: {reason(OSError(number, os.strerror(number), str(path)))}"
+    return (
+        f"cannot be written: {describe_os_error(OSError(number, os.strerror(number), str(path)))}"
+    )
 
 
 def _user_name(uid: int) -> str:
@@ -58,6 +60,6 @@ def match_directory_owner(*paths: Path) -> None:
         with contextlib.suppress(OSError):
             directory, file = path.parent.stat(), path.lstat()
             # Skip links, since that would change the owner of a different file.
-            ours = file.st_uid == 0 and file.st_nlink == 1 and stat.S_ISREG(file.st_mode)
-            if ours and directory.st_uid != 0:
+            is_root_file = file.st_uid == 0 and file.st_nlink == 1 and stat.S_ISREG(file.st_mode)
+            if is_root_file and directory.st_uid != 0:
                 os.chown(path, directory.st_uid, directory.st_gid, follow_symlinks=False)

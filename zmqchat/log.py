@@ -20,14 +20,14 @@ class _Formatter(logging.Formatter):
     """Escapes control characters in untrusted input. Tracebacks keep their line breaks."""
 
     def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - an override
-        return _escaped(super().formatMessage(record))
+        return _escape(super().formatMessage(record))
 
     def format(self, record: logging.LogRecord) -> str:
         # Indent continuation lines, so that exception text cannot pass for a log line.
-        return "\n  ".join(map(_escaped, super().format(record).split("\n")))
+        return "\n  ".join(map(_escape, super().format(record).split("\n")))
 
 
-def _escaped(text: str) -> str:
+def _escape(text: str) -> str:
     return "".join(
         char if char.isprintable() else char.encode("unicode_escape").decode() for char in text
     )
@@ -39,7 +39,7 @@ def timestamp(at_s: float | None = None) -> str:
     return f"{time.strftime(_TIME_FORMAT, time.gmtime(now_ms // 1000))}.{now_ms % 1000:03}Z"
 
 
-def json_line(
+def format_json_line(
     node: str, message: str, *, logger: str, level: str = "INFO", at_s: float | None = None
 ) -> str:
     """Format a log line as ASCII-only JSON, which cannot contain terminal control sequences.
@@ -62,7 +62,7 @@ class _JsonFormatter(logging.Formatter):
         self._node = node
 
     def format(self, record: logging.LogRecord) -> str:
-        return json_line(
+        return format_json_line(
             self._node,
             super().format(record),
             logger=record.name,

@@ -68,12 +68,10 @@ GC_THRESHOLDS = (10_000, 2, 1000)
 SWITCH_INTERVAL_S = 0.0001
 
 
-def run(
-    config: Config, node: Node, *, insecure: bool = False, awaits_database: bool = False
-) -> None:
+def run(config: Config, node: Node, *, insecure: bool = False, wait_for_db: bool = False) -> None:
     """Run a node until SIGTERM or SIGINT; raise `ConfigError` or `StartError` if it cannot start.
 
-    Print one line when ready. If ``awaits_database`` is set, wait for the database server, which
+    Print one line when ready. If ``wait_for_db`` is set, wait for the database server, which
     may start later than this process after a power cut.
     """
     check_open_mode(config, node, insecure=insecure)
@@ -81,10 +79,10 @@ def run(
     gc.set_threshold(*GC_THRESHOLDS)
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
-        runner.run(_run(config, node, awaits_database=awaits_database))
+        runner.run(_run(config, node, wait_for_db=wait_for_db))
 
 
-async def _run(config: Config, node: Node, *, awaits_database: bool = False) -> None:
+async def _run(config: Config, node: Node, *, wait_for_db: bool = False) -> None:
     stop = asyncio.Event()  # set by a signal, or by `zmqchat drain`
     loop = asyncio.get_running_loop()
 
@@ -104,36 +102,36 @@ async def _run(config: Config, node: Node, *, awaits_database: bool = False) -> 
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, on_signal)
     loop.add_signal_handler(signal.SIGHUP, on_sighup)
-    async with running(config, node, certificate, stop, awaits_database=awaits_database) as started:
-        stopping = asyncio.ensure_future(stop.wait())
-        failing = asyncio.ensure_future(started.failed.wait())
-        replaced = asyncio.ensure_future(started.replaced.wait())
-        joining = asyncio.ensure_future(started.join())
-        exit_conditions = {stopping, failing, replaced}
-        await asyncio.wait({*exit_conditions, joining}, return_when=asyncio.FIRST_COMPLETED)
-        if joining.done():
-            joining.result()
+    async with running(config, node, certificate, stop, wait_for_db=wait_for_db) as instance:
+        stop_task = asyncio.ensure_future(stop.wait())
+        failure_task = asyncio.ensure_future(instance.failed.wait())
+        replaced_task = asyncio.ensure_future(instance.replaced.wait())
+        join_task = asyncio.ensure_future(instance.join())
+        exit_conditions = {stop_task, failure_task, replaced_task}
+        await asyncio.wait({*exit_conditions, join_task}, return_when=asyncio.FIRST_COMPLETED)
+        if join_task.done():
+            join_task.result()
             gc.freeze()  # excludes the long-lived objects from garbage collection
-            print(started.ready_line, flush=True)  # noqa: T201 - for the supervisor
+            print(instance.ready_line, flush=True)  # noqa: T201 - for the supervisor
             notify("READY=1")
-        joining.cancel()
+        join_task.cancel()
         while not any(condition.done() for condition in exit_conditions):
             notify("WATCHDOG=1")
             await asyncio.wait(exit_conditions, timeout=BEAT_S, return_when=asyncio.FIRST_COMPLETED)
         notify("STOPPING=1")
         for condition in exit_conditions:
             condition.cancel()
-        newer = None if stop.is_set() else started.replaced_by
+        newer = None if stop.is_set() else instance.replaced_by
         if newer is not None:
-            log.error("%s; stopping this one", _replaced_by(newer))
+            log.error("%s; stopping this one", _describe_replacement(newer))
         log.info("%s is stopping", node.name)
-    if started.failed.is_set():
+    if instance.failed.is_set():
         raise StartError(f"{node.name}: a background task failed, see the log; restart the node")
     if newer is not None:
-        raise NodeReplaced(f"{_replaced_by(newer)}; give every node a unique name")
+        raise NodeReplaced(f"{_describe_replacement(newer)}; give every node a unique name")
 
 
-def _replaced_by(newer: NodeRecord) -> str:
+def _describe_replacement(newer: NodeRecord) -> str:
     where = f" at {newer.http}" if newer.http else ""
     return f"another instance of node {newer.name} was started{where}"
 
@@ -145,7 +143,7 @@ async def running(
     certificate: Certificate | None = None,
     stopping: asyncio.Event | None = None,
     *,
-    awaits_database: bool = False,
+    wait_for_db: bool = False,
 ) -> AsyncIterator[RunningNode]:
     """Start a node, and stop it when the block is left; it is ready after `RunningNode.join`.
 
@@ -159,19 +157,19 @@ async def running(
         listeners = await asyncio.to_thread(_listen, node)
         for listener in listeners:
             stack.callback(listener.close)
-        store = await _open_store(config, stopping if awaits_database else None)
+        store = await _open_store(config, stopping if wait_for_db else None)
         stack.push_async_callback(store.close)
         port = listeners[0].getsockname()[1]
         http = str(node.http_address._replace(port=port))
         newer = await store.read(
-            nodes.replacement,
+            nodes.find_replacement,
             node.name,
             http=http,
             host=socket.gethostname(),
             now_ms=await store.time_ms(),
         )
         if newer is not None:
-            raise NodeReplaced(f"{_replaced_by(newer)}; stop that one first")
+            raise NodeReplaced(f"{_describe_replacement(newer)}; stop that one first")
         record = await store.register(
             node.name,
             http=http,
@@ -192,7 +190,7 @@ async def running(
                 )
             if config.auth.mode == "accounts":
                 desk = config.support.account
-                await store.write(accounts.make_desk, desk, desk)
+                await store.write(accounts.ensure_desk_account, desk, desk)
             secret = external_secret or await store.write(nodes.cluster_secret)
             sources = SettingsSources(config, file_secrets, SecretCipher(secret))
             if external_secret:
@@ -201,7 +199,7 @@ async def running(
             await settings.reload()
             epoch = await store.write(nodes.database_epoch)
             await store.write(cases.mark_waiting)
-            started = RunningNode(
+            instance = RunningNode(
                 config,
                 record,
                 store,
@@ -212,15 +210,15 @@ async def running(
                 certificate,
                 stopping,
             )
-            await started.start(listeners)
+            await instance.start(listeners)
         except BaseException:
             with contextlib.suppress(StoreUnavailable):
-                await store.write(nodes.leave, record.number, record.incarnation)
+                await store.write(nodes.mark_stopped, record.number, record.incarnation)
             raise
         try:
-            yield started
+            yield instance
         finally:
-            await started.stop()
+            await instance.stop()
 
 
 async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
@@ -333,24 +331,24 @@ class RunningNode:
         await services.cluster.peers.refresh()
         self._bus.start(services.chat)
         services.cluster.start()
-        for part in (
-            services.clock.measuring,
+        for task in (
+            services.clock.sync_task,
             services.cluster.peers.refresh_task,
             services.settings.recheck,
-            *services.chat.repeating,
-            self._sockets.pinging,
+            *services.chat.periodic_tasks,
+            self._sockets.ping_task,
         ):
-            self._loops.spawn(part.run())
+            self._loops.spawn(task.run())
         self._loops.spawn(services.monitor.run())
-        for part in (
+        for task in (
             *maintenance_tasks(services.store, services.settings.file),
-            self._timed_worker.polling,
-            *self._outbound.repeating,
+            self._timed_worker.poll_task,
+            *self._outbound.periodic_tasks,
         ):
-            self._maintenance.spawn(part.run())
+            self._maintenance.spawn(task.run())
         if self._certificate is not None:
-            self._certificate.watching.soon()
-            self._maintenance.spawn(self._certificate.watching.run())
+            self._certificate.expiry_check_task.run_soon()
+            self._maintenance.spawn(self._certificate.expiry_check_task.run())
         self._server.add_sockets(listeners)
 
     async def join(self) -> None:

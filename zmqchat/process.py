@@ -34,7 +34,7 @@ def file_limit() -> int:
     return sys.maxsize if soft == resource.RLIM_INFINITY else soft
 
 
-def open_files() -> int | None:
+def count_open_files() -> int | None:
     """Return the number of open file descriptors, or None if it is unavailable."""
     try:
         return sum(1 for _ in Path("/dev/fd").iterdir()) - 1  # exclude the listing's own descriptor
@@ -45,7 +45,7 @@ def open_files() -> int | None:
 _PR_SET_PDEATHSIG = 1  # prctl(2)
 
 
-def end_with_parent(parent: int | None) -> None:
+def exit_with_parent(parent: int | None) -> None:
     """Kill this process when its parent exits. Does nothing on platforms other than Linux.
 
     ``parent`` is the parent's process id, used to detect that it has already exited. Pass None to
@@ -90,7 +90,7 @@ class SighupHandler:
         is_ignored = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # running under nohup
         fds = (0, 1, 2)
         self._terminal = None if is_ignored else next(filter(os.isatty, fds), None)
-        self._files = {fd: path for fd in fds[1:] if (path := _file_of(fd)) is not None}
+        self._files = {fd: path for fd in fds[1:] if (path := _path_for_fd(fd)) is not None}
         signal.signal(signal.SIGHUP, lambda _number, _frame: self.handle())
 
     def handle(self) -> bool:
@@ -103,16 +103,16 @@ class SighupHandler:
         for fd, path in self._files.items():
             try:
                 mode = os.fstat(fd).st_mode & 0o777
-                opened = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, mode)
+                new_fd = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, mode)
             except OSError as error:
                 log.warning("cannot reopen the log, still writing to the old file: %s", error)
                 continue
-            os.dup2(opened, fd)
-            os.close(opened)
+            os.dup2(new_fd, fd)
+            os.close(new_fd)
         return False
 
 
-def _file_of(fd: int) -> str | None:
+def _path_for_fd(fd: int) -> str | None:
     """Return the path of the regular file behind a descriptor, if any (Linux only)."""
     with contextlib.suppress(OSError):
         if stat.S_ISREG(os.fstat(fd).st_mode):

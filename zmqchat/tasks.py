@@ -32,13 +32,13 @@ def retrieve_exception(future: asyncio.Future[Any]) -> None:
 
 
 class Tasks:
-    """A group of fire-and-forget tasks. If one fails, it is logged and ``failed`` is called.
+    """A group of fire-and-forget tasks. If one fails, it is logged and ``on_failure`` is called.
 
     Tasks spawned after `cancel` are cancelled, too.
     """
 
-    def __init__(self, failed: Callable[[], None] = lambda: None) -> None:
-        self._failed = failed
+    def __init__(self, on_failure: Callable[[], None] = lambda: None) -> None:
+        self._on_failure = on_failure
         self._running: set[asyncio.Task[None]] = set()
         self._cancelled = False
 
@@ -66,10 +66,10 @@ class Tasks:
         self._running.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
             log.error("background task failed", exc_info=error)
-            self._failed()
+            self._on_failure()
 
 
-async def in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
+async def run_in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
     """Call ``work`` for each value, pausing between batches to let other tasks run."""
     remaining = iter(list(values))
     while batch := list(itertools.islice(remaining, BATCH_SIZE)):
@@ -78,45 +78,45 @@ async def in_batches(values: Iterable[T], work: Callable[[T], object]) -> None:
         await asyncio.sleep(BATCH_PAUSE_S)
 
 
-class Repeating:
-    """Runs work periodically, and immediately after `soon`.
+class PeriodicTask:
+    """Runs work periodically, and immediately after `run_soon`.
 
-    ``every_s`` returns the delay before each run, and ``min_s`` is the minimum delay. A database
-    outage is logged once when it begins, as ``cannot {what}``, and once when it ends.
+    ``interval_s`` returns the delay before each run, and ``min_s`` is the minimum delay. A database
+    outage is logged when it begins, as ``cannot {description}``, and when it ends.
     """
 
     def __init__(
         self,
-        what: str,
+        description: str,
         work: Callable[[], Awaitable[object]],
-        every_s: Callable[[], float],
+        interval_s: Callable[[], float],
         *,
         min_s: float = 0.1,
     ) -> None:
-        self._what = what
+        self._description = description
         self._work = work
-        self._every_s = every_s
+        self._interval_s = interval_s
         self._min_s = min_s
         self._wake = asyncio.Event()
         self.failing = False  # the database was unavailable in the last run
 
-    def soon(self) -> None:
+    def run_soon(self) -> None:
         self._wake.set()
 
     async def run(self) -> None:
         while True:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(self._every_s()):
+                async with asyncio.timeout(self._interval_s()):
                     await self._wake.wait()
             self._wake.clear()
             try:
                 await self._work()
             except StoreUnavailable as error:
                 if not self.failing:
-                    log.warning("cannot %s, will retry: %s", self._what, error)
+                    log.warning("cannot %s, will retry: %s", self._description, error)
                 self.failing = True
             else:
                 if self.failing:
-                    log.info("can %s again", self._what)
+                    log.info("database is available, resumed task: %s", self._description)
                 self.failing = False
             await asyncio.sleep(self._min_s)

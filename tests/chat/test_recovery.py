@@ -109,7 +109,7 @@ async def test_partitioned_node_polls_the_database(tmp_path: Path) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         there.quiet.partitioned = True
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await here.say(customer, "one")
         await desk.shows(["one"])
         await here.say(customer, "two")
@@ -127,7 +127,7 @@ async def test_recheck_repeats_soon_after_finding_a_message(tmp_path: Path) -> N
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         network.cut(1, 2)
         await here.say(customer, "one")
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await desk.shows(["one"])
         await here.say(customer, "two")
         await desk.shows(["one", "two"])
@@ -150,7 +150,7 @@ async def test_recheck_catches_up_after_a_database_outage(
 
         monkeypatch.setattr(there.store, "read", away)
         there.quiet.partitioned = True
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await here.say(customer, "one")
         await until("it was asked twice", lambda: asked >= 2, lambda: asked)
         monkeypatch.setattr(there.store, "read", read)
@@ -170,7 +170,7 @@ async def test_deleted_messages_do_not_block_a_feed(tmp_path: Path) -> None:
         there.repeat(
             there.recovery.recheck
         )  # not earlier, or it may find them before they are deleted
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await desk.shows(["one", "three"])
         network.heal(1, 2)
         await here.say(customer, "five")
@@ -188,7 +188,7 @@ async def test_large_backlog_is_delivered_in_pages(tmp_path: Path) -> None:
         texts = [f"{n} {'x' * 60_000}" for n in range(50)]
         for text in texts:
             await here.say(customer, text)
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await until("all came", lambda: len(desk.texts()) == 51, lambda: len(desk.texts()))
         assert desk.texts() == ["0", *texts]
         assert desk.ended_with is None
@@ -207,7 +207,7 @@ async def test_recheck_pages_through_changes(
         for customer in customers[:6]:
             await here.say(customer, customer.session.user)
         await asyncio.gather(*(here.say(each, each.session.user) for each in customers[6:]))
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await until("all came", lambda: len(desk.texts()) == 12, desk.texts)
         assert sorted(desk.texts()) == sorted(each.session.user for each in customers)
 
@@ -232,7 +232,7 @@ async def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
     async with rechecking_nodes(tmp_path) as (here, there, network):
         customer = await here.enter("u1")
         there.quiet.partitioned = True
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await here.say(customer, "one")
         assert there.recovery.rechecks == 0
         network.cut(1, 2)
@@ -252,12 +252,12 @@ async def test_former_agent_session_does_not_widen_the_recheck(
         read = there.store.read
 
         async def watched(function: Any, *args: Any) -> Any:
-            if function is conversations.changed:
+            if function is conversations.changed_since:
                 asked.append(args[0])
             return await read(function, *args)
 
         monkeypatch.setattr(there.store, "read", watched)
         await there.enter("u1")
-        there.recovery.recheck.soon()
+        there.recovery.recheck.run_soon()
         await until("a recheck", lambda: bool(asked), lambda: asked)
         assert await there.store.time_ms() - asked[0] < 60_000

@@ -44,7 +44,7 @@ class Site:
 
         answer = await asyncio.to_thread(run)
         for node in (self.here, self.there):
-            node.revocation.recheck.soon()
+            node.revocation.recheck.run_soon()
         return answer
 
     async def add(self, *names: str, role: Role = Role.AGENT) -> None:
@@ -76,7 +76,7 @@ class Site:
 async def _next_recheck(node: Node) -> None:
     revocation = node.revocation
     before = revocation.rechecks
-    revocation.recheck.soon()
+    revocation.recheck.run_soon()
     await until(
         "a recheck, or nobody to check any more",
         lambda: revocation.rechecks > before or not len(node.hub),
@@ -182,7 +182,7 @@ async def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> 
         visitor = await site.there.enter("u1")
         await site.here.store.write(access_checks.sign_out, "first")
         for node in halves:
-            node.revocation.recheck.soon()
+            node.revocation.recheck.run_soon()
         for client in copies:
             await wait_closed(client, CloseCode.SIGN_IN_AGAIN)
         await site.rechecked()
@@ -201,9 +201,9 @@ async def test_changes_during_a_database_outage_are_found_later(
     async with running_site(tmp_path) as site:
         await site.add("u1", role=Role.CUSTOMER)
         customer = await site.here.enter("u1")
-        site.there.revocation.recheck.soon()
+        site.there.revocation.recheck.run_soon()
         revocation = site.here.revocation
-        revocation.recheck.soon()
+        revocation.recheck.run_soon()
         await until("a recheck", lambda: revocation._checked_ms is not None, lambda: revocation)
         read = site.here.store.read
 
@@ -214,11 +214,11 @@ async def test_changes_during_a_database_outage_are_found_later(
         await site.disable("u1")
         await until("a failure", lambda: revocation.recheck.failing, lambda: revocation.rechecks)
         before = revocation.rechecks
-        revocation.recheck.soon()
+        revocation.recheck.run_soon()
         await until("another", lambda: revocation.rechecks > before, lambda: revocation.rechecks)
         assert customer.ended_with is None
         monkeypatch.setattr(site.here.store, "read", read)
-        revocation.recheck.soon()
+        revocation.recheck.run_soon()
         await wait_closed(customer, CloseCode.BANNED)
     assert caplog.text.count("cannot check for revoked sessions") == 1
 
@@ -273,10 +273,10 @@ async def test_customer_never_appears_disabled_during_erasure(
 
         def look(database: Database, name: str) -> list[int]:
             asyncio.run_coroutine_threadsafe(site.rechecked(), loop).result()
-            return written_elsewhere(database, name)
+            return find_sent_messages(database, name)
 
-        written_elsewhere = privacy.written_elsewhere
-        monkeypatch.setattr(privacy, "written_elsewhere", look)
+        find_sent_messages = privacy.find_sent_messages
+        monkeypatch.setattr(privacy, "find_sent_messages", look)
         await site.erase("u1")
         await wait_closed(customer, CloseCode.BANNED)
         assert erased(customer) == ["u1"]
@@ -307,7 +307,7 @@ async def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
                     await node.enter(user)
                 assert refused.value.code is code
                 assert not node.hub.sessions_by_user(user)
-        site.here.revocation.recheck.soon()
+        site.here.revocation.recheck.run_soon()
         await site.rechecked()
         assert erased(desk) == ["u1"]
 

@@ -15,7 +15,7 @@ from tests.support.client import DESK, identity_of, until
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Send
 from zmqchat.store import accounts, scheduled
-from zmqchat.store.scheduled import Due
+from zmqchat.store.scheduled import DueMessage
 
 U1 = identity_of("u1")
 HOUR_MS = 3600 * 1000
@@ -62,7 +62,7 @@ async def test_held_message_survives_a_node_crash(tmp_path: Path, step: str) -> 
         network.cut(1, 2)
         if step != "held":
             due = await here.store.write(scheduled.release, "u1", "c1")
-            assert isinstance(due, Due)
+            assert isinstance(due, DueMessage)
             if step == "stored":
                 await here.delivery.store(due.draft)
         receipts = [await there.scheduled.release(U1, "c1") for _ in range(2)]

@@ -97,7 +97,7 @@ async def test_recheck_finds_a_login_whose_frames_were_lost(
         network.drop(2, 1, lambda _frame: True)
         old = await log_in(here)
         await log_in(there)
-        here.single_session.recheck.soon()
+        here.single_session.recheck.run_soon()
         await wait_closed(old, CloseCode.LOGGED_IN_ELSEWHERE)
 
 
@@ -142,7 +142,7 @@ async def test_role_with_many_sessions_needs_no_login(tmp_path: Path) -> None:
         clients = [await log_in(half, "u1", agent=False) for half in (here, there, here)]
         assert [client.proof for client in clients] == [None] * 3
         assert [client.session.login_epoch for client in clients] == [None] * 3
-        assert await here.store.read(logins.newest, ["u1"]) == []
+        assert await here.store.read(logins.read_latest, ["u1"]) == []
 
 
 async def test_customers_can_be_limited_to_one_session(tmp_path: Path) -> None:

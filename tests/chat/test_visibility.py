@@ -151,7 +151,7 @@ async def test_events_reach_only_agents_who_may_see_them(tmp_path, team, assigne
         await node.store.write(privacy.erase, "zoe", desk=DESK)
         for node in shop.nodes:
             node.repeat(node.revocation.recheck)
-            node.revocation.recheck.soon()
+            node.revocation.recheck.run_soon()
         for desk in insiders:
             assert await receive(desk, Key.ERASED) == [{"conversation": "zoe"}]
         await shop.settle()
@@ -270,7 +270,7 @@ async def test_auditor_changes_nothing_and_is_never_available(tmp_path):
         await node.availability.set_away("auditor", away=False)
 
         assert node.availability.here == {"seller"}
-        [state] = await node.store.read(conversations.states, ["zoe"])
+        [state] = await node.store.read(conversations.get_states, ["zoe"])
         assert (state.last_seq, state.desk_read_seq) == (1, 0)
         assert [event["key"] for event in zoe.events] == [Key.MESSAGE]
 

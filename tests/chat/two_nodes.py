@@ -28,7 +28,7 @@ from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
-from zmqchat.tasks import Repeating, Tasks
+from zmqchat.tasks import PeriodicTask, Tasks
 
 NUMBERS = (1, 2)
 SECRET = bytes(32)
@@ -117,7 +117,7 @@ class Node(Chat):
         self._loops = Tasks()
         self._sessions = 0
 
-    def repeat(self, part: Repeating) -> None:
+    def repeat(self, part: PeriodicTask) -> None:
         """Start periodic tasks."""
         self._loops.spawn(part.run())
 

@@ -15,8 +15,8 @@ from zmqchat import config
 from zmqchat.cli import config_file, main, up
 from zmqchat.cli.common import SUCCESS, USAGE
 from zmqchat.errors import ConfigError
-from zmqchat.file_access import match_directory_owner, reason
-from zmqchat.store.dialects import dialect_of
+from zmqchat.file_access import describe_os_error, match_directory_owner
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.migrate import migrate
 
 FILE = "cluster: {}\nnodes: [{{name: n1, http: '127.0.0.1:0'}}]\n"
@@ -83,7 +83,7 @@ def test_commands_use_database_created_by_up(
     assert ended.value.code == USAGE
     assert "run zmqchat init to create one" in capsys.readouterr().err
     database = tmp_path / "here" / "zmqchat.db"
-    migrate(dialect_of(f"sqlite:///{database}"))
+    migrate(dialect_from_url(f"sqlite:///{database}"))
     assert show()["database"] == f"sqlite:///{database}"
 
 
@@ -178,8 +178,8 @@ def test_permission_error_names_owner_and_current_account(
         expected = (
             f"Permission denied; {refusing} belongs to {owner}, and this process runs as {own}"
         )
-        assert reason(refused.value) == expected
-    assert reason(FileNotFoundError(2, "No such file", "x")) == "No such file"
+        assert describe_os_error(refused.value) == expected
+    assert describe_os_error(FileNotFoundError(2, "No such file", "x")) == "No such file"
 
 
 def test_inaccessible_current_folder_is_skipped(

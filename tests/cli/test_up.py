@@ -27,7 +27,7 @@ from tests.support.processes import (
 from zmqchat.cli.supervisor import Backoff, Times, describe_exit
 from zmqchat.cli.up import stages
 from zmqchat.config import Config, Forwarder, Mesh, Node
-from zmqchat.log import json_line
+from zmqchat.log import format_json_line
 
 UP = """
 import json, sys
@@ -195,7 +195,7 @@ def test_closed_terminal_stops_everything() -> None:
 
 
 def test_json_log_has_only_json_lines(start_up: StartUp) -> None:
-    logged = json_line("n1", "hello", logger="zmqchat.node")
+    logged = format_json_line("n1", "hello", logger="zmqchat.node")
     up = start_up({"n1": f"say({logged!r}); ready()"}, log="json")
     up.expect(".*customer http.*")
     assert up.stop() == 0
@@ -378,8 +378,8 @@ def test_children_die_with_killed_parent(start_up: StartUp) -> None:
     stubborn = (
         "signal.signal(signal.SIGTERM, signal.SIG_IGN)\n"
         f"sys.path.insert(0, {str(ROOT)!r})\n"
-        "from zmqchat.process import end_with_parent\n"
-        "end_with_parent(os.getppid()); ready()"
+        "from zmqchat.process import exit_with_parent\n"
+        "exit_with_parent(os.getppid()); ready()"
     )
     up = start_up({"n1": stubborn})
     up.expect(r"up \| customer .*")
@@ -388,8 +388,8 @@ def test_children_die_with_killed_parent(start_up: StartUp) -> None:
 
 
 def test_child_exits_if_parent_has_already_ended(tmp_path: Path) -> None:
-    call = f"end_with_parent({os.getpid() + 1}); print('lives')"
-    program = f"from zmqchat.process import end_with_parent; {call}"
+    call = f"exit_with_parent({os.getpid() + 1}); print('lives')"
+    program = f"from zmqchat.process import exit_with_parent; {call}"
     with Process(tmp_path / "log", [sys.executable, "-c", program]) as orphan:
         assert orphan.wait() == -signal.SIGKILL
         assert orphan.output == ""

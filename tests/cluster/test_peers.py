@@ -63,7 +63,9 @@ class Registry:
 
     async def http_of(self, number: int) -> str:
         """A node's HTTP address in the table."""
-        return {one.number: one.http for one in await self.store.read(nodes.registered)}[number]
+        return {one.number: one.http for one in await self.store.read(nodes.list_registered)}[
+            number
+        ]
 
 
 @contextlib.asynccontextmanager
@@ -86,7 +88,7 @@ async def test_node_that_left_is_followed_only_until_its_last_beat(
         await one.peers.refresh()
         assert one.peers.expected() == [one.other.number]
         one.hear(State.DRAINING, 1)
-        await one.store.write(nodes.leave, one.other.number, one.other.incarnation)
+        await one.store.write(nodes.mark_stopped, one.other.number, one.other.incarnation)
         await one.peers.refresh()
         assert one.peers.expected() == []
         assert one.followed == {"n2"}
@@ -115,7 +117,7 @@ async def test_node_silent_for_ten_minutes_is_marked_as_gone(tmp_path: Path) -> 
 async def test_live_node_marked_as_gone_registers_again(tmp_path: Path) -> None:
     """This happens after a partition. A node that is leaving keeps the mark."""
     async with open_registry(tmp_path) as one:
-        await one.store.write(nodes.leave, one.own.number, one.own.incarnation)
+        await one.store.write(nodes.mark_stopped, one.own.number, one.own.incarnation)
         await one.peers.refresh()
         assert await one.http_of(one.own.number) == "h:1"
         one.state = State.DRAINING
@@ -145,11 +147,11 @@ async def test_an_instance_that_was_replaced_notices(tmp_path: Path) -> None:
         assert found is not None
         assert found.http == "h:1"
         here = {"http": "h:1", "host": found.host}
-        early, late = found.at_ms + 1, found.at_ms + nodes.REPLACED_FOR_MS
+        early, late = found.at_ms + 1, found.at_ms + nodes.REPLACED_TTL_MS
         for now_ms, address, expected in (
             (early, here, newer),
             (early, here | {"host": "another machine"}, None),
             (late, here, None),
         ):
-            answer = await one.store.read(nodes.replacement, "n1", now_ms=now_ms, **address)
+            answer = await one.store.read(nodes.find_replacement, "n1", now_ms=now_ms, **address)
             assert answer == expected

@@ -133,7 +133,7 @@ async def test_old_node_that_joins_later_is_reported_and_rejects_auditors(
 ) -> None:
     old, new = cluster.urls
     admin = await as_admin(new)
-    monkeypatch.setattr(nodes, "outdated", lambda _: [])  # as if n1 had not started yet
+    monkeypatch.setattr(nodes, "list_outdated", lambda _: [])  # as if n1 had not started yet
     cards = {CardId("routing"): {"visibility": "teams"}, CardId("team", "a"): {"name": "A"}}
     with open_database(f"sqlite:///{cluster.database}") as transactions:
         accounts.add_user(transactions, "otto", role=Role.AGENT, auditor=True, password=PASSWORD)
@@ -175,10 +175,10 @@ async def test_restore_hold_stops_a_downgraded_node(tmp_path: Path, last_release
         for change in (leases.acquire, leases.release):
             await store.write(change, f"{leases.RECEIVER_PREFIX}mail", "n1")
         await store.write(restore_hold.begin)
-        assert await store.read(nodes.outdated) == []
+        assert await store.read(nodes.list_outdated) == []
         assert await old_node_may_send() == "False"
-        assert await store.read(nodes.outdated) == ["n1"]
+        assert await store.read(nodes.list_outdated) == ["n1"]
         await store.write(restore_hold.confirm, "anna")
         assert await old_node_may_send() == "True"
     async with opened(db) as store:
-        assert await store.read(nodes.outdated) == []
+        assert await store.read(nodes.list_outdated) == []

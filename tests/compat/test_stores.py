@@ -36,7 +36,7 @@ from zmqchat.store import (
     scheduled,
 )
 from zmqchat.store.database import Store
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.migrate import SCRIPTS, migrate
 from zmqchat.store.models import tables
 from zmqchat.store.transactions import open_database
@@ -73,13 +73,13 @@ def old(
     db = make_db(tmp_path_factory.mktemp("old"))
     restore(db, request.param)
     before = rows_of(db)
-    migrate(dialect_of(db.url))
+    migrate(dialect_from_url(db.url))
     return Old(db, request.param, before, rows_of(db))
 
 
 def rows_of(db: TempDatabase) -> Rows:
     """Read all rows of all tables, with the names of their columns."""
-    database = dialect_of(db.url).database(for_writing=False)
+    database = dialect_from_url(db.url).database(for_writing=False)
     found = {}
     with database.connection_context():
         for name in sorted({model._meta.table_name for model in tables()}):
@@ -123,7 +123,7 @@ async def test_accounts_are_preserved(old: Old) -> None:
         assert passwords.verify_password(known["anna"].password_hash, PASSWORD)
         assert await store.is_erased("v-gone")
         assert not await store.is_erased("mia")
-        (login,) = await store.read(logins.newest, ["mia", "anna"])
+        (login,) = await store.read(logins.read_latest, ["mia", "anna"])
         assert (login.user, login.epoch, login.session) == ("mia", 2, "s-2")
         signed_out = await store.read(access_checks.signed_out_since, 0)
         assert signed_out == {"a sign-in that was ended"}
@@ -134,12 +134,12 @@ async def test_accounts_are_preserved(old: Old) -> None:
 async def test_conversations_are_complete(old: Old) -> None:
     """Messages keep their order, read marks and files, and are searchable."""
     async with store_of(old) as store:
-        found = (await store.read(conversations.page, "mia")).messages
+        found = (await store.read(conversations.read_page, "mia")).messages
         assert [message.msg for message in found] == TEXTS
         assert [message.seq for message in found] == [1, 2, 3, 4, 5]
         assert [message.agent for message in found] == [None, None, None, "anna", None]
         assert [message.client_id for message in found] == [None, "c-2", None, "c-4", None]
-        (state,) = await store.read(conversations.states, ["mia"])
+        (state,) = await store.read(conversations.get_states, ["mia"])
         assert (state.last_seq, state.customer_read_seq, state.desk_read_seq) == (5, 4, 3)
         assert found[2].file is not None
         file = await store.read(files.find, "mia", found[2].file.id)
@@ -156,11 +156,11 @@ async def test_conversations_are_complete(old: Old) -> None:
 async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> None:
     """Cases, notes, ratings, customer profiles and pending deliveries."""
     async with store_of(old) as store:
-        ours, rude = await store.read(conversations.states, ["mia", "v-rude"])
+        ours, rude = await store.read(conversations.get_states, ["mia", "v-rude"])
         assert (ours.case.status, ours.case.assignee, ours.case.urgent) == ("open", "ben", True)
         assert ours.case.waiting_since is not None
         assert rude.case.status == "done"
-        entries = await store.read(cases.entries, "mia")
+        entries = await store.read(cases.list_entries, "mia")
         assert [(one.kind, one.msg) for one in entries] == [
             ("done", ""),
             ("good", "Quick!"),
@@ -174,24 +174,26 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
         assert known == customer_profile.Details("mia@mail.example", visit, facts, facts)
         for address, is_stopped in (("nobody@mail.example", True), ("mia@mail.example", False)):
             key = customer_profile.address_key(store.name_hash, address)
-            assert await store.read(customer_profile.has_stopped_mail, key) is is_stopped
+            assert await store.read(customer_profile.is_unsubscribed, key) is is_stopped
         saved = await store.read(replies.read)
         en, zh = "Hello, how can I help?", "您好！"
         assert saved == [replies.Reply("Hello", en, zh, {"en": en, "zh": zh})]
-        ((said, to),) = await store.read(announcements.unknown, [])
+        ((said, to),) = await store.read(announcements.list_unseen, [])
         assert (said.msg, to) == ("We close at five.", To.CUSTOMERS)
-        assert await store.read(accounts.absent) == {"ben": False, "helper": True}
+        assert await store.read(accounts.list_absent) == {"ben": False, "helper": True}
         to_come = [
             (one.client_id, one.msg)
             for author in ("mia", "anna")
-            for one in await store.read(scheduled.by_author, author, "", 9)
+            for one in await store.read(scheduled.list_by_author, author, "", 9)
         ]
         assert to_come == [("later-1", "Is it here yet?"), ("later-2", "We call you.")]
         told = {
             receiver: [
                 waiting.event and waiting.event.kind
-                for conversation in await store.read(event_queue.due, receiver, 2**60, [], 9)
-                for waiting in await store.read(event_queue.oldest, receiver, conversation)
+                for conversation in await store.read(
+                    event_queue.due_conversations, receiver, 2**60, [], 9
+                )
+                for waiting in await store.read(event_queue.read_oldest, receiver, conversation)
             ]
             for receiver in ("hook", "mail")
         }
@@ -209,7 +211,7 @@ def test_the_last_release_works_with_newer_tables(
     (scripts / "9999_later.py").write_text(
         "def up(migrator, db):\n    db.execute_sql('CREATE TABLE later (id INTEGER)')\n"
     )
-    migrate(dialect_of(db.url), scripts)
+    migrate(dialect_from_url(db.url), scripts)
     fill(db, LAST, last_release)
     assert db.run("SELECT COUNT(*) FROM message") == [(len(TEXTS) + 1,)]
 

@@ -103,9 +103,9 @@ async def test_webhook_is_added_changed_paused_and_deleted(
         await store_draft(store, draft("zoe", "4"))
         await post(here, f"{card}/delete")
         receiver = deliveries.stored_receiver("crm")
-        await eventually(lambda: store.read(deliveries.latest, receiver), [])
+        await eventually(lambda: store.read(deliveries.list_recent, receiver), [])
         await store_draft(store, draft("zoe", "5"))
-        assert await store.read(event_queue.receivers) == set()
+        assert await store.read(event_queue.list_receivers) == set()
         assert outbound.senders == []
 
 

@@ -17,7 +17,7 @@ from zmqchat.config.outbound import Mail
 from zmqchat.node import RunningNode
 from zmqchat.outbound import smtp
 from zmqchat.outbound.mail import Mailer
-from zmqchat.outbound.sender import NOT_YET
+from zmqchat.outbound.sender import DEFERRED
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.protocol.webhooks import Event, EventKind
 from zmqchat.settings.live import LiveSettings
@@ -54,7 +54,7 @@ async def test_older_read_answer_does_not_make_newer_one_due(tmp_path: Path) -> 
         old, *new = await answers(node, 0, AFTER_MS - 1, AFTER_MS)
         await mark(node.services.store, "zoe", Side.CUSTOMER, 1)
         assert await post.send([old, *new]) == 1
-        assert await post.send(new) == NOT_YET
+        assert await post.send(new) == DEFERRED
         now_ms[0] = 2 * AFTER_MS - 1
         assert await post.send(new) == 2
 
@@ -67,10 +67,10 @@ async def test_answer_to_online_customer_is_dropped_after_half_a_day(tmp_path: P
         now_ms = [MAX_AGE_MS // 2]
         post = mailer(node, now_ms)
         old, new = await answers(node, 0, MAX_AGE_MS // 2)
-        assert await post.send([old, new]) == NOT_YET
+        assert await post.send([old, new]) == DEFERRED
         now_ms[0] += 1
         assert await post.send([old, new]) == 1
-        assert await post.send([new]) == NOT_YET
+        assert await post.send([new]) == DEFERRED
         await zoe.close()
 
 
@@ -155,7 +155,7 @@ async def test_one_click_unsubscribe(tmp_path: Path, kind: str, body: bytes) -> 
         opened = await client.fetch(address, follow_redirects=False, raise_error=False)
         assert (opened.code, opened.headers["Location"]) == (302, f"/mail#stop={token}")
         store = here.node.services.store
-        assert not await store.read(customer_profile.has_stopped_mail, "no_mail_x")
+        assert not await store.read(customer_profile.is_unsubscribed, "no_mail_x")
         headers = {"Content-Type": kind}
         assert (await client.fetch(address, method="POST", headers=headers, body=body)).code == 200
-        assert await store.read(customer_profile.has_stopped_mail, "no_mail_x")
+        assert await store.read(customer_profile.is_unsubscribed, "no_mail_x")

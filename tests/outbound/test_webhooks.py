@@ -104,7 +104,7 @@ async def test_dead_receiver_is_reported_in_status_and_metrics(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 100)
-    monkeypatch.setattr(node_status, "REPORTED_AFTER_S", 0)
+    monkeypatch.setattr(node_status, "FAILURE_GRACE_S", 0)
     hook = Hook(tmp_path)
     hook.answer = lambda _: 500
     async with hook.serving(), one_node(tmp_path, **webhook_settings(hook)) as node:

@@ -43,7 +43,7 @@ class Admin:
 @contextlib.asynccontextmanager
 async def admin_node(folder, **file):
     async with one_node(folder, **{"auth": Auth(), "limits": GENEROUS, **file}) as node:
-        link = await node.services.store.write(accounts.make_link, DESK)
+        link = await node.services.store.write(accounts.create_link, DESK)
         response = await ask(f"{node.record.url}/api/sign-in", body={"link": link})
         headers = {"Cookie": cookie_of(response), "X-XSRF-Token": data_of(response)["xsrf"]}
         yield Admin(node, Person(DESK, headers))

@@ -26,14 +26,14 @@ async def test_restored_backup_contacts_nobody_until_confirmed(tmp_path, monkeyp
                 await admin.node.services.outbound.stop()
         await asyncio.to_thread(backup.restore, f"sqlite:///{copy}/chat.db", file, desk=DESK)
 
-        polls, find_due = [], event_queue.due
+        polls, find_due = [], event_queue.due_conversations
 
         def count_due(database, receiver, *args):
             if (found := find_due(database, receiver, *args)) and receiver == "mail":
                 polls.append(found)
             return found
 
-        monkeypatch.setattr(event_queue, "due", count_due)
+        monkeypatch.setattr(event_queue, "due_conversations", count_due)
         async with admin_node(copy) as admin:
             await until("an overdue mail", lambda: len(polls) > 3, lambda: outside.smtp.mails)
             assert (outside.hook.posts, outside.smtp.mails) == ([], [])

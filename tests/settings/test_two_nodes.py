@@ -119,7 +119,7 @@ def test_every_setting_has_an_example():
 
 
 async def test_each_setting_reaches_the_other_node_over_the_mesh(tmp_path, monkeypatch):
-    monkeypatch.setattr(live, "POLL_S", 3600)
+    monkeypatch.setattr(live, "POLL_INTERVAL_S", 3600)
     asyncio.get_running_loop().set_debug(False)  # too slow for this many requests
     async with two_nodes(tmp_path) as (first, second):
         client = await connected(second.url, await visitor(second.url))

@@ -21,7 +21,7 @@ from tests.support.client import until
 from tests.support.databases import Server
 from tests.support.processes import wait_until
 from zmqchat.store.database import Store
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.migrate import TABLES, migrate
 from zmqchat.store.records import Draft, Login, Outcome, Side, Stored
 
@@ -262,7 +262,7 @@ class ReusedMysql:
 
     def _create(self) -> None:
         self._db = TempMysql(self._server)
-        migrate(dialect_of(self._db.url))
+        migrate(dialect_from_url(self._db.url))
         tables = [name for (name,) in self._db.run("SHOW TABLES") if name not in TABLES]
         self._initial_rows = {name: self._db.run(f"SELECT * FROM `{name}`") for name in tables}
         self._migrated = self._schema()

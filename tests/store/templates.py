@@ -6,7 +6,7 @@ import functools
 import tempfile
 from pathlib import Path
 
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.migrate import migrate
 
 
@@ -21,5 +21,5 @@ def copy_template(path: Path) -> None:
 def _template() -> bytes:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "chat.db"
-        migrate(dialect_of(f"sqlite:///{path}"))
+        migrate(dialect_from_url(f"sqlite:///{path}"))
         return path.read_bytes()

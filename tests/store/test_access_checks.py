@@ -6,13 +6,13 @@ from tests.store.stores import TempDatabase, opened
 from zmqchat.store import access_checks
 from zmqchat.store.access_checks import SIGN_OUT_RETENTION_MS
 from zmqchat.store.database import Store
-from zmqchat.web.auth.authentication import COOKIE_S, RENEWAL_S
+from zmqchat.web.auth.authentication import COOKIE_TTL_S, RENEWAL_TTL_S
 
 
 async def ended(store: Store, *sign_ins: str) -> list[str]:
     """Return which of these sign-ins are revoked."""
     standings = {
-        one: await store.read(access_checks.token_status, "v-1", "", one) for one in sign_ins
+        one: await store.read(access_checks.read_token_status, "v-1", "", one) for one in sign_ins
     }
     return [one for one, standing in standings.items() if standing.is_signed_out]
 
@@ -30,7 +30,7 @@ async def test_sign_out_is_idempotent_and_visible_to_all_nodes(db: TempDatabase)
 
 
 async def test_sign_out_is_retained_until_tokens_expire(db: TempDatabase) -> None:
-    assert 1000 * (max(COOKIE_S, RENEWAL_S) + 60) < SIGN_OUT_RETENTION_MS
+    assert 1000 * (max(COOKIE_TTL_S, RENEWAL_TTL_S) + 60) < SIGN_OUT_RETENTION_MS
     now_ms = SIGN_OUT_RETENTION_MS
     async with opened(db, clock=lambda: now_ms) as store:
         await store.write(access_checks.sign_out, "a")

@@ -100,11 +100,11 @@ async def test_save_customer_refuses_disabled_erased_agent_and_invalid_names(
 
 async def test_desk_account_is_created_once_as_admin(db: TempDatabase) -> None:
     async with opened(db) as store:
-        made = await store.write(accounts.make_desk, "super_admin", "Support")
+        made = await store.write(accounts.ensure_desk_account, "super_admin", "Support")
         assert (made.role, made.display_name) == (Role.ADMIN, "Support")
-        assert await store.write(accounts.make_desk, "super_admin", "Other") == made
+        assert await store.write(accounts.ensure_desk_account, "super_admin", "Other") == made
         await store.write(accounts.save_customer, "desk", "desk")
-        assert (await store.write(accounts.make_desk, "desk", "Desk")).role is Role.ADMIN
+        assert (await store.write(accounts.ensure_desk_account, "desk", "Desk")).role is Role.ADMIN
 
 
 async def test_display_names_are_returned_only_if_different(db: TempDatabase) -> None:
@@ -142,31 +142,31 @@ async def test_link_works_once_and_is_stored_hashed(db: TempDatabase) -> None:
     async with opened(db) as one, opened(db, "n2") as two:
         add(db, "Ann")
         with open_database(db.url) as transactions:
-            link = accounts.make_link(transactions, "Ann")
+            link = accounts.create_link(transactions, "Ann")
         assert not any(link in str(row) for row in db.run("SELECT * FROM user"))
-        assert await one.write(accounts.use_link, "x") is None
+        assert await one.write(accounts.redeem_link, "x") is None
         both = [store for store in (one, two) for _ in range(5)]
-        taken = await asyncio.gather(*(store.write(accounts.use_link, link) for store in both))
+        taken = await asyncio.gather(*(store.write(accounts.redeem_link, link) for store in both))
         assert [account.name for account in taken if account] == ["Ann"]
-        assert await one.write(accounts.use_link, link) is None
+        assert await one.write(accounts.redeem_link, link) is None
 
 
 async def test_link_is_invalidated_by_time_new_password_or_disabling(db: TempDatabase) -> None:
     async with opened(db) as store:
         add(db, "Ann")
         with open_database(db.url) as transactions:
-            old = accounts.make_link(transactions, "Ann")
+            old = accounts.create_link(transactions, "Ann")
             db.run("UPDATE user SET link_expires_at = link_expires_at - 15 * 60000")
-            assert await store.write(accounts.use_link, old) is None
-            stolen = accounts.make_link(transactions, "Ann")
+            assert await store.write(accounts.redeem_link, old) is None
+            stolen = accounts.create_link(transactions, "Ann")
             accounts.set_password(transactions, "Ann", PASSWORD)
-            assert await store.write(accounts.use_link, stolen) is None
-            late = accounts.make_link(transactions, "Ann")
+            assert await store.write(accounts.redeem_link, stolen) is None
+            late = accounts.create_link(transactions, "Ann")
             accounts.disable_user(transactions, "Ann")
-            assert await store.write(accounts.use_link, late) is None
+            assert await store.write(accounts.redeem_link, late) is None
             for name, code in [("Ann", ErrorCode.DISABLED), ("Bob", ErrorCode.NOT_FOUND)]:
                 with pytest.raises(Refused) as refused:
-                    accounts.make_link(transactions, name)
+                    accounts.create_link(transactions, name)
                 assert refused.value.code is code
 
 
@@ -183,20 +183,20 @@ async def test_only_a_command_can_lock_out_last_admin(db: TempDatabase) -> None:
             lambda name, by: store.write(accounts.set_role, name, Role.AGENT, by=by),
             lambda name, by: store.write(accounts.invite, name, by=by),
         ]
-        before = await store.read(accounts.agents)
+        before = await store.read(accounts.list_agents)
         for change in changes:
             for by in ("Ann", "Bob"):
                 with pytest.raises(Refused) as refused:
                     await change("Ann", by)
                 assert refused.value.code is ErrorCode.LAST_ADMIN
-        assert await store.read(accounts.agents) == before
+        assert await store.read(accounts.list_agents) == before
         await store.write(accounts.set_role, "Cid", Role.ADMIN, by="Ann")
         for change in changes:
             with pytest.raises(Refused, match="only another admin can do this"):
                 await change("Ann", "Ann")
         await store.write(accounts.disable_user, "Ann", by="Cid")
         disable(db, "Cid")
-        assert [one.name for one in await store.read(accounts.agents)] == ["Bob"]
+        assert [one.name for one in await store.read(accounts.list_agents)] == ["Bob"]
 
 
 async def test_one_admin_remains_when_two_disable_each_other(db: TempDatabase) -> None:
@@ -210,7 +210,7 @@ async def test_one_admin_remains_when_two_disable_each_other(db: TempDatabase) -
         )
         (refused,) = [outcome for outcome in outcomes if isinstance(outcome, Refused)]
         assert refused.code is ErrorCode.LAST_ADMIN
-        assert len(await one.read(accounts.agents)) == 1
+        assert len(await one.read(accounts.list_agents)) == 1
 
 
 async def test_invitation_replaces_password_and_lasts_a_day(db: TempDatabase) -> None:
@@ -218,7 +218,7 @@ async def test_invitation_replaces_password_and_lasts_a_day(db: TempDatabase) ->
         add(db, "Ann")
         link = await store.write(accounts.invite, "Ann", by="root")
         db.run("UPDATE user SET link_expires_at = link_expires_at - 23 * 3600000")
-        account = await store.write(accounts.use_link, link)
+        account = await store.write(accounts.redeem_link, link)
         assert account is not None
         assert (account.password_hash, account.password_version) == (None, 2)
         account = await store.write(accounts.set_first_password, "Ann", "a hash", "Ann")
@@ -248,7 +248,7 @@ async def test_messages_from_disabled_users_are_refused(db: TempDatabase) -> Non
         assert [code_of(one) for one in outcomes] == [disabled, disabled, None, None, disabled]
         assert isinstance(outcomes[0], Refused)
         assert outcomes[0].client_id == "c1"
-        assert [one.msg for one in (await store.read(conversations.page, "u1")).messages] == [
+        assert [one.msg for one in (await store.read(conversations.read_page, "u1")).messages] == [
             "before",
             "c",
         ]
@@ -354,10 +354,10 @@ async def test_only_successful_account_changes_are_audited(db: TempDatabase) -> 
         add(db, "Ann")
         with open_database(db.url) as transactions:
             accounts.set_password(transactions, "Ann", PASSWORD)
-            accounts.make_link(transactions, "Ann")
+            accounts.create_link(transactions, "Ann")
             accounts.disable_user(transactions, "Ann")
             accounts.enable_user(transactions, "Ann")
-            for failing in (accounts.disable_user, accounts.enable_user, accounts.make_link):
+            for failing in (accounts.disable_user, accounts.enable_user, accounts.create_link):
                 with pytest.raises(Refused, match="there is no account 'Bob'"):
                     failing(transactions, "Bob")
             with pytest.raises(Refused, match="account 'Ann' already exists"):

@@ -14,7 +14,7 @@ from zmqchat.store.transactions import open_database
 async def test_only_accepted_announcements_are_audited(db: TempDatabase) -> None:
     async with opened(db) as store:
         made = await store.write(announcements.add, "Closed <today>", To.CUSTOMERS, by="root")
-        assert await store.read(announcements.unknown, []) == [(made, To.CUSTOMERS)]
+        assert await store.read(announcements.list_unseen, []) == [(made, To.CUSTOMERS)]
         for text, code in (
             (" ", ErrorCode.EMPTY_MESSAGE),
             ("x" * 2001, ErrorCode.MESSAGE_TOO_LARGE),
@@ -30,20 +30,20 @@ async def test_only_accepted_announcements_are_audited(db: TempDatabase) -> None
 async def test_announcement_committed_out_of_order_is_found(db: TempDatabase) -> None:
     async with opened(db) as store:
         made = [await store.write(announcements.add, f"{n}", To.ALL) for n in range(60)]
-        known = await store.read(announcements.newest)
+        known = await store.read(announcements.recent_ids)
         assert known == [one.id for one in reversed(made)][: announcements.TRACKED_IDS]
         late = known[7]
         known[7] = made[-1].id + 1
-        assert [one.id for one, _ in await store.read(announcements.unknown, known)] == [late]
+        assert [one.id for one, _ in await store.read(announcements.list_unseen, known)] == [late]
 
 
 async def test_ids_are_not_reused_after_purge(db: TempDatabase) -> None:
     async with opened(db, clock=lambda: 0) as store:
         for text in ("old", "newer"):
             await store.write(announcements.add, text, To.ALL)
-        known = await store.read(announcements.newest)
+        known = await store.read(announcements.recent_ids)
         with open_database(db.url) as transactions:
             for dry_run in (True, False):
                 assert purge.purge(transactions, days=1, dry_run=dry_run)["announcements"] == 1
         new = await store.write(announcements.add, "new", To.ALL)
-        assert await store.read(announcements.unknown, known) == [(new, To.ALL)]
+        assert await store.read(announcements.list_unseen, known) == [(new, To.ALL)]

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import bigrams
-from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of, tokens_of
+from zmqchat.store.bigrams import SearchQuery, encode_bigrams, encode_char, tokenize
 
 
 @pytest.mark.parametrize(
@@ -28,24 +28,24 @@ from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of, tokens_of
     ],
 )
 def test_tokens_are_bigrams_plus_last_character(text: str, tokens: str) -> None:
-    assert tokens_of(text) == tokens
+    assert tokenize(text) == tokens
 
 
 @given(st.text(), st.text())
 def test_tokens_are_ascii_and_at_most_one_per_character(text: str, other: str) -> None:
-    tokens = tokens_of(text + other).split(" ")
+    tokens = tokenize(text + other).split(" ")
     assert all(token == "" or (token.isascii() and token.isalnum()) for token in tokens)
     assert len(tokens) <= max(1, len(fold(text + other)))
 
 
 def found_by_tokens(wanted: SearchQuery, text: str) -> bool:
     """Search like a positional index."""
-    tokens = f" {tokens_of(text)} "
+    tokens = f" {tokenize(text)} "
     for run in wanted.runs:
         if len(run) > 1:
-            found = f" {' '.join(bigrams_of(run))} " in tokens
+            found = f" {' '.join(encode_bigrams(run))} " in tokens
         else:
-            found = f" {code_of(run)} " in tokens or f" {code_of(run)}u" in tokens
+            found = f" {encode_char(run)} " in tokens or f" {encode_char(run)}u" in tokens
         if not found:
             return False
     return True
@@ -98,5 +98,5 @@ def test_only_selective_runs_use_the_index() -> None:
 def test_code_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(bigrams, "_MAX_CACHED_CHARS", 50)
     for start in range(0x4E00, 0x4F00):
-        assert tokens_of(chr(start)) == f"u{start:x}"
+        assert tokenize(chr(start)) == f"u{start:x}"
     assert len(bigrams._codes) <= 50

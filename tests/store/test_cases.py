@@ -107,9 +107,9 @@ async def test_transitions_match_the_table(db: TempDatabase, story: str) -> None
             else:
                 agent = None if step == "customer" else step
                 message = draft("u1", "hi", agent=agent)
-                message = msgspec.structs.replace(message, takes=agent != BOT)
+                message = msgspec.structs.replace(message, assigns_case=agent != BOT)
                 told = (await store_draft(store, message)).case
-            ((*_, case),) = await store.read(conversations.states, ["u1"])
+            ((*_, case),) = await store.read(conversations.get_states, ["u1"])
             assert _shown(case) == (status, None if since is None else moments[since - 1], whose)
             assert told in (None, case)
             changed = case.version > versions[-1]
@@ -136,10 +136,10 @@ async def test_only_one_of_two_agents_takes_a_case(db: TempDatabase) -> None:
             await store.write(cases.act, "u1", Act.TAKE, BEN)
         assert refused.value.code is ErrorCode.TAKEN
         assert "anna" in refused.value.text
-        assert (await store.read(conversations.states, ["u1"]))[0].case == case
+        assert (await store.read(conversations.get_states, ["u1"]))[0].case == case
         taken, _ = await store.write(cases.act, "u1", Act.TAKE, BEN, seen="anna")
         assert taken.assignee == "ben"
-        entries = await store.read(cases.entries, "u1")
+        entries = await store.read(cases.list_entries, "u1")
         assert [(entry.kind, entry.agent) for entry in entries] == [
             ("take", "Anna"),
             ("take", "Ben"),
@@ -177,11 +177,11 @@ async def test_note_is_idempotent_and_does_not_end_wait(db: TempDatabase) -> Non
         before = (await store_draft(store, draft("u1", "help"))).case
         assert before is not None
         for _ in range(2):
-            case, entry = await store.write(cases.note, "u1", ANNA, "a VIP", "c1")
+            case, entry = await store.write(cases.add_note, "u1", ANNA, "a VIP", "c1")
             assert (entry.kind, entry.msg, entry.agent) == (NOTE, "a VIP", "Anna")
             assert (_shown(case), case.entries) == (_shown(before), 1)
-        assert await store.read(cases.entries, "u1") == [entry]
-        assert await store.read(cases.entries, "u1", entry.id) == []
+        assert await store.read(cases.list_entries, "u1") == [entry]
+        assert await store.read(cases.list_entries, "u1", entry.id) == []
 
 
 async def test_waiting_list_has_longest_wait_first(db: TempDatabase) -> None:
@@ -190,13 +190,15 @@ async def test_waiting_list_has_longest_wait_first(db: TempDatabase) -> None:
         for name in ("u3", "u1", "u2", "u4", "u1"):
             await store_draft(store, draft(name, "help"))
         await store_draft(store, draft("u2", "hello", agent="anna"))
-        first = await store.read(conversations.waiting, before=None, limit=2)
-        rest = await store.read(conversations.waiting, before=first[-1].cursor, limit=2)
+        first = await store.read(conversations.list_waiting, before=None, limit=2)
+        rest = await store.read(conversations.list_waiting, before=first[-1].cursor, limit=2)
         assert [head.conversation for head in (*first, *rest)] == ["u3", "u1", "u4"]
-        mine = await store.read(conversations.heads, before=None, limit=9, assignee="anna")
+        mine = await store.read(conversations.list_heads, before=None, limit=9, assignee="anna")
         assert [head.conversation for head in mine] == ["u2"]
         await store.write(cases.act, "u2", Act.DONE, ANNA)
-        assert await store.read(conversations.heads, before=None, limit=9, assignee="anna") == []
+        assert (
+            await store.read(conversations.list_heads, before=None, limit=9, assignee="anna") == []
+        )
 
 
 async def test_messages_from_older_nodes_mark_customers_waiting(db: TempDatabase) -> None:
@@ -208,7 +210,7 @@ async def test_messages_from_older_nodes_mark_customers_waiting(db: TempDatabase
         assert await store.write(cases.mark_waiting) == 1
         assert await store.write(cases.mark_waiting) == 0
         for name, status in (("u1", OPEN), ("u2", DONE)):
-            ((*_, case),) = await store.read(conversations.states, [name])
+            ((*_, case),) = await store.read(conversations.get_states, [name])
             assert (case.status, case.waiting_since is None) == (status, status is DONE)
 
 
@@ -241,7 +243,7 @@ async def test_agent_cannot_be_blocked(db: TempDatabase) -> None:
         )
         with pytest.raises(Refused, match="'ben' is not a customer"):
             await store.write(cases.act, "ben", Act.BLOCK, ANNA)
-        (state,) = await store.read(conversations.states, ["ben"])
+        (state,) = await store.read(conversations.get_states, ["ben"])
         assert state.case.status is OPEN
 
 
@@ -272,9 +274,9 @@ async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempData
                 accounts.add_user, name, role=Role.AGENT, display_name=name, password=None
             )
         await store.write(cases.act, "u1", Act.GIVE, ANNA, to="ben")
-        await store.write(cases.note, "u2", ANNA, "@ben, please look", None)
-        await store.write(cases.note, "u2", ANNA, "nobody's name", None)
-        await store.write(cases.note, "u3", BEN, "@anna", None)
+        await store.write(cases.add_note, "u2", ANNA, "@ben, please look", None)
+        await store.write(cases.add_note, "u2", ANNA, "nobody's name", None)
+        await store.write(cases.add_note, "u3", BEN, "@anna", None)
 
         async def found(agent: str, since_ms: int = 0) -> list[tuple[str, str]]:
             rows = await store.read(cases.addressed_to, agent, since_ms)
@@ -282,6 +284,6 @@ async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempData
 
         assert await found("ben") == [("u1", ""), ("u2", "@ben, please look")]
         assert await found("ben", await store.time_ms() + 60_000) == []
-        await store.write(cases.note, "u2", BEN, "done", None)
+        await store.write(cases.add_note, "u2", BEN, "done", None)
         assert await found("ben") == [("u1", "")]
         assert await found("anna") == [("u3", "@anna")]

@@ -13,7 +13,7 @@ from tests.store.stores import TempDatabase, draft, opened, send
 from zmqchat.store import access_checks, accounts, conversations, erased_names, logins
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.queue import Append, Job, LogIn, Mark
 from zmqchat.store.records import Draft, Outcome, Side, Stored
 
@@ -53,7 +53,7 @@ async def test_batch_uses_indexes_and_few_statements(db: TempDatabase) -> None:
     async with opened(db):
         db.fill(50, 1000)
         db.fill_people(50)
-        dialect = dialect_of(db.url)
+        dialect = dialect_from_url(db.url)
         database = dialect.database(for_writing=True)
         numbers = []
         with database.connection_context():
@@ -77,27 +77,27 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
         store._database.query_hooks.append(
             lambda event: asked.append((event.sql, event.params or ()))
         )
-        await store.read(conversations.page, "c1", limit=5)
-        await store.read(conversations.page, "c1", before=9, limit=5)
-        await store.read(conversations.page, "c1", after=3, limit=5)
-        await store.read(conversations.between, "c1", 3, 5)
+        await store.read(conversations.read_page, "c1", limit=5)
+        await store.read(conversations.read_page, "c1", before=9, limit=5)
+        await store.read(conversations.read_page, "c1", after=3, limit=5)
+        await store.read(conversations.read_range, "c1", 3, 5)
         await store.read(conversations.last_seq, "c1")
         await store.read(conversations.last_seq, "c1", 10**15)
-        await store.read(logins.newest, ["c1", "c2"])
-        await store.read(conversations.changed, 30, 5)
-        await store.read(conversations.states, ["c1", "c2"])
+        await store.read(logins.read_latest, ["c1", "c2"])
+        await store.read(conversations.changed_since, 30, 5)
+        await store.read(conversations.get_states, ["c1", "c2"])
         await store.read(accounts.find, "c1")
-        await store.read(access_checks.token_status, "c1", "", "")
-        await store.read(access_checks.customer_access, {"h1": "c1", "h2": "c2"})
+        await store.read(access_checks.read_token_status, "c1", "", "")
+        await store.read(access_checks.read_customer_access, {"h1": "c1", "h2": "c2"})
         await store.read(accounts.display_names, ["c1", "c2"])
         await store.read(accounts.changed_since, 3990)
         await store.is_erased("c1")
         await store.read(erased_names.erased_since, 3990)
-        await store.scheduled_in_s(1)
+        await store.seconds_until_scheduled(1)
         lookups, asked[:] = list(asked), []
-        cursor = (await store.read(conversations.heads, before=None, limit=5))[-1].cursor
-        await store.read(conversations.heads, before=cursor, limit=5)
-        await store.read(conversations.customers)
+        cursor = (await store.read(conversations.list_heads, before=None, limit=5))[-1].cursor
+        await store.read(conversations.list_heads, before=cursor, limit=5)
+        await store.read(conversations.list_customers)
         assert (len(lookups), len(asked)) == (17, 3), "one query each"
         scans = [db.scans(*query, may_walk=False) for query in lookups]
         scans += [db.scans(*query, may_walk=True) for query in asked]

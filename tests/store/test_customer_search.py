@@ -9,14 +9,14 @@ import pytest
 from tests.store.stores import TempDatabase, draft, opened, store_draft
 from zmqchat.protocol.customer_profile import Facts
 from zmqchat.store import accounts, customer_profile, customer_search, privacy
-from zmqchat.store.customer_search import words_of
+from zmqchat.store.customer_search import extract_words
 from zmqchat.store.database import Store
 from zmqchat.store.transactions import open_database
 
 
 async def index(store: Store) -> None:
     """Index until nothing is left."""
-    for indexer in store._indexer._words:
+    for indexer in store._indexer._word_indexers:
         while await store._threads.run(indexer.step):
             pass
 
@@ -46,7 +46,7 @@ async def add_customer(store: Store, name: str, shown: str, **parts: Any) -> Non
     ],
 )
 def test_word_boundaries(text: str, words: set[str]) -> None:
-    assert words_of(text) == words
+    assert extract_words(text) == words
 
 
 async def test_customers_are_found_by_name_or_address_prefix(db: TempDatabase) -> None:

@@ -9,7 +9,7 @@ NOW_MS = 1_800_000_000_000
 
 async def test_ids_depend_on_the_time_and_survive_collisions(db, monkeypatch):
     async def note(customer):
-        _, entry = await store.write(cases.note, customer, ("anna", "Anna"), "note", None)
+        _, entry = await store.write(cases.add_note, customer, ("anna", "Anna"), "note", None)
         return entry.id
 
     async with opened(db) as store:

@@ -16,7 +16,7 @@ from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind
 from zmqchat.store import audit_log, cases, deliveries, event_queue, leases
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.event_queue import MAX_AGE_MS, DeliveryFailure, QueuedEvent
 from zmqchat.store.events import Events, Receiver
 from zmqchat.store.leases import LEASE_MS
@@ -35,15 +35,15 @@ def clock() -> tuple[Callable[[], int], list[int]]:
 
 async def waiting(store: Store, receiver: str, now_ms: int = 2**60) -> list[list[QueuedEvent]]:
     """Return the due events by conversation."""
-    due = await store.read(event_queue.due, receiver, now_ms, [], 9)
-    return [await store.read(event_queue.oldest, receiver, one) for one in sorted(due)]
+    due = await store.read(event_queue.due_conversations, receiver, now_ms, [], 9)
+    return [await store.read(event_queue.read_oldest, receiver, one) for one in sorted(due)]
 
 
 async def kinds(store: Store, receiver: str = "all") -> list[str]:
     """Remove the queued events and return their kinds."""
     found = [event for some in await waiting(store, receiver) for event in some]
     rows = [event.row for event in found]
-    await store.write(event_queue.settle, receiver, rows, [])
+    await store.write(event_queue.record_results, receiver, rows, [])
     return [str(event.event and event.event.kind) for event in found]
 
 
@@ -91,7 +91,7 @@ async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
 async def test_events_cost_one_statement_per_batch(db: TempDatabase) -> None:
     async with opened(db):
         db.fill(50, 1000)
-        dialect = dialect_of(db.url)
+        dialect = dialect_from_url(db.url)
         database = dialect.database(for_writing=True)
         asked = []
         only_messages = Receiver("r", frozenset({EventKind.MESSAGE}))
@@ -113,11 +113,13 @@ async def test_failed_conversation_backs_off_and_expires_after_a_day(db: TempDat
         for name in ("u1", "u2"):
             await store_draft(store, draft(name, "hi"))
         first, _ = await waiting(store, "all", now[0])
-        (conversation, _) = await store.read(event_queue.due, "all", now[0], [], 9)
-        assert await store.read(event_queue.due, "all", now[0], [conversation], 9) != [conversation]
+        (conversation, _) = await store.read(event_queue.due_conversations, "all", now[0], [], 9)
+        assert await store.read(
+            event_queue.due_conversations, "all", now[0], [conversation], 9
+        ) != [conversation]
         for tries in (1, 2):
             failure = DeliveryFailure(conversation, first[0].row, tries)
-            await store.write(event_queue.settle, "all", [], [failure])
+            await store.write(event_queue.record_results, "all", [], [failure])
             await store_draft(store, draft("u1", "more"))
             due_at = now[0] + event_queue.backoff_ms(tries)
             assert len(await waiting(store, "all", due_at - 1)) == 1
@@ -157,9 +159,9 @@ async def test_delivery_log_is_bounded_and_cleanup_spares_file_webhooks(db: Temp
             await store.write(deliveries.add, name, attempts)
             await store.write(leases.acquire, leases.RECEIVER_PREFIX + name, "n1")
         await store.write(deliveries.delete_orphans)
-        assert await store.read(event_queue.receivers) == {in_file}
+        assert await store.read(event_queue.list_receivers) == {in_file}
         assert await store.read(event_queue.count, in_file) == 3
-        assert await store.read(deliveries.latest, in_file) == attempts[:9:-1]
+        assert await store.read(deliveries.list_recent, in_file) == attempts[:9:-1]
         assert await store.read(WebhookDeliveryTable.select().count) == 50
 
 

@@ -18,7 +18,7 @@ from zmqchat.protocol.client_events import File, Role
 from zmqchat.store import accounts, conversations, files, purge
 from zmqchat.store.batch import Batch
 from zmqchat.store.database import Store
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.files import MIN_BYTES
 from zmqchat.store.models import FileChunkTable, FileTable
 from zmqchat.store.queue import Append
@@ -33,11 +33,11 @@ async def upload(
     store: Store, conversation: str, uploader: str | None = None, chunks: int = 1
 ) -> File:
     """Upload a picture."""
-    begun = await store.write(files.begin, conversation, uploader or conversation)
+    begun = await store.write(files.begin_upload, conversation, uploader or conversation)
     for number in range(chunks):
         await store.add_chunk(begun, number, CHUNK)
     file = File(begun.id, "图.png", "image/png", chunks * len(CHUNK))
-    await store.write(files.finish, begun, file)
+    await store.write(files.finish_upload, begun, file)
     return file
 
 
@@ -66,22 +66,22 @@ async def test_file_round_trip(db: TempDatabase) -> None:
 
 async def test_incomplete_upload_cannot_be_read_or_sent(db: TempDatabase) -> None:
     async with opened(db) as store:
-        begun = await store.write(files.begin, "u1", "u1")
+        begun = await store.write(files.begin_upload, "u1", "u1")
         await store.add_chunk(begun, 0, CHUNK)
         assert await store.read(files.find, "u1", begun.id) is None
         outcome = await send(store, with_file(draft("u1", "look"), begun.id))
         assert code_of(outcome) is ErrorCode.NO_FILE
-        await store.write(files.drop, begun)
+        await store.write(files.abort_upload, begun)
         assert db.run("SELECT COUNT(*) FROM file_chunk") == [(0,)]
         with pytest.raises(Refused):
             await store.add_chunk(begun, 1, CHUNK)
         with pytest.raises(Refused):
-            await store.write(files.finish, begun, File(begun.id, "a.png", "image/png", 1))
+            await store.write(files.finish_upload, begun, File(begun.id, "a.png", "image/png", 1))
         assert db.run("SELECT COUNT(*) FROM file") == [(0,)]
         whole = await upload(store, "u1")
         found = await store.read(files.find, "u1", whole.id)
         assert found is not None
-        await store.write(files.drop, msgspec.structs.replace(begun, row=found.row))
+        await store.write(files.abort_upload, msgspec.structs.replace(begun, row=found.row))
         assert await store.read(files.find, "u1", whole.id) is not None
 
 
@@ -91,11 +91,11 @@ async def test_deleted_file_is_not_confused_with_newer_one(db: TempDatabase) -> 
         old = await store.read(files.find, "u1", (await upload(store, "u1")).id)
         assert old is not None
         erase(db, "u1")
-        dropped = await store.write(files.begin, "u2", "u2")
+        dropped = await store.write(files.begin_upload, "u2", "u2")
         await store.add_chunk(dropped, 0, CHUNK)
         assert await store.read(files.read_chunk, old, 0) is None
-        await store.write(files.drop, dropped)
-        await store.write(files.begin, "u3", "u3")
+        await store.write(files.abort_upload, dropped)
+        await store.write(files.begin_upload, "u3", "u3")
         with pytest.raises(Refused):
             await store.add_chunk(dropped, 0, CHUNK)
 
@@ -110,8 +110,8 @@ async def test_every_read_of_a_message_includes_its_file(db: TempDatabase) -> No
         assert (spoken.kind, spoken.msg, spoken.file) == ("file", "look", second)
         plain = (await store_draft(store, draft("u1", "text"))).message
         assert (plain.kind, plain.file) == ("text", None)
-        assert (await store.read(conversations.page, "u1")).messages == [stored, spoken, plain]
-        assert await store.read(conversations.between, "u1", 2, 2) == [spoken]
+        assert (await store.read(conversations.read_page, "u1")).messages == [stored, spoken, plain]
+        assert await store.read(conversations.read_range, "u1", 2, 2) == [spoken]
         (found,) = (await store.search("look", None, 5)).hits
         assert found.message == spoken
 
@@ -152,7 +152,7 @@ async def test_file_is_sent_once_by_its_uploader_in_its_conversation(db: TempDat
         codes = [code_of(await outcome) for outcome in waiting]
         no = ErrorCode.NO_FILE
         assert codes == [no, no, no, None, no, None, no]
-        messages = (await store.read(conversations.page, "u1")).messages
+        messages = (await store.read(conversations.read_page, "u1")).messages
         assert [(one.seq, one.msg) for one in messages] == [(1, "yes"), (2, "just text")]
 
 
@@ -172,13 +172,13 @@ async def test_lost_commit_response_stores_file_once(
         monkeypatch.setattr(database, "commit", commit_and_fail)
         stored = await store_draft(store, with_file(draft("u1", ""), file))
         assert (stored.message.file, stored.duplicate) == (file, False)
-        assert len((await store.read(conversations.page, "u1")).messages) == 1
+        assert len((await store.read(conversations.read_page, "u1")).messages) == 1
 
 
 async def test_attachments_cost_two_statements_per_batch(db: TempDatabase) -> None:
     async with opened(db) as store:
         keys = [(await upload(store, "u1")).id for _ in range(20)]
-        dialect = dialect_of(db.url)
+        dialect = dialect_from_url(db.url)
         database = dialect.database(for_writing=True)
         numbers = []
         with database.connection_context():
@@ -208,7 +208,7 @@ async def test_unattached_uploads_are_deleted_after_an_hour(db: TempDatabase) ->
     now_ms = 10 * HOUR_MS
     async with opened(db, clock=lambda: now_ms) as store:
         sent, unsent = await upload(store, "u1"), await upload(store, "u1")
-        begun = await store.write(files.begin, "u1", "u1")
+        begun = await store.write(files.begin_upload, "u1", "u1")
         await store.add_chunk(begun, 0, CHUNK)
         await store_draft(store, with_file(draft("u1", "look"), sent))
         now_ms += HOUR_MS
@@ -253,7 +253,7 @@ async def test_erasure_deletes_customer_files_and_anonymizes_agent_files(db: Tem
         elsewhere = await upload(store, "u2", "Ann")
         await store_draft(store, with_file(draft("u2", "look", agent="Ann"), elsewhere))
         await upload(store, "u2", "Ann")
-        late = await store.write(files.begin, "u1", "u1")
+        late = await store.write(files.begin_upload, "u1", "u1")
         of_u1 = [one for one in exported(db, "u1") if one["kind"] == "file"]
         assert [one["name"] for one in of_u1] == ["图.png", "图.png"]
         assert {"Ann"} & {value for one in of_u1 for value in one.values()} == set()
@@ -262,7 +262,7 @@ async def test_erasure_deletes_customer_files_and_anonymizes_agent_files(db: Tem
         with pytest.raises(Refused):
             await store.add_chunk(late, 0, CHUNK)
         with pytest.raises(Refused) as refused:
-            await store.write(files.begin, "u1", "u1")
+            await store.write(files.begin_upload, "u1", "u1")
         assert refused.value.code is ErrorCode.ERASED
         assert await store.read(files.find, "u2", elsewhere.id) is not None
         assert erase(db, "Ann")["file"] == 2
@@ -275,9 +275,9 @@ async def test_conversation_quota_covers_all_uploads(db: TempDatabase) -> None:
     room = 4 * len(CHUNK)
     async with opened(db, file_quota=room) as one, opened(db, file_quota=room) as other:
         await upload(one, "u1", chunks=2)
-        coming = await other.write(files.begin, "u1", "Ann")
+        coming = await other.write(files.begin_upload, "u1", "Ann")
         await other.add_chunk(coming, 0, CHUNK)
-        late = await one.write(files.begin, "u1", "u1")
+        late = await one.write(files.begin_upload, "u1", "u1")
         with pytest.raises(
             Refused, match=f"a conversation's files are limited to {room} bytes"
         ) as refused:
@@ -287,14 +287,14 @@ async def test_conversation_quota_covers_all_uploads(db: TempDatabase) -> None:
         with pytest.raises(Refused):
             await other.add_chunk(coming, 1, b"1")
         await upload(other, "u2", chunks=4)
-        await other.write(files.drop, coming)
+        await other.write(files.abort_upload, coming)
         await one.add_chunk(late, 1, CHUNK)
 
 
 async def test_uploads_leave_disk_space_for_messages(db: TempDatabase) -> None:
     """Only with SQLite: the free space of a server is unknown."""
     async with opened(db, reserved=10**15) as store:
-        if dialect_of(db.url).free_bytes(store._writer.database) is None:
+        if dialect_from_url(db.url).free_bytes(store._writer.database) is None:
             await upload(store, "u1")
             return
         with pytest.raises(Refused, match=r"\d+ bytes are free on the disk") as refused:
@@ -307,10 +307,10 @@ async def test_small_files_count_with_minimum_size(db: TempDatabase) -> None:
     """This limits their number, so that summing their sizes stays fast."""
     async with opened(db, file_quota=3 * MIN_BYTES) as store:
         for _ in range(3):
-            begun = await store.write(files.begin, "u1", "u1")
+            begun = await store.write(files.begin_upload, "u1", "u1")
             await store.add_chunk(begun, 0, b"1")
-            await store.write(files.finish, begun, File(begun.id, "a.txt", "text/plain", 1))
-        begun = await store.write(files.begin, "u1", "u1")
+            await store.write(files.finish_upload, begun, File(begun.id, "a.txt", "text/plain", 1))
+        begun = await store.write(files.begin_upload, "u1", "u1")
         with pytest.raises(Refused):
             await store.add_chunk(begun, 0, b"1")
 
@@ -329,7 +329,7 @@ async def test_quota_check_uses_indexes(db: TempDatabase) -> None:
             chunks = FileTable.select(FileTable.id, Value(0), Value(b"123456789"))
             fields = [FileChunkTable.file, FileChunkTable.number, FileChunkTable.data]
             FileChunkTable.insert_from(chunks, fields).execute(database)
-        begun = await store.write(files.begin, "c1", "c1")
+        begun = await store.write(files.begin_upload, "c1", "c1")
         asked: list[tuple[str, Any]] = []
         database.query_hooks.append(lambda event: asked.append((event.sql, event.params or ())))
         await store.add_chunk(begun, 0, CHUNK)
@@ -345,7 +345,7 @@ async def test_disabled_user_cannot_upload(db: TempDatabase) -> None:
         with open_database(db.url) as transactions:
             accounts.disable_user(transactions, "v-1")
         with pytest.raises(Refused) as refused:
-            await store.write(files.begin, "v-1", "v-1")
+            await store.write(files.begin_upload, "v-1", "v-1")
         assert refused.value.code is ErrorCode.DISABLED
 
 

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqchat.protocol.mesh_frames import MAX_NODE
-from zmqchat.store.ids import EPOCH_MS, MessageIds, id_text
+from zmqchat.store.ids import EPOCH_MS, MessageIds, format_id
 
 DAY_MS = 86_400_000
 CLOCKS = st.integers(0, EPOCH_MS + 60 * 365 * DAY_MS)  # also set to 1970
@@ -15,10 +15,10 @@ TAKES = st.lists(st.tuples(CLOCKS, st.integers(1, 500)), min_size=1, max_size=30
 
 
 @given(TAKES, st.integers(1, MAX_NODE))
-def test_ids_increase_regardless_of_clock(takes: list[tuple[int, int]], node: int) -> None:
+def test_ids_increase_regardless_of_clock(assigns_case: list[tuple[int, int]], node: int) -> None:
     ids = MessageIds(node)
-    made = [message_id for now_ms, count in takes for message_id in ids.take(now_ms, count)]
-    assert len(made) == sum(count for _, count in takes)
+    made = [message_id for now_ms, count in assigns_case for message_id in ids.take(now_ms, count)]
+    assert len(made) == sum(count for _, count in assigns_case)
     assert made == sorted(set(made))
     assert all(0 < message_id < 2**63 for message_id in made)
     assert {message_id >> 12 & 1023 for message_id in made} == {node}
@@ -35,9 +35,11 @@ def test_new_incarnation_continues_above_highest_id(
 
 
 @given(TAKES, st.integers(1, MAX_NODE), st.integers(1, MAX_NODE))
-def test_ids_of_two_nodes_never_collide(takes: list[tuple[int, int]], one: int, two: int) -> None:
+def test_ids_of_two_nodes_never_collide(
+    assigns_case: list[tuple[int, int]], one: int, two: int
+) -> None:
     made = [
-        {message_id for now_ms, count in takes for message_id in ids.take(now_ms, count)}
+        {message_id for now_ms, count in assigns_case for message_id in ids.take(now_ms, count)}
         for ids in (MessageIds(one), MessageIds(two))
     ]
     assert bool(made[0] & made[1]) == (one == two)
@@ -69,6 +71,6 @@ def test_node_number_out_of_range_is_refused(node: int) -> None:
 
 def test_id_text_is_hex_and_sorts_numerically() -> None:
     """Clients may compare ids as strings."""
-    assert id_text(0xABC) == "0000000000000abc"
-    assert id_text(2**63 - 1) == "7fffffffffffffff"
-    assert id_text(0xFF) < id_text(0x100)
+    assert format_id(0xABC) == "0000000000000abc"
+    assert format_id(2**63 - 1) == "7fffffffffffffff"
+    assert format_id(0xFF) < format_id(0x100)

@@ -32,7 +32,7 @@ async def test_each_login_takes_the_next_epoch_of_its_user(db: TempDatabase) -> 
             ("ann", 1),
             ("Ann", 4),
         ]
-        newest = await store.read(logins.newest, ["Ann", "Bob", "nobody"])
+        newest = await store.read(logins.read_latest, ["Ann", "Bob", "nobody"])
         assert sorted(newest, key=lambda one: one.user) == [
             Login("Ann", 4, "t4", 7),
             Login("Bob", 1, "t1", 7),
@@ -47,7 +47,7 @@ async def test_login_cannot_be_resumed_after_newer_login(db: TempDatabase) -> No
         other = await log_in(store, "Ann", "s2")
         assert other.epoch == 4
         assert await log_in(store, "Ann", "s1", continues=True) == other
-        assert await store.read(logins.newest, ["Ann"]) == [other]
+        assert await store.read(logins.read_latest, ["Ann"]) == [other]
 
 
 async def test_logins_in_one_batch_apply_in_order(db: TempDatabase) -> None:
@@ -95,7 +95,7 @@ async def test_drafts_from_superseded_login_are_refused(db: TempDatabase) -> Non
             2,
             1,
         ]
-        assert [m.msg for m in (await store.read(conversations.page, "u1")).messages] == [
+        assert [m.msg for m in (await store.read(conversations.read_page, "u1")).messages] == [
             "alive",
             "customer",
         ]

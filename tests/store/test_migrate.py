@@ -12,7 +12,7 @@ import pytest
 
 from zmqchat.errors import StartError
 from zmqchat.store import migrate
-from zmqchat.store.dialects import dialect_of, sqlite
+from zmqchat.store.dialects import dialect_from_url, sqlite
 from zmqchat.store.dialects.base import Dialect
 from zmqchat.store.migrate import SchemaState
 
@@ -38,7 +38,7 @@ def up(migrator, db):
 @pytest.fixture
 def dialect(tmp_path: Path) -> Dialect:
     """A database file that does not exist yet."""
-    return dialect_of(f"sqlite:///{tmp_path}/chat.db")
+    return dialect_from_url(f"sqlite:///{tmp_path}/chat.db")
 
 
 @pytest.fixture

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from tests.store.stores import TempDatabase
 from zmqchat.store import migrate
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.models import tables
 
 NOT_OF_MODELS = {
@@ -15,7 +15,7 @@ NOT_OF_MODELS = {
 
 
 def test_models_match_migrated_columns_keys_and_indexes(db: TempDatabase) -> None:
-    dialect = dialect_of(db.url)
+    dialect = dialect_from_url(db.url)
     migrate.migrate(dialect)
     database = dialect.database(for_writing=False)
     with database.connection_context():

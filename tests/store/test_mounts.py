@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from zmqchat.errors import StartError
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.mounts import network_file_system
 from zmqchat.store.migrate import migrate
 
@@ -74,6 +74,6 @@ def test_network_file_is_refused_even_through_symlink(
     mounts.write_text(f"30 22 0:40 / {far.resolve()} rw - nfs4 server:/export rw\n")
     monkeypatch.setattr("zmqchat.store.dialects.mounts.MOUNTS", mounts)
     with pytest.raises(StartError, match=r"is on a network file system \(nfs4\).* a local disk"):
-        migrate(dialect_of(f"sqlite:///{tmp_path}/link/chat.db"))
+        migrate(dialect_from_url(f"sqlite:///{tmp_path}/link/chat.db"))
     assert list(far.iterdir()) == []
-    assert migrate(dialect_of(f"sqlite:///{tmp_path}/chat.db")) != []
+    assert migrate(dialect_from_url(f"sqlite:///{tmp_path}/chat.db")) != []

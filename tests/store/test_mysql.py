@@ -32,7 +32,7 @@ from tests.support.databases import USER, Server
 from tests.support.processes import PATIENCE_S, wait_until
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StartError, StoreUnavailable
 from zmqchat.store import accounts, conversations, nodes
-from zmqchat.store.dialects import PASSWORD_VARIABLE, dialect_of, mysql, mysql_connections
+from zmqchat.store.dialects import PASSWORD_VARIABLE, dialect_from_url, mysql, mysql_connections
 from zmqchat.store.dialects.base import Dialect, ErrorKind
 from zmqchat.store.migrate import SCRIPTS, inspect_database, migrate
 from zmqchat.store.models import tables
@@ -54,7 +54,7 @@ def db(server: Server) -> TempMysql:
 
 
 def test_session_settings_override_server_defaults(db: TempMysql) -> None:
-    database = dialect_of(db.url).database(for_writing=True)
+    database = dialect_from_url(db.url).database(for_writing=True)
     with database.connection_context():
         asked = (
             "SELECT @@collation_connection, @@character_set_client, @@time_zone,"
@@ -78,7 +78,7 @@ def test_session_settings_override_server_defaults(db: TempMysql) -> None:
 
 def test_connects_through_unix_socket(server: Server) -> None:
     name = server.fresh().rpartition("/")[2]
-    assert migrate(dialect_of(server.socket_url(name))) != []
+    assert migrate(dialect_from_url(server.socket_url(name))) != []
 
 
 def test_unusable_database_gives_one_line_error_without_password(
@@ -92,20 +92,20 @@ def test_unusable_database_gives_one_line_error_without_password(
         ("mysql://me@localhost/chat?tls=1", "unknown option tls; expected one of socket, ssl_ca"),
     ]:
         with pytest.raises(StartError, match=message) as caught:
-            migrate(dialect_of(url))
+            migrate(dialect_from_url(url))
         assert str(caught.value).startswith("database")
         assert "geheim" not in str(caught.value)
         assert "\n" not in str(caught.value)
     monkeypatch.delenv(PASSWORD_VARIABLE)
     with pytest.raises(StartError, match=r"/chat_none: Unknown database 'chat_none' \(1049\)"):
-        migrate(dialect_of(db.server.url("chat_none")))
+        migrate(dialect_from_url(db.server.url("chat_none")))
 
 
 def test_unsuitable_server_is_refused(
     db: TempMysql, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """An old version or a small packet limit is an error; weak durability is only a warning."""
-    dialect = dialect_of(db.url)
+    dialect = dialect_from_url(db.url)
     with monkeypatch.context() as patch:
         patch.setattr(mysql, "MIN_VERSIONS", dict.fromkeys(mysql.MIN_VERSIONS, (99, 1)))
         with pytest.raises(StartError, match=r"(MariaDB|MySQL) \d\S+; expected 99\.1 or later"):
@@ -157,7 +157,7 @@ def _global(server: Server, name: str, value: int, *, otherwise: int) -> Iterato
 async def test_migrated_database_needs_no_ddl_privileges(
     db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    migrate(dialect_of(db.url))
+    migrate(dialect_from_url(db.url))
     user = "'clerk'@'127.0.0.1'"
     db.run(f"CREATE USER {user} IDENTIFIED BY '{PASSWORD}'")
     db.run(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {db.name}.* TO {user}")
@@ -184,23 +184,23 @@ def test_server_certificate_is_verified(
         url = server.fresh()
         server.run(f"ALTER USER '{USER}'@'127.0.0.1' IDENTIFIED BY '{PASSWORD}' REQUIRE SSL")
         with pytest.raises(StartError, match="Access denied"):
-            migrate(dialect_of(url))
+            migrate(dialect_from_url(url))
         with pytest.raises(StartError, match="certificate verify failed: unable"):
-            migrate(dialect_of(f"{url}?ssl_ca={tmp_path}/stranger.pem"))
+            migrate(dialect_from_url(f"{url}?ssl_ca={tmp_path}/stranger.pem"))
         with pytest.raises(StartError, match=r"certificate is not valid for '127\.0\.0\.1'"):
-            migrate(dialect_of(f"{url}?ssl_ca={tmp_path}/ca.pem"))
+            migrate(dialect_from_url(f"{url}?ssl_ca={tmp_path}/ca.pem"))
         named = url.replace("127.0.0.1", "localhost")
         for right in (
             f"{named}?ssl_ca={tmp_path}/ca.pem",
             f"{url}?ssl_ca={tmp_path}/ca.pem&ssl_verify_identity=false",
         ):
-            database = dialect_of(right).database(for_writing=False)
+            database = dialect_from_url(right).database(for_writing=False)
             with database.connection_context():
                 (_, cipher) = database.execute_sql("SHOW STATUS LIKE 'Ssl_cipher'").fetchone()
             assert cipher
         # TLS is also used without a CA, except on loopback.
         monkeypatch.setattr(mysql.Address, "is_loopback", False)
-        assert migrate(dialect_of(url)) != []
+        assert migrate(dialect_from_url(url)) != []
 
 
 _SERVER_FILES = (("cert", "pem"), ("key", "key"))
@@ -210,7 +210,7 @@ _SERVER_FILES = (("cert", "pem"), ("key", "key"))
 
 
 def test_errors_are_classified(db: TempMysql) -> None:
-    dialect = dialect_of(db.url)
+    dialect = dialect_from_url(db.url)
     migrate(dialect)
     database = dialect.database(for_writing=True)
     add = "INSERT INTO node VALUES (1, 'n1', 1, '', '', '')"
@@ -218,7 +218,7 @@ def test_errors_are_classified(db: TempMysql) -> None:
     def error_kind(sql: str) -> tuple[ErrorKind, bool]:
         with pytest.raises(peewee.PeeweeException) as caught:
             database.execute_sql(sql)
-        return dialect.error_kind(caught.value), dialect.lost(caught.value)
+        return dialect.error_kind(caught.value), dialect.is_disconnect(caught.value)
 
     with database.connection_context():
         database.execute_sql(add)
@@ -265,7 +265,7 @@ _REFUSED = (ErrorKind.PERMANENT, False)
 def test_failover_errors_are_transient(code: int, lost: bool) -> None:
     dialect = mysql.MysqlDialect("mysql://zmqchat@127.0.0.1/zmqchat", "")
     error = pymysql.OperationalError(code, "as the server says it")
-    assert (dialect.error_kind(error), dialect.lost(error)) == (ErrorKind.TRANSIENT, lost)
+    assert (dialect.error_kind(error), dialect.is_disconnect(error)) == (ErrorKind.TRANSIENT, lost)
 
 
 async def test_reconnects_after_server_closes_connections(db: TempMysql) -> None:
@@ -298,7 +298,7 @@ async def test_unresponsive_server_counts_as_lost(
             finally:
                 server.send(signal.SIGCONT)
             await waiting
-            assert [m.msg for m in (await store.read(conversations.page, "u1")).messages] == [
+            assert [m.msg for m in (await store.read(conversations.read_page, "u1")).messages] == [
                 "one",
                 "two",
             ]
@@ -310,7 +310,7 @@ def test_long_statement_is_aborted_only_if_server_hangs(
 ) -> None:
     monkeypatch.setattr(mysql, "RESPONSE_TIMEOUT_S", 2)
     monkeypatch.setattr(mysql_connections, "PROBE_INTERVAL_S", 0.05)
-    database = dialect_of(db.url).database(for_writing=False, no_timeout=True)
+    database = dialect_from_url(db.url).database(for_writing=False, no_timeout=True)
 
     def sleep(seconds: float) -> object:
         with database.connection_context():
@@ -346,7 +346,7 @@ async def test_slow_query_is_cancelled_and_not_retried(
         with pytest.raises(QueryTimeout):
             await store.read(slow)
         with pytest.raises(QueryTimeout):
-            await store.write(lambda transactions: slow(transactions.reading))
+            await store.write(lambda transactions: slow(transactions.reader))
         monkeypatch.setattr(store._search, "page", lambda *_: slow(store._database))
         with pytest.raises(Refused) as caught:
             await store.search("the", None, 30)
@@ -375,7 +375,7 @@ def test_missing_driver_error_names_the_extra(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setitem(sys.modules, "pymysql", None)
     monkeypatch.delitem(sys.modules, "zmqchat.store.dialects.mysql")
     with pytest.raises(StartError, match=r"needs zmqchat\[mysql\]"):
-        dialect_of("mysql://me@localhost/chat")
+        dialect_from_url("mysql://me@localhost/chat")
 
 
 # -- the clock ----------------------------------------------------------------------------------
@@ -390,7 +390,7 @@ async def test_timestamps_use_server_clock(db: TempMysql, monkeypatch: pytest.Mo
         stored = await store_draft(store, draft("u1", "hi"))
         assert stored.message.create_time == "2033-05-18T03:33:20.123Z"
         assert await store.time_ms() == 2_000_000_000_123
-        (state,) = await store.read(conversations.changed, 2_000_000_000_123, 10)
+        (state,) = await store.read(conversations.changed_since, 2_000_000_000_123, 10)
         assert state.updated_at_ms == 2_000_000_000_123
         again = await store.register("n1", http="", url="", mesh="")
         assert first.incarnation < again.incarnation == 2_000_000_000_123
@@ -403,12 +403,12 @@ def test_interrupted_migration_is_resumed(db: TempMysql) -> None:
     """The server commits each table and index separately."""
     whole, half = db, TempMysql(db.server)
     for each in (whole, half):
-        migrate(dialect_of(each.url))
+        migrate(dialect_from_url(each.url))
     half.run("DROP INDEX message_client_id_conversation_id_author ON message")
     half.run("DROP TABLE node")
     for history in ("schema_migration", "schema_addition"):
         half.run(f"DELETE FROM {history}")
-    assert migrate(dialect_of(half.url)) == NAMES
+    assert migrate(dialect_from_url(half.url)) == NAMES
     for table in (model._meta.table_name for model in tables()):
         assert _shape(half, table) == _shape(whole, table)
 
@@ -421,7 +421,7 @@ def _shape(db: TempMysql, table: str) -> set[str]:
 def test_migration_waits_for_lock_until_timeout(
     db: TempMysql, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    dialect: Dialect = dialect_of(db.url)
+    dialect: Dialect = dialect_from_url(db.url)
     with dialect.migration_lock():
         with monkeypatch.context() as patch:
             patch.setattr(mysql, "MIGRATION_LOCK_TIMEOUT_S", 0)

@@ -20,7 +20,7 @@ from tests.support.databases import Server
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store import accounts, audit_log, conversations, nodes, privacy
 from zmqchat.store.batch import Batch
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.models import ErasureTable
 from zmqchat.store.queue import Append, Job, LogIn, Mark
 from zmqchat.store.records import AuditEntry, Side
@@ -53,7 +53,7 @@ class RendezvousCursor:
 async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
     """Each batch writes to the conversation that the other marks as read."""
     meeting = threading.Barrier(2)
-    dialect = dialect_of(db.url)
+    dialect = dialect_from_url(db.url)
 
     def write(number: int, written: str, read: str) -> None:
         database = dialect.database(for_writing=True)
@@ -72,7 +72,7 @@ async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
         await asyncio.gather(
             asyncio.to_thread(write, 1, "a", "b"), asyncio.to_thread(write, 2, "b", "a")
         )
-        heads = await store.read(conversations.heads, before=None, limit=10)
+        heads = await store.read(conversations.list_heads, before=None, limit=10)
     assert [head.last_seq for head in heads] == [2, 2]
     assert all(head.desk_read_seq >= 1 for head in heads)
 
@@ -80,7 +80,7 @@ async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
 async def test_erasure_waits_for_running_batch(db: TempMysql) -> None:
     async with opened(db) as store:
         await store.write(accounts.save_customer, "u1", "Zoe")
-        dialect = dialect_of(db.url)
+        dialect = dialect_from_url(db.url)
         database = dialect.database(for_writing=True)
         with database.connection_context(), database.atomic():
             jobs: list[Job] = [Append(draft("u1", "hi"), print, 0, id=2**40)]
@@ -132,4 +132,6 @@ async def test_concurrent_registrations_get_distinct_incarnations(
         assert len({(record.name, record.incarnation) for record in records}) == 12
         numbers = {record.name: record.number for record in records}
         assert sorted(numbers.values()) == [1, 2, 3]
-        assert {node.name: node.number for node in await store.read(nodes.registered)} == numbers
+        assert {
+            node.name: node.number for node in await store.read(nodes.list_registered)
+        } == numbers

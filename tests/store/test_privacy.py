@@ -70,7 +70,7 @@ async def store_personal_data(store: Store, db: TempDatabase) -> None:
     for name in ("u1", "u2"):
         await store_draft(store, draft(name, f"I am {name}", client_id="c1"))
         await store_draft(store, draft(name, "hello", agent="Ann", client_id="c1"))
-    await store.write(cases.note, "u1", ("Ann", "A."), "a regular", None)
+    await store.write(cases.add_note, "u1", ("Ann", "A."), "a regular", None)
 
 
 # -- export -------------------------------------------------------------------------------------
@@ -134,7 +134,7 @@ async def test_export_of_unknown_person_is_refused_and_not_audited(db: TempDatab
 async def test_erasure_removes_all_customer_data(db: TempDatabase) -> None:
     async with opened(db) as store:
         await store_personal_data(store, db)
-        others = (await store.read(conversations.page, "u2")).messages
+        others = (await store.read(conversations.read_page, "u2")).messages
         assert left(db, "u1").keys() == {
             "conversation",
             "customer_details",
@@ -150,7 +150,7 @@ async def test_erasure_removes_all_customer_data(db: TempDatabase) -> None:
         assert rows == expected | dict.fromkeys(unused, 0)
         assert left(db, "u1") == {}
         assert await store.read(conversations.last_seq, "u1") == 0
-        assert (await store.read(conversations.page, "u2")).messages == others
+        assert (await store.read(conversations.read_page, "u2")).messages == others
         with pytest.raises(Refused, match=r"was erased.*'u1'"):
             await store.write(accounts.save_customer, "u1", "Zoe")
         outcome = await send(store, draft("u1", "I am back"))
@@ -172,7 +172,7 @@ async def test_erased_agent_is_anonymized_in_all_conversations(db: TempDatabase)
         erase(db, "Ann")
         assert left(db, "Ann") == {}
         for name in ("u1", "u2"):
-            own, answer = (await store.read(conversations.page, name)).messages
+            own, answer = (await store.read(conversations.read_page, name)).messages
             assert (own.msg, answer.msg) == (f"I am {name}", "hello")
             assert (answer.seq, answer.sender, answer.agent) == (2, DESK, None)
         pseudonym = f"erased-{store.name_hash('Ann')[:8]}"
@@ -187,7 +187,7 @@ async def test_erased_agent_is_anonymized_in_all_conversations(db: TempDatabase)
 
 async def test_desk_and_unknown_person_cannot_be_erased(db: TempDatabase) -> None:
     async with opened(db) as store:
-        await store.write(accounts.make_desk, DESK, "Support")
+        await store.write(accounts.ensure_desk_account, DESK, "Support")
         assert refusal(db, DESK) is ErrorCode.FORBIDDEN
         assert refusal(db, "nobody") is ErrorCode.NOT_FOUND
         assert await store.read(erased_names.erased_since, 0) == []
@@ -412,7 +412,9 @@ async def test_seqs_continue_after_purge(db: TempDatabase) -> None:
         assert await store.read(conversations.last_seq, "u2", now_ms - 60_000) == 3
         assert (await store_draft(store, draft("u1", "next"))).message.seq == 2501
         assert await mark(store, "u1", Side.DESK, 2501) == 2501
-        assert [one.seq for one in (await store.read(conversations.page, "u1")).messages] == [2501]
+        assert [one.seq for one in (await store.read(conversations.read_page, "u1")).messages] == [
+            2501
+        ]
 
 
 async def test_nodes_can_write_during_purge(db: TempDatabase) -> None:

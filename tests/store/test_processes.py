@@ -56,7 +56,7 @@ async def test_concurrent_duplicates_are_stored_once(db: TempDatabase) -> None:
         assert (one_id, one_seq) == (two_id, two_seq)
         assert {one_again, two_again} == {False, True}
     async with opened(db) as store:
-        messages = (await store.read(conversations.page, "u1", limit=500)).messages
+        messages = (await store.read(conversations.read_page, "u1", limit=500)).messages
     assert [message.seq for message in messages] == list(range(1, 301))
 
 
@@ -72,7 +72,7 @@ async def test_concurrent_writers_leave_no_seq_gaps(db: TempDatabase) -> None:
     assert len(ids) == 3 * EACH
     async with opened(db) as store:
         for conversation in range(4):
-            messages = await store.read(conversations.between, f"u{conversation}", 1, 10_000)
+            messages = await store.read(conversations.read_range, f"u{conversation}", 1, 10_000)
             assert [message.seq for message in messages] == list(range(1, 3 * EACH // 4 + 1))
             for name in answers:
                 own = [message.msg for message in messages if message.msg.startswith(name)]

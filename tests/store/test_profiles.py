@@ -24,7 +24,7 @@ def test_pictures_are_cleaned_up_exported_and_erased(db, transactions):
     face, logo, in_file, _ = urls = [pictures.add(transactions, PICTURE, "anna") for _ in range(4)]
 
     def stored():
-        return [url for url in urls if pictures.find(database, pictures.key_of(url))]
+        return [url for url in urls if pictures.find(database, pictures.key_from_url(url))]
 
     profiles.update(transactions, "anna", by="anna", picture_url=face)
     card = {"section": "site", "item": "shop", "value": f'{{"look.logo": "{logo}"}}'}
@@ -55,6 +55,6 @@ def test_resets_are_limited_and_only_for_active_accounts(db, transactions):
     assert profiles.record_reset_request(transactions, entry)
 
     accounts.add_user(transactions, "invited", role=Role.AGENT, password=None, email=EMAIL)
-    assert [one.name for one in profiles.find_to_reset(transactions.database, EMAIL)] == ["anna"]
+    assert [one.name for one in profiles.find_for_reset(transactions.database, EMAIL)] == ["anna"]
     accounts.disable_user(transactions, "anna")
-    assert profiles.find_to_reset(transactions.database, EMAIL) == []
+    assert profiles.find_for_reset(transactions.database, EMAIL) == []

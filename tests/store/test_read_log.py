@@ -4,19 +4,19 @@ from tests.store.stores import draft, opened, store_draft
 from tests.store.test_events import clock
 from zmqchat.store import privacy, read_log
 from zmqchat.store.purge import DAY_MS
-from zmqchat.store.read_log import REPEAT_WINDOW_MS, ReadAccess, ReadKind
+from zmqchat.store.read_log import DEDUP_WINDOW_MS, ReadAccess, ReadKind
 from zmqchat.store.transactions import open_database
 
 
 async def logged(store):
-    return await store.read(read_log.entries, before=None, agent=None, limit=10)
+    return await store.read(read_log.list_entries, before=None, agent=None, limit=10)
 
 
 async def test_repeats_are_merged_and_old_entries_expire(db):
     now_ms, now = clock()
     access = ReadAccess("anna", ReadKind.SEARCHED, detail="海" * 300)
     async with opened(db, clock=now_ms) as store:
-        for elapsed_ms in (0, REPEAT_WINDOW_MS - 1, 1):
+        for elapsed_ms in (0, DEDUP_WINDOW_MS - 1, 1):
             now[0] += elapsed_ms
             await store.write(read_log.record, access)
         newer, _ = await logged(store)

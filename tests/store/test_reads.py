@@ -67,7 +67,7 @@ async def test_page_is_adjacent_to_bound_and_has_more_is_exact(db: TempDatabase)
         await write(store, "u1", 9)
         await write(store, "u2", 5)
         for bounds, seqs, has_more in PAGES:
-            assert shown(await store.read(conversations.page, "u1", limit=3, **bounds)) == (
+            assert shown(await store.read(conversations.read_page, "u1", limit=3, **bounds)) == (
                 seqs,
                 has_more,
             ), bounds
@@ -76,19 +76,19 @@ async def test_page_is_adjacent_to_bound_and_has_more_is_exact(db: TempDatabase)
 async def test_page_size_is_independent_of_batch_size(db: TempDatabase) -> None:
     async with opened(db) as store:
         await write(store, "u1", 120)
-        assert shown(await store.read(conversations.page, "u1", limit=110)) == (
+        assert shown(await store.read(conversations.read_page, "u1", limit=110)) == (
             [*range(11, 121)],
             True,
         )
-        assert shown(await store.read(conversations.page, "u1", limit=120)) == (
+        assert shown(await store.read(conversations.read_page, "u1", limit=120)) == (
             [*range(1, 121)],
             False,
         )
-        assert shown(await store.read(conversations.page, "u1", after=0, limit=110)) == (
+        assert shown(await store.read(conversations.read_page, "u1", after=0, limit=110)) == (
             [*range(1, 111)],
             True,
         )
-        assert shown(await store.read(conversations.page, "u1", after=20, limit=100)) == (
+        assert shown(await store.read(conversations.read_page, "u1", after=20, limit=100)) == (
             [*range(21, 121)],
             False,
         )
@@ -99,29 +99,38 @@ async def test_long_messages_shorten_the_page(db: TempDatabase) -> None:
     async with opened(db) as store:
         for length in lengths:
             await store_draft(store, draft("u1", "\x01" * length))
-        assert shown(await store.read(conversations.page, "u1")) == ([9, 10, 11], True)
-        assert shown(await store.read(conversations.page, "u1", before=9)) == ([6, 7, 8], True)
-        assert shown(await store.read(conversations.page, "u1", before=6)) == ([2, 3, 4, 5], True)
-        assert shown(await store.read(conversations.page, "u1", before=2)) == ([1], False)
-        assert shown(await store.read(conversations.page, "u1", after=0)) == ([1], True)
-        assert shown(await store.read(conversations.page, "u1", after=1)) == ([2, 3, 4, 5], True)
-        assert shown(await store.read(conversations.page, "u1", after=8)) == ([9, 10, 11], False)
+        assert shown(await store.read(conversations.read_page, "u1")) == ([9, 10, 11], True)
+        assert shown(await store.read(conversations.read_page, "u1", before=9)) == ([6, 7, 8], True)
+        assert shown(await store.read(conversations.read_page, "u1", before=6)) == (
+            [2, 3, 4, 5],
+            True,
+        )
+        assert shown(await store.read(conversations.read_page, "u1", before=2)) == ([1], False)
+        assert shown(await store.read(conversations.read_page, "u1", after=0)) == ([1], True)
+        assert shown(await store.read(conversations.read_page, "u1", after=1)) == (
+            [2, 3, 4, 5],
+            True,
+        )
+        assert shown(await store.read(conversations.read_page, "u1", after=8)) == (
+            [9, 10, 11],
+            False,
+        )
 
 
 async def test_zero_limit_is_refused_and_unknown_conversation_is_empty(db: TempDatabase) -> None:
     async with opened(db) as store:
-        assert shown(await store.read(conversations.page, "nobody")) == ([], False)
+        assert shown(await store.read(conversations.read_page, "nobody")) == ([], False)
         with pytest.raises(ValueError, match="limit 0; expected at least 1"):
-            await store.read(conversations.page, "nobody", limit=0)
+            await store.read(conversations.read_page, "nobody", limit=0)
 
 
 async def test_range_is_inclusive_and_skips_missing_messages(db: TempDatabase) -> None:
     async with opened(db) as store:
         await write(store, "u1", 5)
-        assert [m.seq for m in await store.read(conversations.between, "u1", 2, 4)] == [2, 3, 4]
-        assert [m.seq for m in await store.read(conversations.between, "u1", 4, FAR)] == [4, 5]
-        assert await store.read(conversations.between, "u1", 6, 9) == []
-        assert await store.read(conversations.between, "nobody", 1, 9) == []
+        assert [m.seq for m in await store.read(conversations.read_range, "u1", 2, 4)] == [2, 3, 4]
+        assert [m.seq for m in await store.read(conversations.read_range, "u1", 4, FAR)] == [4, 5]
+        assert await store.read(conversations.read_range, "u1", 6, 9) == []
+        assert await store.read(conversations.read_range, "nobody", 1, 9) == []
 
 
 async def test_last_seq_at_earlier_time(db: TempDatabase) -> None:
@@ -153,26 +162,26 @@ async def test_changed_conversations_are_listed_oldest_first(
         await write(store, "u1", 1, agent="super_admin")
         await pass_a_moment(store)
         after = await store.time_ms()
-        found = await store.read(conversations.changed, before, 10)
+        found = await store.read(conversations.changed_since, before, 10)
         assert [state.conversation for state in found] == ["u2", "u1"]
         assert found[1][:4] == ("u1", 3, 2, 0)
         assert between <= found[0].updated_at_ms <= found[1].updated_at_ms < after
-        assert await store.read(conversations.changed, before, 1) == found[:1]
-        assert await store.read(conversations.changed, found[1].updated_at_ms, 10) == [
+        assert await store.read(conversations.changed_since, before, 1) == found[:1]
+        assert await store.read(conversations.changed_since, found[1].updated_at_ms, 10) == [
             state for state in found if state.updated_at_ms == found[1].updated_at_ms
         ]
-        assert await store.read(conversations.changed, after, 10) == []
-        assert await store.read(conversations.changed, FAR, 10) == []
+        assert await store.read(conversations.changed_since, after, 10) == []
+        assert await store.read(conversations.changed_since, FAR, 10) == []
 
 
 async def test_states_returns_only_requested_conversations(db: TempDatabase) -> None:
     async with opened(db) as store:
         names = [f"u{n}" for n in range(1, 1201)]
         await asyncio.gather(*(send(store, draft(name, "text")) for name in names))
-        found = await store.read(conversations.states, [*names, "nobody"])
+        found = await store.read(conversations.get_states, [*names, "nobody"])
         assert sorted(state.conversation for state in found) == sorted(names)
         assert {state.last_seq for state in found} == {1}
-        assert await store.read(conversations.states, []) == []
+        assert await store.read(conversations.get_states, []) == []
 
 
 async def test_read_marks_only_advance_and_never_pass_head(db: TempDatabase) -> None:
@@ -183,7 +192,7 @@ async def test_read_marks_only_advance_and_never_pass_head(db: TempDatabase) -> 
         ]
         assert answers == [2, None, None, 4, 5, None, None, None]
         assert await mark(store, "nobody", Side.DESK, 1) is None
-        (row,) = await store.read(conversations.heads, before=None, limit=10)
+        (row,) = await store.read(conversations.list_heads, before=None, limit=10)
         assert (row.customer_read_seq, row.desk_read_seq, row.unread) == (5, 5, 0)
 
 
@@ -202,7 +211,7 @@ async def test_read_marks_in_one_batch_apply_in_order(db: TempDatabase) -> None:
         assert await asyncio.gather(*asked) == [2, 3, None, 3, None]
         rows = {
             row.conversation: row
-            for row in await store.read(conversations.heads, before=None, limit=10)
+            for row in await store.read(conversations.list_heads, before=None, limit=10)
         }
         assert (rows["u1"].customer_read_seq, rows["u1"].desk_read_seq) == (3, 4)
         assert (rows["u2"].customer_read_seq, rows["u2"].desk_read_seq) == (4, 3)
@@ -210,7 +219,7 @@ async def test_read_marks_in_one_batch_apply_in_order(db: TempDatabase) -> None:
 
 async def test_own_message_is_not_unread(db: TempDatabase) -> None:
     async def marks() -> tuple[int, int, int]:
-        (row,) = await store.read(conversations.heads, before=None, limit=1)
+        (row,) = await store.read(conversations.list_heads, before=None, limit=1)
         return row.customer_read_seq, row.desk_read_seq, row.unread
 
     async with opened(db) as store:
@@ -235,7 +244,7 @@ async def test_a_mixed_batch_marks_nothing_unseen_as_read(db: TempDatabase) -> N
             far = mark(store, "u1", Side.DESK, 99)
         await asyncio.gather(*asked)
         assert await far is None, "nobody has seen what this very batch brings"
-        rows = await store.read(conversations.heads, before=None, limit=10)
+        rows = await store.read(conversations.list_heads, before=None, limit=10)
         assert [row.desk_read_seq for row in rows if row.conversation == "u1"] == [1]
 
 
@@ -248,7 +257,7 @@ async def test_reading_and_answering_at_once_leaves_nothing_unread(db: TempDatab
             answer = send(store, draft("u1", "an answer", agent="Ann"))
         await answer
         assert await read == 4
-        rows = await store.read(conversations.heads, before=None, limit=10)
+        rows = await store.read(conversations.list_heads, before=None, limit=10)
         assert [row.unread for row in rows if row.conversation == "u1"] == [0]
 
 
@@ -261,7 +270,7 @@ async def test_conversations_are_paged_newest_first(db: TempDatabase) -> None:
         await store_draft(store, draft("u3", "the newest", agent="Ann"))
         found, cursor = [], None
         for expected in (4, 4, 2, 0):
-            page = await store.read(conversations.heads, before=cursor, limit=4)
+            page = await store.read(conversations.list_heads, before=cursor, limit=4)
             assert len(page) == expected
             found += page
             cursor = page[-1].cursor if page else cursor
@@ -283,7 +292,7 @@ async def test_invalid_cursor_is_refused(db: TempDatabase) -> None:
     async with opened(db) as store:
         for cursor in ("", "-", "1", "1-", "-1", "1-x", "1-2-3", "²-1", "9" * 30 + "-1"):
             with pytest.raises(Refused, match="invalid cursor"):
-                await store.read(conversations.heads, before=cursor, limit=4)
+                await store.read(conversations.list_heads, before=cursor, limit=4)
 
 
 async def test_customers_are_those_who_wrote_newest_first(db: TempDatabase) -> None:
@@ -293,9 +302,9 @@ async def test_customers_are_those_who_wrote_newest_first(db: TempDatabase) -> N
         for name, agent in [("u1", None), ("u2", "Ann"), ("u3", None), ("u1", "Ann")]:
             now[0] += 1
             await store_draft(store, draft(name, "hi", agent=agent))
-        assert await store.read(conversations.customers) == ["u1", "u3"]
-        assert await store.read(conversations.customers, limit=1) == ["u1"]
-        assert await store.read(conversations.customers, limit=0) == ["u1", "u3"]
+        assert await store.read(conversations.list_customers) == ["u1", "u3"]
+        assert await store.read(conversations.list_customers, limit=1) == ["u1"]
+        assert await store.read(conversations.list_customers, limit=0) == ["u1", "u3"]
 
 
 async def test_restarted_node_keeps_number_and_gets_higher_incarnation(db: TempDatabase) -> None:
@@ -309,7 +318,7 @@ async def test_restarted_node_keeps_number_and_gets_higher_incarnation(db: TempD
     async with opened(db, clock=lambda: now - 5000) as store:
         again = await store.register("n1", http="h:1", url="http://h:1", mesh="")
         assert (again.number, again.incarnation) == (1, now + 2), "the third life of n1"
-        assert await store.read(nodes.registered) == [
+        assert await store.read(nodes.list_registered) == [
             again,
             NodeRecord(2, "n2", now, "h:2", "http://h:2", "tcp://h:9"),
         ]
@@ -319,14 +328,14 @@ async def test_leave_affects_only_its_own_incarnation(db: TempDatabase) -> None:
     async with opened(db) as store:
         first = await store.register("n2", http="h:2", url="http://h:2", mesh="")
         second = await store.register("n2", http="h:2", url="http://h:2", mesh="")
-        await store.write(nodes.leave, first.number, first.incarnation)
-        assert second in await store.read(nodes.registered)
-        await store.write(nodes.leave, second.number, second.incarnation)
+        await store.write(nodes.mark_stopped, first.number, first.incarnation)
+        assert second in await store.read(nodes.list_registered)
+        await store.write(nodes.mark_stopped, second.number, second.incarnation)
         left = msgspec.structs.replace(second, http="")
-        assert left in await store.read(nodes.registered)
+        assert left in await store.read(nodes.list_registered)
         third = await store.register("n2", http="h:3", url="http://h:3", mesh="")
         assert third.number == second.number
-        assert third in await store.read(nodes.registered)
+        assert third in await store.read(nodes.list_registered)
 
 
 async def test_a_replaced_instance_of_any_name_is_remembered(db: TempDatabase) -> None:
@@ -355,11 +364,11 @@ async def test_oldest_stopped_node_number_is_reused_when_none_is_free(
         with pytest.raises(StartError, match="all 4 node numbers are in use"):
             await store.register("n5", http="h:2", url="http://h:2", mesh="")
         for life in lives[1:]:
-            await store.write(nodes.leave, life.number, life.incarnation)
+            await store.write(nodes.mark_stopped, life.number, life.incarnation)
         now[0] -= 5000
         new = await store.register("n5", http="h:2", url="http://h:2", mesh="")
         assert (new.number, new.incarnation) == (lives[1].number, lives[1].incarnation + 1)
-        assert [record.name for record in await store.read(nodes.registered)] == [
+        assert [record.name for record in await store.read(nodes.list_registered)] == [
             "n1",
             "n2",
             "n5",
@@ -372,9 +381,9 @@ async def test_reads_fail_during_outage_and_recover(db: TempDatabase) -> None:
         assert set((await store.problems()).values()) == {None}
         db.run("ALTER TABLE node RENAME TO gone")
         with pytest.raises(StoreUnavailable, match="the database is unavailable"):
-            await store.read(nodes.registered)
+            await store.read(nodes.list_registered)
         db.run("ALTER TABLE gone RENAME TO node")
-        assert [node.name for node in await store.read(nodes.registered)] == ["n1"]
+        assert [node.name for node in await store.read(nodes.list_registered)] == ["n1"]
         db.run("ALTER TABLE schema_migration RENAME TO gone")
         assert (await store.problems())["schema"] == "migrations are pending"
         db.run("ALTER TABLE gone RENAME TO schema_migration")

@@ -18,5 +18,5 @@ async def test_a_full_list_can_be_edited_but_not_extended(
         await store.write(replies.save, "Hi", {"fr": "Salut"})
         with pytest.raises(Refused, match="too many"):
             await store.write(replies.save, "third", {"en": "Hello"})
-        second = await store.write(replies.save, "salut", {"fr": "Bonjour"}, instead_of="Hi")
+        second = await store.write(replies.save, "salut", {"fr": "Bonjour"}, replaces="Hi")
         assert await store.read(replies.read) == [first, second]

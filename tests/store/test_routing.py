@@ -69,10 +69,10 @@ async def test_only_the_first_message_selects_the_team(db):
         store.set_routing(TEAMS, Routing())
         assert (await ask("a", "fr")).case.team == "french"
         await asyncio.gather(ask("a", "fr-CA"), ask("b", "fr-CA"), ask("b", "fr"), ask("c", "en"))
-        queue = await store.read(assignment.unassigned)
+        queue = await store.read(assignment.list_unassigned)
         assert queue == [("a", "french"), ("b", "quebec"), ("c", None)]
         await store.write(cases.act, "c", Act.URGENT, ANNA)
-        assert [name for name, _ in await store.read(assignment.unassigned)] == ["c", "a", "b"]
+        assert [name for name, _ in await store.read(assignment.list_unassigned)] == ["c", "a", "b"]
 
 
 async def test_giving_a_case_to_a_team(db):
@@ -88,7 +88,7 @@ async def test_giving_a_case_to_a_team(db):
             case, entry = await store.write(cases.act, "u", Act.GIVE, ANNA, **change)
             assert (case.team, case.assignee) == expected
             assert entry.team == change.get("team")
-            assert (await store.read(cases.entries, "u"))[-1] == entry
+            assert (await store.read(cases.list_entries, "u"))[-1] == entry
 
 
 async def test_access_is_checked_inside_the_transaction(db):
@@ -100,7 +100,7 @@ async def test_access_is_checked_inside_the_transaction(db):
             with pytest.raises(Refused, match="there is no conversation"):
                 await store.write(cases.act, name, Act.TAKE, ANNA, viewer=viewer)
             with pytest.raises(Refused, match="there is no conversation"):
-                await store.write(cases.note, name, ANNA, "too late", None, viewer)
+                await store.write(cases.add_note, name, ANNA, "too late", None, viewer)
 
 
 async def test_a_returning_customer_is_queued_again(db):
@@ -129,7 +129,10 @@ async def test_competing_nodes_keep_the_limit_and_a_single_owner(db):
             for agent in ("anna", "ben")
         ]
         assert sum(map(len, await asyncio.gather(*attempts))) == 4
-        assert await first.read(assignment.open_counts, ["anna", "ben"]) == {"anna": 2, "ben": 2}
+        assert await first.read(assignment.count_open_cases, ["anna", "ben"]) == {
+            "anna": 2,
+            "ben": 2,
+        }
         for case in await first.read(assignment.waiting_cases):
             assert list(case.tried) == ([case.assignee] if case.assignee else [])
 
@@ -146,9 +149,9 @@ async def test_polling_does_not_scan_tables(db):
             db.run("ANALYZE TABLE case_entry, ended_wait")
         queries = []
         store._database.query_hooks.append(queries.append)
-        await store.read(assignment.unassigned)
+        await store.read(assignment.list_unassigned)
         await store.read(assignment.waiting_cases)
-        await store.read(assignment.open_counts, ["anna", "ben"])
+        await store.read(assignment.count_open_cases, ["anna", "ben"])
         scans = [db.scans(query.sql, query.params, may_walk=False) for query in queries]
         assert len(scans) == 4
         assert not any(scans), str(scans)

@@ -14,12 +14,14 @@ from zmqchat.protocol.client_frames import Receipt
 from zmqchat.store import files, privacy, scheduled
 from zmqchat.store.database import Store
 from zmqchat.store.records import Draft
-from zmqchat.store.scheduled import TAKEOVER_DELAY_MS, Due
+from zmqchat.store.scheduled import TAKEOVER_DELAY_MS, DueMessage
 from zmqchat.store.transactions import open_database
 
 DUE_MS = 1_000_000
-LATER = msgspec.structs.replace(draft("u1", "later", client_id="c1"), takes=False)
-ANSWER = msgspec.structs.replace(draft("u1", "an answer", agent="Ann", client_id="c1"), takes=False)
+LATER = msgspec.structs.replace(draft("u1", "later", client_id="c1"), assigns_case=False)
+ANSWER = msgspec.structs.replace(
+    draft("u1", "an answer", agent="Ann", client_id="c1"), assigns_case=False
+)
 
 
 async def add(
@@ -38,7 +40,7 @@ async def refusal(store: Store, message: Draft, *, most: int = 99) -> ErrorCode:
     return refused.value.code
 
 
-def take_due(found: list[Due]) -> list[Draft]:
+def take_due(found: list[DueMessage]) -> list[Draft]:
     """Take the messages that a node must deliver."""
     return [due.draft for due in found]
 
@@ -46,23 +48,23 @@ def take_due(found: list[Due]) -> list[Draft]:
 async def test_other_nodes_take_over_late_message(db: TempDatabase) -> None:
     now_ms = DUE_MS - 2000
     async with opened(db, clock=lambda: now_ms) as store:
-        assert await store.scheduled_in_s(1) == float("inf")
+        assert await store.seconds_until_scheduled(1) == float("inf")
         await add(store)
         await add(store, ANSWER, node=2)
-        assert await store.scheduled_in_s(1) == 2
-        assert await store.scheduled_in_s(3) == 2 + TAKEOVER_DELAY_MS / 1000
+        assert await store.seconds_until_scheduled(1) == 2
+        assert await store.seconds_until_scheduled(3) == 2 + TAKEOVER_DELAY_MS / 1000
         now_ms = DUE_MS - 1
-        assert await store.write(scheduled.take, 1, []) == []
+        assert await store.write(scheduled.claim_due, 1, []) == []
         now_ms = DUE_MS
-        assert take_due(await store.write(scheduled.take, 1, [])) == [LATER]
+        assert take_due(await store.write(scheduled.claim_due, 1, [])) == [LATER]
         for node in (1, 3):
-            assert await store.write(scheduled.take, node, []) == []
+            assert await store.write(scheduled.claim_due, node, []) == []
         now_ms += TAKEOVER_DELAY_MS
-        both = await store.write(scheduled.take, 3, [])
+        both = await store.write(scheduled.claim_due, 3, [])
         assert sorted(take_due(both), key=lambda one: one.by_desk) == [LATER, ANSWER]
-        assert await store.write(scheduled.take, 2, []) == []
+        assert await store.write(scheduled.claim_due, 2, []) == []
         now_ms += TAKEOVER_DELAY_MS
-        assert await store.write(scheduled.take, 2, both) == []
+        assert await store.write(scheduled.claim_due, 2, both) == []
     assert db.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
 
 
@@ -73,7 +75,7 @@ async def test_overdue_messages_are_ordered_by_due_time(db: TempDatabase) -> Non
             await store.write(
                 scheduled.add, message, due_at, is_held=False, node=1, max_scheduled=9
             )
-        found = await store.write(scheduled.take, 1, [])
+        found = await store.write(scheduled.claim_due, 1, [])
         assert [one.msg for one in take_due(found)] == ["1", "2", "3"]
 
 
@@ -82,15 +84,15 @@ async def test_deleting_delivered_rows_spares_new_ones(db: TempDatabase) -> None
     now_ms = DUE_MS
     async with opened(db, clock=lambda: now_ms) as store:
         await add(store)
-        (due,) = await store.write(scheduled.take, 1, [])
-        assert await store.write(scheduled.take, 1, [due]) == []
+        (due,) = await store.write(scheduled.claim_due, 1, [])
+        assert await store.write(scheduled.claim_due, 1, [due]) == []
         await add(store, ANSWER)
-        assert await store.write(scheduled.take, 2, [due]) == []
-        (answer,) = await store.write(scheduled.take, 1, [])
-        assert await store.write(scheduled.take, 2, [due]) == []
+        assert await store.write(scheduled.claim_due, 2, [due]) == []
+        (answer,) = await store.write(scheduled.claim_due, 1, [])
+        assert await store.write(scheduled.claim_due, 2, [due]) == []
         assert answer.draft == ANSWER
         now_ms += TAKEOVER_DELAY_MS
-        assert take_due(await store.write(scheduled.take, 1, [])) == [ANSWER]
+        assert take_due(await store.write(scheduled.claim_due, 1, [])) == [ANSWER]
 
 
 async def test_each_due_message_is_taken_by_one_node(db: TempDatabase) -> None:
@@ -103,7 +105,10 @@ async def test_each_due_message_is_taken_by_one_node(db: TempDatabase) -> None:
         for message in sent:
             await add(one, message)
         found = await asyncio.gather(
-            *(store.write(scheduled.take, node, []) for node, store in enumerate((one, two), 2))
+            *(
+                store.write(scheduled.claim_due, node, [])
+                for node, store in enumerate((one, two), 2)
+            )
         )
         texts = [message.msg for some in found for message in take_due(some)]
         assert sorted(texts) == sorted(message.msg for message in sent)
@@ -123,8 +128,10 @@ async def test_client_id_identifies_one_scheduled_or_delivered_message(db: TempD
         assert await refusal(store, draft("u1", "x", client_id="c3"), most=1) is (
             ErrorCode.TOO_MANY_SCHEDULED
         )
-        assert [row.msg for row in await store.read(scheduled.by_author, "u1", "", 9)] == ["later"]
-        assert await store.read(scheduled.by_author, "u1", "c1", 9) == []
+        assert [row.msg for row in await store.read(scheduled.list_by_author, "u1", "", 9)] == [
+            "later"
+        ]
+        assert await store.read(scheduled.list_by_author, "u1", "c1", 9) == []
 
 
 async def test_held_message_is_released_or_discarded(db: TempDatabase) -> None:
@@ -134,13 +141,13 @@ async def test_held_message_is_released_or_discarded(db: TempDatabase) -> None:
             held = await add(store, draft("u1", "held", client_id=client_id), is_held=True)
             assert held == Receipt(client_id, held_until="1970-01-01T00:16:40.000Z")
         due = await store.write(scheduled.release, "u1", "c1")
-        assert isinstance(due, Due)
+        assert isinstance(due, DueMessage)
         assert await store.write(scheduled.release, "u1", "c1") == due  # its node may have died
         stored = await store_draft(store, due.draft)
-        await store.write(scheduled.take, 1, [due])
+        await store.write(scheduled.claim_due, 1, [due])
         assert await store.write(scheduled.release, "u1", "c1") == stored.message
         now_ms = DUE_MS
-        assert await store.write(scheduled.take, 1, []) == []
+        assert await store.write(scheduled.claim_due, 1, []) == []
         with pytest.raises(Refused, match="'u1' has no scheduled message 'c2'"):
             await store.write(scheduled.release, "u1", "c2")
     assert db.run("SELECT COUNT(*) FROM scheduled_message") == [(0,)]
@@ -152,10 +159,10 @@ async def test_message_cannot_be_cancelled_once_delivery_starts(db: TempDatabase
         for _ in range(2):
             await store.write(scheduled.cancel, "u1", "c1")
         await add(store)
-        (due,) = await store.write(scheduled.take, 1, [])
+        (due,) = await store.write(scheduled.claim_due, 1, [])
         assert await cancel_error(store) is ErrorCode.DELIVERED
         await store_draft(store, due.draft)
-        await store.write(scheduled.take, 1, [due])
+        await store.write(scheduled.claim_due, 1, [due])
         assert await cancel_error(store) is ErrorCode.DELIVERED
 
 
@@ -175,7 +182,7 @@ async def test_file_of_scheduled_message_is_retained(db: TempDatabase) -> None:
         await add(store, message)
         now_ms = 2 * files.UNSENT_RETENTION_MS
         assert await store.write(files.delete_unsent) == 0
-        assert take_due(await store.write(scheduled.take, 1, [])) == [message]
+        assert take_due(await store.write(scheduled.claim_due, 1, [])) == [message]
 
 
 async def test_erasure_deletes_and_prevents_scheduled_messages(db: TempDatabase) -> None:

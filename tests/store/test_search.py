@@ -115,7 +115,7 @@ async def test_index_alone_gives_same_matches(
         for text in SAID:
             await store_draft(store, draft("u1", text))
         await index(store)
-        monkeypatch.setattr(store._search._statements, "scans_first", 0)
+        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 0)
         for q, expected in FOUND:
             if expected is not None:
                 assert await texts(store, q) == expected, q
@@ -190,7 +190,7 @@ async def test_search_resumes_after_candidate_limit(
     monkeypatch.setattr(search, "MAX_CANDIDATES", 4)
     monkeypatch.setattr(search, "BATCH_CANDIDATES", 2)
     async with opened(db) as store:
-        monkeypatch.setattr(store._search._statements, "scans_first", 0)
+        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 0)
         await store_draft(store, draft("u1", "one hello"))
         await store_draft(store, draft("u1", "x hello"))
         for number in range(10):
@@ -223,7 +223,7 @@ async def test_result_is_incomplete_beyond_scan_limit(
 ) -> None:
     monkeypatch.setattr(search, "MAX_UNINDEXED", 3)
     async with opened(db) as store:
-        monkeypatch.setattr(store._search._statements, "scans_first", 0)
+        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 0)
         for number in range(5):
             await store_draft(store, draft("u1", f"hello {number}"))
         page = await store.search("hello", None, 10)
@@ -299,7 +299,7 @@ async def test_db_status_counts_unindexed_messages(db: TempDatabase) -> None:
 async def test_indexing_is_faster_when_idle(
     db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(search_index, "IDLE_SHARE", 1)
+    monkeypatch.setattr(search_index, "IDLE_DUTY_CYCLE", 1)
     count = "SELECT COUNT(*) FROM search_text"
     async with opened(db) as store:
         db.fill(10, 1000)

@@ -17,7 +17,7 @@ import pytest
 
 from tests.support.processes import PATIENCE_S, ROOT
 from zmqchat.errors import StartError
-from zmqchat.store.dialects import dialect_of, sqlite
+from zmqchat.store.dialects import dialect_from_url, sqlite
 from zmqchat.store.dialects.base import ErrorKind
 from zmqchat.store.dialects.sqlite import SqliteDialect
 from zmqchat.store.migrate import migrate
@@ -25,9 +25,9 @@ from zmqchat.store.migrate import migrate
 # Commits as fast as it can for two seconds, then prints the number of commits.
 GREEDY = """
 import sys, time
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 
-database = dialect_of(sys.argv[1]).database(for_writing=True)
+database = dialect_from_url(sys.argv[1]).database(for_writing=True)
 database.connect()
 print("ready", flush=True)
 sys.stdin.readline()
@@ -60,7 +60,7 @@ def test_unusable_database_gives_one_line_error(tmp_path: Path, url: str, messag
     (tmp_path / "folder").mkdir()
     (tmp_path / "text.db").write_text("this is not a database " * 100)
     with pytest.raises(StartError) as caught:
-        migrate(dialect_of(url.format(folder=tmp_path)))
+        migrate(dialect_from_url(url.format(folder=tmp_path)))
     assert message in str(caught.value)
     assert "\n" not in str(caught.value)
 
@@ -137,8 +137,8 @@ def test_pysqlite3_is_not_used(tmp_path: Path) -> None:
     (tmp_path / "pysqlite3" / "dbapi2.py").write_text(other)
     code = (
         "from zmqchat.store.migrate import migrate\n"
-        "from zmqchat.store.dialects import dialect_of\n"
-        f"migrate(dialect_of('sqlite:///{tmp_path}/chat.db'))\n"
+        "from zmqchat.store.dialects import dialect_from_url\n"
+        f"migrate(dialect_from_url('sqlite:///{tmp_path}/chat.db'))\n"
         "import pysqlite3.dbapi2"
     )
     path = os.pathsep.join((str(tmp_path), str(ROOT)))
@@ -161,7 +161,7 @@ def test_write_lock_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
 
 def test_write_lock_is_fair_among_busy_processes(tmp_path: Path) -> None:
     url = f"sqlite:///{tmp_path}/chat.db"
-    migrate(dialect_of(url))
+    migrate(dialect_from_url(url))
     connection = sqlite3.connect(tmp_path / "chat.db")
     connection.execute(
         "INSERT INTO conversation"
@@ -218,7 +218,7 @@ def test_connect_waits_for_exclusive_lock(tmp_path: Path) -> None:
 
 def test_unused_pages_count_as_free_space(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=1000))
-    dialect = dialect_of(f"sqlite:///{tmp_path}/chat.db")
+    dialect = dialect_from_url(f"sqlite:///{tmp_path}/chat.db")
     dialect.prepare()
     database = dialect.database(for_writing=True)
     with database.connection_context():

@@ -193,15 +193,15 @@ async def test_rating_can_be_changed_while_case_is_closed(db: TempDatabase) -> N
             await store.write(cases.rate, "u1", Rating.GOOD, "")
         for _ in range(2):
             await store.write(cases.act, "u1", Act.DONE, ("anna", "Anna"))
-            assert await store.read(cases.rating_of, "u1") is None
+            assert await store.read(cases.find_rating, "u1") is None
             before, first = await store.write(cases.rate, "u1", Rating.BAD, "slow")
             after, second = await store.write(cases.rate, "u1", Rating.GOOD, "sorry")
             assert (first.id, first.to, first.agent) == (second.id, "anna", "Zoe")
             assert after.version > before.version
             assert after.entries > before.entries  # so that pages read them again
-            assert await store.read(cases.rating_of, "u1") == second
+            assert await store.read(cases.find_rating, "u1") == second
             await store_draft(store, draft("u1", "one more thing"))
-        entries = await store.read(cases.entries, "u1")
+        entries = await store.read(cases.list_entries, "u1")
         assert [(one.kind, one.msg) for one in entries] == [("done", ""), ("good", "sorry")] * 2
 
 

@@ -25,7 +25,7 @@ async def test_hidden_matches_do_not_count_towards_search_limits(db, monkeypatch
         monkeypatch.setattr(search, name, 2)
     monkeypatch.setattr(customer_search, "MAX_CANDIDATES", 2)
     async with opened(db) as store:
-        monkeypatch.setattr(store._search._statements, "scans_first", 1)
+        monkeypatch.setattr(store._search._statements, "initial_scan_rows", 1)
         for number in range(7):
             await add_customer(store, f"id{number}", "Tom")
             await transfer(store, f"id{number}", "sales" if number == 3 else "support")
@@ -79,7 +79,7 @@ async def test_list_cursors_do_not_count_hidden_conversations(db):
         await transfer(store, "hidden", "support")
         same_time = ConversationTable.update(updated_at=5, waiting_since=5)
         await store.write(lambda transactions: same_time.execute(transactions.database))
-        for read in (conversations.heads, conversations.waiting):
+        for read in (conversations.list_heads, conversations.list_waiting):
             rows = await page(read)
             assert len(rows) == 3
             for position, row in enumerate(rows, 1):

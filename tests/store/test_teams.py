@@ -13,10 +13,10 @@ def test_auditor_is_never_active_but_can_reset_the_password(db):
         accounts.set_first_password(transactions, "Ida", "hash", "Ida", "ida@shop.example")
         teams.set_member(transactions, "sales", "Ida", lead=True)
         accounts.disable_user(transactions, "Ida")
-        assert not profiles.find_to_reset(database, "Ida")
+        assert not profiles.find_for_reset(database, "Ida")
         accounts.enable_user(transactions, "Ida")
-        assert profiles.find_to_reset(database, "Ida")
-        assert accounts.agents(database) == []
+        assert profiles.find_for_reset(database, "Ida")
+        assert accounts.list_agents(database) == []
         ida = teams.read_staff(database)["Ida"]
         assert (ida.auditor, ida.active, ida.teams) == (True, False, {"sales": True})
 

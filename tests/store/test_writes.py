@@ -38,7 +38,7 @@ async def test_message_round_trip(db: TempDatabase) -> None:
         assert (message.client_id, message.kind) == ("c1", "text")
         assert message.create_time == "2023-05-16T08:00:00.123Z"
         assert len(message.id) == 16
-        assert (await store.read(conversations.page, "u1")).messages == [message]
+        assert (await store.read(conversations.read_page, "u1")).messages == [message]
 
 
 async def test_largest_message_is_not_truncated(db: TempDatabase) -> None:
@@ -47,7 +47,7 @@ async def test_largest_message_is_not_truncated(db: TempDatabase) -> None:
         for text in texts:
             await store_draft(store, draft("u1", text))
         assert [
-            message.msg for message in (await store.read(conversations.page, "u1")).messages
+            message.msg for message in (await store.read(conversations.read_page, "u1")).messages
         ] == texts
 
 
@@ -63,7 +63,7 @@ async def test_seqs_are_per_conversation(db: TempDatabase) -> None:
             ]
             assert [m.seq for m in messages] == list(range(1, 31))
             assert [m.msg for m in messages] == [d.msg for d in sent if d.conversation == name]
-            assert (await store.read(conversations.page, name)).messages == messages
+            assert (await store.read(conversations.read_page, name)).messages == messages
     assert store.counts.stored == 90
 
 
@@ -99,7 +99,7 @@ async def test_reused_client_id_with_different_text_is_refused(db: TempDatabase)
         reused = ErrorCode.CLIENT_ID_REUSED
         assert codes == [False, reused, True, reused, reused, True]
         assert {o.client_id for o in outcomes if isinstance(o, Refused)} == {"c"}
-        assert [m.msg for m in (await store.read(conversations.page, "u1")).messages] == ["hi"]
+        assert [m.msg for m in (await store.read(conversations.read_page, "u1")).messages] == ["hi"]
     assert store.counts.refused == 3
 
 
@@ -137,9 +137,9 @@ async def test_names_and_client_ids_are_case_and_accent_sensitive(db: TempDataba
             for client_id in ("aB3x", "Ab3X"):
                 stored = await store_draft(store, draft(name, client_id, client_id=client_id))
                 assert stored.duplicate is False
-        assert sorted(await store.read(conversations.customers)) == sorted(names)
+        assert sorted(await store.read(conversations.list_customers)) == sorted(names)
         for name in names:
-            messages = (await store.read(conversations.page, name)).messages
+            messages = (await store.read(conversations.read_page, name)).messages
             assert [(m.seq, m.msg) for m in messages] == [(1, "aB3x"), (2, "Ab3X")]
 
 
@@ -159,7 +159,7 @@ async def test_rejected_row_does_not_affect_its_batch(db: TempDatabase, bad: str
         messages = [o.message for o in outcomes if isinstance(o, Stored) and not o.duplicate]
         assert [m.msg for m in messages] == [f"text {n}" for n in range(20) if n != 7]
         assert [m.seq for m in messages] == list(range(1, 20))
-        assert (await store.read(conversations.page, "u1")).messages == messages
+        assert (await store.read(conversations.read_page, "u1")).messages == messages
     assert (store.counts.stored, store.counts.refused) == (20, 1)
 
 
@@ -190,7 +190,7 @@ async def test_lost_commit_response_causes_no_duplicate(
             False,
             True,
         ]
-        messages = (await store.read(conversations.page, "u1")).messages
+        messages = (await store.read(conversations.read_page, "u1")).messages
         assert [(m.seq, m.msg) for m in messages] == [(1, "old"), (2, "a"), (3, "b")]
         assert outcomes[2] == Stored(messages[2], duplicate=False)
         assert messages[0] == old.message

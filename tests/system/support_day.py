@@ -67,7 +67,7 @@ class Agent(Participant):
     async def hire(cls, admin, name, team):
         await admin.store.write(accounts.add_user, name, role=Role.AGENT, password=None)
         await admin.store.write(teams.set_member, team, name)
-        link = await admin.store.write(accounts.make_link, name)
+        link = await admin.store.write(accounts.create_link, name)
         response = await ask(f"{admin.url}/api/sign-in", body={"link": link})
         headers = {"Cookie": cookie_of(response), "X-XSRF-Token": data_of(response)["xsrf"]}
         return cls(admin.url, Person(name, headers), team)

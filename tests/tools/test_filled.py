@@ -18,7 +18,7 @@ async def test_store_can_read_search_and_extend_a_filled_database(
     place = TempSqlite(tmp_path)
     fill(place.path, 1000, 20, random_ids=random_ids)
     async with opened(place) as store:
-        page = await store.read(conversations.page, "old20", limit=100)
+        page = await store.read(conversations.read_page, "old20", limit=100)
         assert [message.seq for message in page.messages] == list(range(1, 51))
         while await store.index_batch() < 1:
             pass

@@ -230,7 +230,7 @@ async def test_database_errors_are_not_exposed(
 ) -> None:
     """Driver messages name hosts and accounts, so they are only logged, once per minute."""
     # Reset the throttling left by other tests.
-    monkeypatch.setattr(handler, "_reports", RateLimitedLog(handler.log))
+    monkeypatch.setattr(handler, "_throttled_log", RateLimitedLog(handler.log))
 
     async def fails(*_: object, **__: object) -> None:
         raise StoreUnavailable("Access denied for user 'chat'@'db.internal'")

@@ -15,7 +15,7 @@ from zmqchat.config import Node
 from zmqchat.node import running
 from zmqchat.web import static
 from zmqchat.web.other_versions import OtherVersions, PageFile
-from zmqchat.web.server.compression import compressed
+from zmqchat.web.server.compression import compress_cached
 
 
 async def test_files_are_cached_until_the_version_changes(tmp_path: Path) -> None:
@@ -77,9 +77,9 @@ async def test_pages_and_files_are_compressed_once(tmp_path: Path) -> None:
         desk = (await fetch(f"{url}/desk")).body.decode()
         paths = ["/desk", "/widget.js", *re.findall(r'"(/pages/[^"]+\.(?:js|css))"', desk)]
         first = [await fetch(url + path) for path in paths]
-        before = compressed.cache_info()
+        before = compress_cached.cache_info()
         again = [await fetch(url + path) for path in paths]
-        after = compressed.cache_info()
+        after = compress_cached.cache_info()
         assert [file.body for file in again] == [file.body for file in first]
         shorter = [file for file in again if "X-Consumed-Content-Encoding" in file.headers]
         assert len(shorter) > 10

@@ -14,7 +14,7 @@ import pytest
 from tests.support.certificates import make_certificates
 from zmqchat.config import Tls
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.node_client import NodeResponse, ask_all
+from zmqchat.web.node_client import NodeResponse, request_all
 
 pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
@@ -41,7 +41,7 @@ async def listening(folder: Path) -> AsyncIterator[int]:
 
 async def ask(url: str, tls: Tls) -> NodeResponse:
     """Query one node."""
-    (answer,) = await ask_all([NodeRecord(1, "n1", 1, "h:1", url, "")], "/", "", tls=tls)
+    (answer,) = await request_all([NodeRecord(1, "n1", 1, "h:1", url, "")], "/", "", tls=tls)
     return answer
 
 

@@ -6,13 +6,13 @@ import time
 
 import pytest
 
-from zmqchat.web.outages import LOST_AFTER_S, ClockJumps, LostForwarders
+from zmqchat.web.outages import LOST_AFTER_S, ClockJumpDetector, ForwarderMonitor
 
 
 def test_a_lost_forwarder_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
     """It is logged by name, and again on recovery; a short restart is not logged."""
     caplog.set_level("INFO")
-    lost = LostForwarders()
+    lost = ForwarderMonitor()
     lost.check({"f1": False}, 0)
     lost.check({"f1": True}, LOST_AFTER_S - 1)
     lost.check({"f1": False}, 100)
@@ -27,7 +27,7 @@ def test_a_lost_forwarder_is_logged_once(caplog: pytest.LogCaptureFixture) -> No
 
 def test_a_clock_that_jumps_is_reported(caplog: pytest.LogCaptureFixture) -> None:
     """In the log, and for some minutes in the status; a clock that drifts is not."""
-    jumps, wall_s, now = ClockJumps(), time.time(), time.monotonic()
+    jumps, wall_s, now = ClockJumpDetector(), time.time(), time.monotonic()
     assert not jumps.check(wall_s + 1.1, now + 1)
     assert not jumps.latest(now + 1)
     assert jumps.check(wall_s - 3600 + 2, now + 2)

@@ -11,25 +11,25 @@ from pathlib import Path
 import pytest
 
 import zmqchat.web.static
-from zmqchat.web.bundle import FOLDER, minified
+from zmqchat.web.bundle import PAGES_DIR, read_minified
 from zmqchat.web.static import version
 
-SCRIPTS = sorted(FOLDER.rglob("*.js"))
+SCRIPTS = sorted(PAGES_DIR.rglob("*.js"))
 
 
 def test_comments_are_stripped() -> None:
-    sent = sum(len(minified(path)) for path in SCRIPTS)
+    sent = sum(len(read_minified(path)) for path in SCRIPTS)
     assert 0 < sent < 0.8 * sum(path.stat().st_size for path in SCRIPTS)
-    assert b"@typedef" not in b"".join(map(minified, SCRIPTS))
+    assert b"@typedef" not in b"".join(map(read_minified, SCRIPTS))
 
 
 def test_changed_file_is_served_without_a_restart(tmp_path: Path) -> None:
     """Page developers rely on this."""
     path = tmp_path / "one.js"
     path.write_text("// first\nlet one = 1;\n")
-    assert minified(path) == b"let one=1;"
+    assert read_minified(path) == b"let one=1;"
     path.write_text("let two = 2;\n")
-    assert minified(path) == b"let two=2;"
+    assert read_minified(path) == b"let two=2;"
 
 
 def test_version_covers_everything_served() -> None:
@@ -66,7 +66,9 @@ def test_minified_scripts_are_still_valid() -> None:
     node = shutil.which("node")
     if node is None:
         pytest.skip("node is missing")
-    sources = {str(path): minified(path).decode() for path in SCRIPTS} | {"broken.js": "let one=;"}
+    sources = {str(path): read_minified(path).decode() for path in SCRIPTS} | {
+        "broken.js": "let one=;"
+    }
     command = [node, "--experimental-vm-modules", "--eval", PARSE_MODULES]
     checked = subprocess.run(command, input=json.dumps(sources), capture_output=True, text=True)
     assert checked.stdout == "broken.js: SyntaxError\n", checked.stderr

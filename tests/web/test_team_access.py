@@ -159,11 +159,11 @@ async def test_scheduled_messages_need_write_access_when_due(tmp_path):
 
         make_due = ScheduledMessageTable.update(due_at=1)
         await store.write(lambda transactions: make_due.execute(transactions.database))
-        services.chat.scheduled.recheck.soon()
+        services.chat.scheduled.recheck.run_soon()
         async with asyncio.timeout(PATIENCE_S):
             while await store.read(lambda db: ScheduledMessageTable.select().bind(db).exists()):
                 pass
-        page = await store.read(conversations.page, ben, before=None, after=None, limit=9)
+        page = await store.read(conversations.read_page, ben, before=None, after=None, limit=9)
         in_order = sorted(page.messages, key=lambda message: message.seq)
         assert [message.msg for message in in_order] == ["hello", "anna", "faq"]
 

@@ -17,7 +17,7 @@ from zmqchat.protocol.mesh_frames import Announced
 from zmqchat.store import announcements
 from zmqchat.store.database import Store
 from zmqchat.store.models import KIND_TEXT
-from zmqchat.tasks import Repeating, in_batches
+from zmqchat.tasks import PeriodicTask, run_in_batches
 
 POLL_INTERVAL_S = 5.0
 
@@ -26,7 +26,7 @@ class Announcements:
     """Sends announcements to local sessions. Legacy clients get them as messages from ``desk``."""
 
     def __init__(self, store: Store, hub: Hub, bus: Bus, desk: str, rng: random.Random) -> None:
-        self.recheck = Repeating(
+        self.recheck = PeriodicTask(
             "check for announcements",
             self._send_new,
             lambda: POLL_INTERVAL_S * rng.uniform(0.8, 1.2),
@@ -39,17 +39,17 @@ class Announcements:
 
     async def start(self) -> None:
         """Skip existing announcements."""
-        self._seen_ids = await self._store.read(announcements.newest)
+        self._seen_ids = await self._store.read(announcements.recent_ids)
 
     async def send(self, text: str, to: To, by: str) -> Announcement:
         """Send an announcement on all nodes; raise `Refused` if it is empty or too long."""
         announcement = await self._store.write(announcements.add, text, to, by=by)
-        self.recheck.soon()
+        self.recheck.run_soon()
         self._bus.publish_control(Announced())
         return announcement
 
     async def _send_new(self) -> None:
-        new = await self._store.read(announcements.unknown, self._seen_ids)
+        new = await self._store.read(announcements.list_unseen, self._seen_ids)
         for announcement, to in new:
             seen_ids = [announcement.id, *self._seen_ids]
             self._seen_ids = sorted(seen_ids, reverse=True)[: announcements.TRACKED_IDS]
@@ -63,7 +63,7 @@ class Announcements:
                 if to is To.ALL or session.agent == (to is To.AGENTS):
                     session.push(event if session.v1 else self._as_message(announcement, session))
 
-        await in_batches(self._hub.users, push)
+        await run_in_batches(self._hub.users, push)
 
     def _as_message(self, announcement: Announcement, session: Session) -> bytes:
         """Encode an announcement as a desk message, for clients without ``zmqchat.v1``."""

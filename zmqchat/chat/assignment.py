@@ -64,7 +64,7 @@ class Assigner:
             self._availability.here - inactive,
             key=lambda agent: (self._assigned_at_ms.get(agent, 0), agent),
         )
-        counts = await self._store.read(assignment.open_counts, available)
+        counts = await self._store.read(assignment.count_open_cases, available)
         return Staffing(counts, teams.members, away, self._disconnected_at_ms)
 
     async def _apply(self) -> None:

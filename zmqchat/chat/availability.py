@@ -21,7 +21,7 @@ from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import accounts
 from zmqchat.store.database import Store
-from zmqchat.tasks import Repeating, Tasks, in_batches
+from zmqchat.tasks import PeriodicTask, Tasks, run_in_batches
 
 GRACE_S = 120.0
 AWAY_RECHECK_S = 3.0
@@ -31,7 +31,7 @@ class AgentAvailability:
     """Reports team presence to agents and desk availability to customers."""
 
     def __init__(self, store: Store, hub: Hub, teams: TeamDirectory, rng: random.Random) -> None:
-        self.recheck = Repeating(
+        self.recheck = PeriodicTask(
             "read which agents are away",
             self._load_away_status,
             lambda: AWAY_RECHECK_S * rng.uniform(0.8, 1.2),
@@ -51,7 +51,7 @@ class AgentAvailability:
         self._tasks = Tasks()
         self._notify_task: asyncio.Task[None] | None = None
         self._timer: asyncio.TimerHandle | None = None
-        self.recheck.soon()
+        self.recheck.run_soon()
         teams.on_change(self._update)
 
     def get_presence(self, user: str) -> str:
@@ -69,7 +69,7 @@ class AgentAvailability:
         self._connected &= self._online
         self._update()
         if self._connected != self._online:
-            self.recheck.soon()
+            self.recheck.run_soon()
 
     async def set_away(self, user: str, *, away: bool) -> None:
         await self._store.write(accounts.set_away, user, away=away)
@@ -82,7 +82,7 @@ class AgentAvailability:
 
     async def _load_away_status(self) -> None:
         online = self._online
-        absent = await self._store.read(accounts.absent)
+        absent = await self._store.read(accounts.list_absent)
         self._connected = online & self._online
         self._bots = frozenset(user for user, is_bot in absent.items() if is_bot)
         self._away = absent.keys() - self._bots
@@ -122,7 +122,7 @@ class AgentAvailability:
 
     async def _notify_customers(self) -> None:
         event = desk_frame(here=bool(self.here))
-        await in_batches(
+        await run_in_batches(
             self._hub.customers,
             lambda user: self._hub.broadcast_ephemeral(user, event, Audience.CUSTOMER),
         )

@@ -88,7 +88,9 @@ class Cases:
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
-        changed = await self._store.write(cases.note, conversation, author, msg, client_id, viewer)
+        changed = await self._store.write(
+            cases.add_note, conversation, author, msg, client_id, viewer
+        )
         self.publish(conversation, *changed)
         return changed
 
@@ -139,7 +141,7 @@ class Cases:
                 return
             if state.updated_at_ms < time.time() * 1000 - cases.WEEK_MS:
                 return  # too long ago to ask
-            entry = await self._store.read(cases.rating_of, session.user)
+            entry = await self._store.read(cases.find_rating, session.user)
         except StoreUnavailable:
             return  # asking for a rating is optional
         rating, msg = (None, "") if entry is None else (entry.kind, entry.msg)

@@ -55,7 +55,7 @@ from zmqchat.protocol.mesh_frames import (
 )
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 # Looking these up in the enum for each frame would cost more than the comparison.
 _TYPING, _MESSAGE = ChatKind.TYPING, ChatKind.MESSAGE
@@ -112,9 +112,9 @@ class Chat:
             self.cases,
             self.trace,
             on_refusal={
-                ErrorCode.SUPERSEDED: self.single_session.recheck.soon,
-                ErrorCode.DISABLED: self.revocation.recheck.soon,
-                ErrorCode.ERASED: self.revocation.recheck.soon,
+                ErrorCode.SUPERSEDED: self.single_session.recheck.run_soon,
+                ErrorCode.DISABLED: self.revocation.recheck.run_soon,
+                ErrorCode.ERASED: self.revocation.recheck.run_soon,
             },
         )
         self.scheduled = MessageScheduler(
@@ -133,7 +133,7 @@ class Chat:
         cluster.listen(self.presence.on_change, self.availability.on_agents, self._on_member_event)
 
     @property
-    def repeating(self) -> tuple[Repeating, ...]:
+    def periodic_tasks(self) -> tuple[PeriodicTask, ...]:
         components = (
             self.recovery,
             self.single_session,
@@ -231,8 +231,8 @@ class Chat:
 
     def account_changed(self) -> None:
         """Make every node check sessions and access rights, after an account change is stored."""
-        self._settings.recheck.soon()
-        self.revocation.recheck.soon()
+        self._settings.recheck.run_soon()
+        self.revocation.recheck.run_soon()
         self._bus.publish_control(AccountChanged())
 
     async def stop(self) -> None:
@@ -268,12 +268,12 @@ class Chat:
             self.single_session.on_takeover(header, control)
             return
         if isinstance(control, AccountChanged):
-            self._settings.recheck.soon()
-            self.revocation.recheck.soon()
+            self._settings.recheck.run_soon()
+            self.revocation.recheck.run_soon()
             return
         if isinstance(control, Announced):
-            self.announcements.recheck.soon()
-            self._settings.recheck.soon()
+            self.announcements.recheck.run_soon()
+            self._settings.recheck.run_soon()
             return
         if isinstance(control, Beat) and control.state is not State.LEAVING:
             self.recovery.on_beat(header.node, header.incarnation, control.chat_oseq)
@@ -284,7 +284,7 @@ class Chat:
         self._recheck()
 
     def on_connected(self) -> None:
-        self.cluster.peers.refresh_task.soon()
+        self.cluster.peers.refresh_task.run_soon()
 
     def on_forwarders(self, *, up: bool) -> None:
         self.cluster.on_forwarders(up=up)
@@ -297,5 +297,5 @@ class Chat:
 
     def _recheck(self) -> None:
         """Check the database for messages and logins that the mesh may have lost."""
-        self.recovery.recheck.soon()
-        self.single_session.recheck.soon()
+        self.recovery.recheck.run_soon()
+        self.single_session.recheck.run_soon()

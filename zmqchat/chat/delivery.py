@@ -183,7 +183,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         client_id=send.client_id,
         login_epoch=login_epoch,
         file=send.file,
-        takes=identity.role is not Role.BOT,
+        assigns_case=identity.role is not Role.BOT,
         route=send.route,
     )
 

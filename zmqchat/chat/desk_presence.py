@@ -108,7 +108,9 @@ class DeskPresence:
 
     async def _send_lists(self, sessions: Sequence[Session], viewer: Viewer, key: Key) -> None:
         try:
-            customers = await self._store.read(conversations.customers, LIST_LIMIT, viewer=viewer)
+            customers = await self._store.read(
+                conversations.list_customers, LIST_LIMIT, viewer=viewer
+            )
         except StoreUnavailable as error:
             log.warning("cannot read the list of customers: %s", error)
             customers = []

@@ -47,7 +47,7 @@ class GapReader:
             # will be read later. In the other order they would be skipped.
             head = await self._store.read(conversations.last_seq, gap.conversation)
             messages = await self._store.read(
-                conversations.between, gap.conversation, gap.first, min(gap.last, head)
+                conversations.read_range, gap.conversation, gap.first, min(gap.last, head)
             )
         page = encode_page(messages)
         seqs = [message.seq for message in messages[: len(page)]]

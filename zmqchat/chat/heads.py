@@ -61,9 +61,9 @@ class HeadReader:
         hashes = {self._store.name_hash(name): name for name in names}
 
         def read(database: Database) -> _Batch:
-            states = conversations.states(database, names)
+            states = conversations.get_states(database, names)
             by_name = {state.conversation: state for state in states}
-            return by_name, access_checks.customer_access(database, hashes)
+            return by_name, access_checks.read_customer_access(database, hashes)
 
         return await self._store.read(read)
 

@@ -13,7 +13,7 @@ from zmqchat.protocol.client_frames import queue_frame
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store import assignment
 from zmqchat.store.database import Store
-from zmqchat.tasks import Repeating, in_batches
+from zmqchat.tasks import PeriodicTask, run_in_batches
 
 POLL_INTERVAL_S = 1.5
 
@@ -22,7 +22,7 @@ class QueuePositions:
     """Pushes a QUEUE event to each local session whose position has changed."""
 
     def __init__(self, settings: LiveSettings, store: Store, hub: Hub) -> None:
-        self.recheck = Repeating("read the queue", self.refresh, lambda: POLL_INTERVAL_S)
+        self.recheck = PeriodicTask("read the queue", self.refresh, lambda: POLL_INTERVAL_S)
         self._settings = settings
         self._store = store
         self._hub = hub
@@ -33,12 +33,12 @@ class QueuePositions:
         positions = await self._read_positions() if is_needed else {}
         previous, self._sent = self._sent, positions
         changed = {session for session, _ in previous.items() ^ positions.items()}
-        await in_batches(changed, self._push)
+        await run_in_batches(changed, self._push)
 
     async def _read_positions(self) -> dict[Session, int]:
         lengths: collections.Counter[str | None] = collections.Counter()
         positions = {}
-        for customer, team in await self._store.read(assignment.unassigned):
+        for customer, team in await self._store.read(assignment.list_unassigned):
             queue = team if self._settings.teams.members(team) else None
             for session in self._hub.sessions_by_user(customer):
                 if session.v1 and not session.agent:

@@ -28,7 +28,7 @@ from zmqchat.cluster.cluster import Cluster
 from zmqchat.store import conversations
 from zmqchat.store.database import Store
 from zmqchat.store.records import LOOK_BACK_MS, ConversationState
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 RECHECK_S = 5.0
 QUICK_RECHECK_S = 0.5
@@ -128,7 +128,7 @@ class Recovery:
     ) -> None:
         self.tracker = FrameTracker()
         self.rechecks = 0
-        self.recheck = Repeating("check for missed messages", self._recheck, self._interval_s)
+        self.recheck = PeriodicTask("check for missed messages", self._recheck, self._interval_s)
         self._store = store
         self._feeds = feeds
         self._cases = cases
@@ -159,7 +159,7 @@ class Recovery:
     def _check(self) -> None:
         self._timer = None
         if self.tracker.missed(self._now()):
-            self.recheck.soon()
+            self.recheck.run_soon()
         self._arm_timer()
 
     # Rechecks.
@@ -173,7 +173,7 @@ class Recovery:
         """Recheck again soon, since more frames may have been lost."""
         if self._follow_up_timer is None or self._follow_up_timer.when() <= self._now():
             loop = asyncio.get_running_loop()
-            self._follow_up_timer = loop.call_later(QUICK_RECHECK_S, self.recheck.soon)
+            self._follow_up_timer = loop.call_later(QUICK_RECHECK_S, self.recheck.run_soon)
 
     async def _recheck(self) -> None:
         if self._feeds.idle:
@@ -189,7 +189,7 @@ class Recovery:
     async def _recheck_since(self, since_ms: int) -> None:
         limit = BATCH_ROWS
         while True:
-            states = await self._store.read(conversations.changed, since_ms, limit)
+            states = await self._store.read(conversations.changed_since, since_ms, limit)
             self._compare(states)
             if len(states) < limit:
                 return
@@ -203,7 +203,7 @@ class Recovery:
             self._cursor = 0
         batch = followed[self._cursor : self._cursor + STATES_PER_RECHECK]
         self._cursor += STATES_PER_RECHECK
-        self._compare(await self._store.read(conversations.states, batch))
+        self._compare(await self._store.read(conversations.get_states, batch))
 
     def _compare(self, states: Sequence[ConversationState]) -> None:
         self._feeds.compare(states)

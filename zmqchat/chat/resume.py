@@ -121,7 +121,9 @@ class ResumeService:
                 # Read the time first, so that the next request misses nothing.
                 now_ms = await self._store.time_ms()
                 earliest_ms = max(0, since_ms - LOOK_BACK_MS)
-                states = await self._store.read(conversations.changed, earliest_ms, MAX_HEADS + 1)
+                states = await self._store.read(
+                    conversations.changed_since, earliest_ms, MAX_HEADS + 1
+                )
                 erased = await self._store.read(erased_names.erased_since, earliest_ms)
         except StoreUnavailable as error:
             log.warning("cannot read changed conversations for %s: %s", session.user, error)
@@ -191,7 +193,7 @@ class CatchUp:
         first, last = self.up_to + 1, min(head, self.up_to + self._read_size)
         async with self._read_slots:
             messages = await self._store.read(
-                conversations.between, self._conversation, first, last
+                conversations.read_range, self._conversation, first, last
             )
             page = encode_page(messages)
             if (size := sum(map(len, page))) * 4 > PAGE_BYTES:

@@ -27,7 +27,7 @@ from zmqchat.protocol.tokens import TICKET_LIFETIME_S
 from zmqchat.store import access_checks, accounts, audit_log, erased_names
 from zmqchat.store.database import Store
 from zmqchat.store.records import Access, AccountRecord, AuditEntry
-from zmqchat.tasks import Repeating, Tasks
+from zmqchat.tasks import PeriodicTask, Tasks
 
 log = logging.getLogger(__name__)
 
@@ -50,7 +50,7 @@ class Revocation:
         check_passwords: bool,
         rng: random.Random,
     ) -> None:
-        self.recheck = Repeating(
+        self.recheck = PeriodicTask(
             "check for revoked sessions",
             self._recheck,
             lambda: ACCOUNT_RECHECK_S * rng.uniform(0.8, 1.2),

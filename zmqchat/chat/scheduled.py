@@ -26,8 +26,8 @@ from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import owners, scheduled
 from zmqchat.store.database import Store
 from zmqchat.store.records import Draft, Stored
-from zmqchat.store.scheduled import Due
-from zmqchat.tasks import Repeating
+from zmqchat.store.scheduled import DueMessage
+from zmqchat.tasks import PeriodicTask
 
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
@@ -47,7 +47,7 @@ class MessageScheduler:
         node: int,
         rng: random.Random,
     ) -> None:
-        self.recheck = Repeating(
+        self.recheck = PeriodicTask(
             "deliver scheduled messages",
             self._poll,
             lambda: min(self._next_due_in_s, POLL_INTERVAL_S * rng.uniform(0.8, 1.2)),
@@ -59,7 +59,9 @@ class MessageScheduler:
         self._limits = limits
         self._node = node
         self._next_due_in_s = math.inf  # time until the next message is due, as of the last check
-        self._delivered: list[Due] = []  # processed messages whose rows are yet to be deleted
+        self._delivered: list[
+            DueMessage
+        ] = []  # processed messages whose rows are yet to be deleted
 
     async def send(
         self, send: Send, identity: Identity, due_at: int | None = None, *, is_held: bool = False
@@ -79,7 +81,7 @@ class MessageScheduler:
             pending = await self._store.write(
                 scheduled.add, draft, due_at, is_held=is_held, node=self._node, max_scheduled=limit
             )
-            self.recheck.soon()
+            self.recheck.run_soon()
         elif send.client_id is not None:
             pending = await self._store.read(scheduled.find, draft)
         return pending or _make_receipt(await self._delivery.store(draft))
@@ -109,15 +111,15 @@ class MessageScheduler:
 
     async def _poll(self) -> None:
         self._next_due_in_s = math.inf  # fall back to the regular interval if the query fails
-        next_s = await self._store.scheduled_in_s(self._node)
+        next_s = await self._store.seconds_until_scheduled(self._node)
         if next_s <= 0 or self._delivered:
             delivered, self._delivered = self._delivered, []
-            found = await self._store.write(scheduled.take, self._node, delivered)
+            found = await self._store.write(scheduled.claim_due, self._node, delivered)
             await asyncio.gather(*map(self._deliver_due, await self._drop_forbidden(found)))
             next_s = 0
         self._next_due_in_s = next_s
 
-    async def _drop_forbidden(self, found: list[Due]) -> list[Due]:
+    async def _drop_forbidden(self, found: list[DueMessage]) -> list[DueMessage]:
         """Discard messages whose authors have lost write access; return the others in order."""
         viewers = {
             due: self._teams.viewer_for(due.draft.author)
@@ -138,13 +140,13 @@ class MessageScheduler:
             self._mark_processed(due)
         return [due for due in found if due not in forbidden]
 
-    async def _deliver_due(self, due: Due) -> None:
+    async def _deliver_due(self, due: DueMessage) -> None:
         try:
             await self._deliver(due)
         except (Refused, StoreUnavailable) as error:
             _throttled_log.warn("delivery failed", "scheduled messages", str(error))
 
-    async def _deliver(self, due: Due) -> Stored:
+    async def _deliver(self, due: DueMessage) -> Stored:
         """Deliver a message that is due; if the database is busy, a node retries it later."""
         try:
             stored = await self._delivery.store(due.draft)
@@ -155,9 +157,9 @@ class MessageScheduler:
         self._mark_processed(due)
         return stored
 
-    def _mark_processed(self, due: Due) -> None:
+    def _mark_processed(self, due: DueMessage) -> None:
         self._delivered.append(due)
-        self.recheck.soon()
+        self.recheck.run_soon()
 
 
 def _new_client_id() -> str:

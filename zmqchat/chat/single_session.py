@@ -22,7 +22,7 @@ from zmqchat.protocol.tokens import Proofs
 from zmqchat.store import logins
 from zmqchat.store.database import Store
 from zmqchat.store.records import Login
-from zmqchat.tasks import Repeating, Tasks
+from zmqchat.tasks import PeriodicTask, Tasks
 
 PUBLISH_DELAYS_S = (0.0, 0.2, 0.8)  # a frame may be lost, so each login is published three times
 LOGIN_RECHECK_S = 30.0  # maximum time that an old session stays open if all three are lost
@@ -77,7 +77,9 @@ class SingleSession:
     def __init__(
         self, store: Store, bus: Bus, cluster: Cluster, rules: SessionRules, secret: bytes
     ) -> None:
-        self.recheck = Repeating("check for newer logins", self._recheck, lambda: LOGIN_RECHECK_S)
+        self.recheck = PeriodicTask(
+            "check for newer logins", self._recheck, lambda: LOGIN_RECHECK_S
+        )
         self._store = store
         self._bus = bus
         self._peers = cluster.peers
@@ -125,7 +127,7 @@ class SingleSession:
         self._on_login(Login(takeover.user, takeover.login_epoch, takeover.session, header.node))
 
     async def _recheck(self) -> None:
-        for login in await self._store.read(logins.newest, self._sessions.users):
+        for login in await self._store.read(logins.read_latest, self._sessions.users):
             self._on_login(login)
 
     async def stop(self) -> None:

@@ -49,14 +49,14 @@ def restore(settings: Config, path: Path, yes: bool) -> int:
     """Replace the database with the backup FILE; all nodes must be stopped."""
     from zmqchat.store.backup import restore as restore_backup
     from zmqchat.store.backup import verify as verify_backup
-    from zmqchat.store.dialects import dialect_of
+    from zmqchat.store.dialects import dialect_from_url
     from zmqchat.store.migrate import inspect_database, migrate
 
     with Progress() as progress:
         contents, problems = verify_backup(path, progress)
     if problems:
         raise click.ClickException(f"{path}: {problems[0]}; zmqchat verify lists all problems")
-    migrate(dialect_of(settings.database))
+    migrate(dialect_from_url(settings.database))
     current = inspect_database(settings.database)
     messages = current.rows["messages"]
     question = f"Permanently replace {current.database}, which has {messages:,} messages?"

@@ -23,7 +23,7 @@ from zmqchat.cli.doctor import run_checks
 from zmqchat.cli.nodes import query_nodes
 from zmqchat.cli.ops import fetch_status
 from zmqchat.errors import ConfigError, StartError
-from zmqchat.file_access import reason
+from zmqchat.file_access import describe_os_error
 
 if TYPE_CHECKING:
     from zmqchat.settings.merging import MergedSettings
@@ -69,7 +69,9 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
         # Readable by its owner only: it still reveals much about the cluster.
         descriptor = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     except OSError as error:
-        raise click.ClickException(f"{target}: cannot be written: {reason(error)}") from error
+        raise click.ClickException(
+            f"{target}: cannot be written: {describe_os_error(error)}"
+        ) from error
     try:
         with (
             os.fdopen(descriptor, "wb") as output,
@@ -81,7 +83,9 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
         target.unlink(missing_ok=True)  # an incomplete archive is useless
         if not isinstance(error, OSError):
             raise
-        raise click.ClickException(f"{target}: cannot be written: {reason(error)}") from error
+        raise click.ClickException(
+            f"{target}: cannot be written: {describe_os_error(error)}"
+        ) from error
     click.echo(f"{target}: {', '.join(contents)}")
 
 

@@ -147,7 +147,7 @@ def _check_validity(where: str, pem: str) -> Finding:
 
 
 def check_database(settings: config.Config) -> Iterator[Finding]:
-    from zmqchat.store.dialects import dialect_of
+    from zmqchat.store.dialects import dialect_from_url
     from zmqchat.store.migrate import inspect_database
 
     try:
@@ -166,7 +166,7 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
             started_ms = time.time_ns() // 1_000_000
             database_ms = transactions.now_ms()
             behind_ms = database_ms - (started_ms + time.time_ns() // 1_000_000) // 2
-            free = dialect_of(settings.database).free_bytes(transactions.database)
+            free = dialect_from_url(settings.database).free_bytes(transactions.database)
     except StartError as error:
         text = str(error).removeprefix("database ")
         if config.sqlite_path(settings.database) is None:

@@ -21,7 +21,7 @@ import click
 from zmqchat import config
 from zmqchat.config.text_file import decode
 from zmqchat.errors import ConfigError, StartError
-from zmqchat.file_access import reason
+from zmqchat.file_access import describe_os_error
 
 DEFAULT_FILE = Path("nodes.yaml")
 SERVICE_FILE = Path("/etc/zmqchat/nodes.yaml")
@@ -55,7 +55,9 @@ def default_config() -> config.Config:
             with contextlib.suppress(FileNotFoundError):
                 SERVICE_FILE.stat()
         except PermissionError as error:
-            raise ConfigError(f"{SERVICE_FILE}: cannot be read: {reason(error)}") from error
+            raise ConfigError(
+                f"{SERVICE_FILE}: cannot be read: {describe_os_error(error)}"
+            ) from error
         raise click.UsageError(
             f"no --config given, no {DEFAULT_FILE} in this directory, and no {SERVICE_FILE}:"
             " run zmqchat init to create one",
@@ -71,7 +73,7 @@ def _registered_address(settings: config.Config) -> str | None:
 
     try:
         with open_database(settings.database) as transactions:
-            live = nodes.registered(transactions.database)
+            live = nodes.list_registered(transactions.database)
     except StartError:  # the command itself reports this if it needs the database
         return None
     return next(
@@ -93,10 +95,10 @@ def load_environment(file: Path) -> None:
     try:
         text = decode(file.read_bytes())
     except PermissionError as error:
-        click.echo(f"zmqchat: ignoring {file}: {reason(error)}", err=True)
+        click.echo(f"zmqchat: ignoring {file}: {describe_os_error(error)}", err=True)
         return
     except OSError as error:
-        raise ConfigError(f"{file}: cannot be read: {reason(error)}") from error
+        raise ConfigError(f"{file}: cannot be read: {describe_os_error(error)}") from error
     except ValueError as error:
         raise ConfigError(f"{file}: {error}") from error
     for name, value in parse_variables(file, text):

@@ -17,10 +17,10 @@ def db_commands() -> None:
 @with_config
 def db_migrate(settings: Config) -> None:
     """Migrate the schema to this version, as every node does when it starts."""
-    from zmqchat.store.dialects import dialect_of
+    from zmqchat.store.dialects import dialect_from_url
     from zmqchat.store.migrate import migrate
 
-    dialect = dialect_of(settings.database)
+    dialect = dialect_from_url(settings.database)
     applied = migrate(dialect)
     result = f"ran {', '.join(applied)}" if applied else "schema is current"
     click.echo(f"{dialect.where}: {result}")
@@ -30,9 +30,9 @@ def db_migrate(settings: Config) -> None:
 @with_config
 def db_compact(settings: Config) -> None:
     """Shrink an SQLite database file after a purge; all nodes must be stopped."""
-    from zmqchat.store.dialects import dialect_of
+    from zmqchat.store.dialects import dialect_from_url
 
-    dialect = dialect_of(settings.database)
+    dialect = dialect_from_url(settings.database)
     click.echo(f"{dialect.where}: {dialect.compact() / 1e6:,.1f} MB smaller")
 
 

@@ -40,11 +40,11 @@ from zmqchat.cli.token import token_commands
 from zmqchat.cli.trace import trace
 from zmqchat.cli.user import user_commands
 from zmqchat.errors import ConfigError, NodeReplaced, ZmqchatError
-from zmqchat.file_access import match_directory_owner, reason
+from zmqchat.file_access import describe_os_error, match_directory_owner
 from zmqchat.log import configure_logging
 from zmqchat.process import (
     EXIT_REPLACED,
-    end_with_parent,
+    exit_with_parent,
     notify_while_starting,
     raise_file_limit,
     sighup_handler,
@@ -83,7 +83,7 @@ def main(args: Sequence[str] | None = None) -> NoReturn:
         where = (
             f"{os.fsdecode(error.filename)}: " if isinstance(error.filename, str | bytes) else ""
         )
-        code = _print_error(f"{where}{reason(error)}", ERROR)
+        code = _print_error(f"{where}{describe_os_error(error)}", ERROR)
     except UnicodeEncodeError as error:
         if error.reason != "surrogates not allowed":
             raise
@@ -168,14 +168,14 @@ def node(
         raise click.UsageError("--url and --mesh require --http, for a node that is not listed")
     else:
         spec = config.find_node(settings, name)
-    end_with_parent(parent)
+    exit_with_parent(parent)
     notify_while_starting()
     _set_up_logging(settings.log, spec.name)
 
     from zmqchat.node import run
 
     # `zmqchat up` gives up after a failed start; other supervisors retry.
-    run(settings, spec, insecure=insecure, awaits_database=parent is not None)
+    run(settings, spec, insecure=insecure, wait_for_db=parent is not None)
 
 
 @commands.command()
@@ -223,7 +223,7 @@ def forwarder(
             xpub=config.check_endpoint("--xpub", xpub, keys=keys, insecure=insecure),
         )
         log = config.effective_log(config.Log())
-    end_with_parent(parent)
+    exit_with_parent(parent)
     notify_while_starting()
     _set_up_logging(log, spec.name)
     _run_forwarder(spec, keys)
@@ -284,7 +284,7 @@ def init() -> None:
     except FileExistsError:
         raise click.ClickException(f"{DEFAULT_FILE} already exists, not changed") from None
     except OSError as error:
-        raise click.ClickException(f"{DEFAULT_FILE}: {reason(error)}") from error
+        raise click.ClickException(f"{DEFAULT_FILE}: {describe_os_error(error)}") from error
     match_directory_owner(DEFAULT_FILE)
     click.echo(f"wrote {DEFAULT_FILE}; start the chat with: zmqchat up")
 

@@ -37,7 +37,7 @@ def query_nodes(
     """
     import asyncio
 
-    from zmqchat.web.node_client import ask_all
+    from zmqchat.web.node_client import request_all
 
     live, header, problem = find_targets(settings)
     if problem:
@@ -50,7 +50,9 @@ def query_nodes(
                 f"no node {name!r} is running; expected one of {', '.join(live_names) or 'none'}"
             )
     selected = [node for node in live if not names or node.name in names]
-    return asyncio.run(ask_all(selected, path, header, body, within_s=within_s, tls=settings.tls))
+    return asyncio.run(
+        request_all(selected, path, header, body, within_s=within_s, tls=settings.tls)
+    )
 
 
 class Targets(NamedTuple):
@@ -74,7 +76,7 @@ def _registered_targets(settings: config.Config) -> Targets:
     from zmqchat.store import nodes
 
     with open_database(settings) as transactions:
-        live = [node for node in nodes.registered(transactions.database) if node.http]
+        live = [node for node in nodes.list_registered(transactions.database) if node.http]
         header = Tokens(get_cluster_secret(transactions), settings.cluster).command(
             transactions.now_ms()
         )
@@ -112,7 +114,7 @@ def get_cluster_secret(transactions: Transactions) -> bytes:
     if (secret := config.read_cluster_secret()) is not None:
         return secret
     database = transactions.database
-    if nodes.registered(database) and settings.get(database, settings.CLUSTER_SECRET) is None:
+    if nodes.list_registered(database) and settings.get(database, settings.CLUSTER_SECRET) is None:
         raise ConfigError(
             f"{config.SECRET_VARIABLE}: not set; set it to the value that the nodes use"
         )

@@ -168,9 +168,9 @@ def _format_latency(seconds: float | None) -> str:
 @_json_option
 def conns(settings: config.Config, user: str | None, json: bool) -> int:
     """List the sessions on all nodes; exit code 1 if a node does not respond."""
-    from zmqchat.web.ops import SESSIONS, OpenSession
+    from zmqchat.web.ops import SESSIONS_PATH, OpenSession
 
-    responses = query_nodes(settings, SESSIONS)
+    responses = query_nodes(settings, SESSIONS_PATH)
     sessions: list[OpenSession] = []
     for response in responses:
         if response.problem:
@@ -192,10 +192,10 @@ def conns(settings: config.Config, user: str | None, json: bool) -> int:
 @click.argument("user", callback=parse_account_name)
 def kick(settings: config.Config, user: str) -> int:
     """Close all of USER's sessions; the user can reconnect."""
-    from zmqchat.web.ops import SESSIONS, Kick, kicked
+    from zmqchat.web.ops import SESSIONS_PATH, Kick, merge_kick_results
 
-    responses = query_nodes(settings, SESSIONS, Kick(user))
-    result = kicked(responses)
+    responses = query_nodes(settings, SESSIONS_PATH, Kick(user))
+    result = merge_kick_results(responses)
     click.echo(f"closed {result.sessions} sessions for {user}")
     for response in responses:
         if response.problem:
@@ -209,9 +209,9 @@ def kick(settings: config.Config, user: str) -> int:
 @click.argument("node")
 def drain(settings: config.Config, node: str) -> int:
     """Move NODE's clients to other nodes and stop it, as SIGTERM does."""
-    from zmqchat.web.ops import DRAIN
+    from zmqchat.web.ops import DRAIN_PATH
 
-    (response,) = query_nodes(settings, DRAIN, {}, names=[node])
+    (response,) = query_nodes(settings, DRAIN_PATH, {}, names=[node])
     if response.problem:
         raise StartError(f"{node}: {response.problem}")
     deadline = time.monotonic() + STOP_TIMEOUT_S
@@ -226,11 +226,11 @@ def drain(settings: config.Config, node: str) -> int:
 def _is_running(settings: config.Config, node: NodeRecord) -> bool:
     import asyncio
 
-    from zmqchat.web.node_client import ask_all
+    from zmqchat.web.node_client import request_all
 
     live, header, problem = find_targets(settings)
     if problem:
-        return not asyncio.run(ask_all([node], "/livez", header, tls=settings.tls))[0].silent
+        return not asyncio.run(request_all([node], "/livez", header, tls=settings.tls))[0].silent
     return (node.number, node.incarnation) in {(other.number, other.incarnation) for other in live}
 
 

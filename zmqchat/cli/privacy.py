@@ -157,7 +157,7 @@ def erase(settings: Config, name: str, verify: bool, yes: bool) -> int:
 def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
     """Delete old messages and audit entries, and customers who never sent a message."""
     from zmqchat.store import purge
-    from zmqchat.store.dialects import dialect_of
+    from zmqchat.store.dialects import dialect_from_url
 
     with open_database(settings) as transactions:
         question = f"Permanently delete data older than {days} days?"
@@ -165,7 +165,7 @@ def purge(settings: Config, days: int, dry_run: bool, yes: bool) -> int:
             return ERROR
         with Progress() as progress:
             rows = purge.purge(transactions, days=days, dry_run=dry_run, report=progress)
-        unused = dialect_of(settings.database).unused_bytes(transactions.database)
+        unused = dialect_from_url(settings.database).unused_bytes(transactions.database)
     click.echo(f"{'would delete' if dry_run else 'deleted'} {_format_counts(rows)}")
     if unused > COMPACT_HINT_BYTES:
         click.echo(

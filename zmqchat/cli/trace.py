@@ -84,7 +84,7 @@ def _find_message(settings: Config, message: str) -> Message:
         if _ID.fullmatch(message):
             stored = conversations.by_id(database, int(message, 16))
         elif (match := _CUSTOMER_AND_SEQ.fullmatch(message)) is not None:
-            stored = conversations.between(database, match[1], int(match[2]), int(match[2]))
+            stored = conversations.read_range(database, match[1], int(match[2]), int(match[2]))
         else:
             raise click.UsageError(
                 f"expected a 16-digit id, or CUSTOMER/SEQ, got {message}",

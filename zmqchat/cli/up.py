@@ -24,9 +24,9 @@ from zmqchat.cli.config_file import DEFAULT_PORT, find_file
 from zmqchat.cli.supervisor import Child, Program, Times, describe_exit
 from zmqchat.config import Config
 from zmqchat.errors import ZmqchatError
-from zmqchat.log import json_line, timestamp
+from zmqchat.log import format_json_line, timestamp
 from zmqchat.process import EXIT_REPLACED, sighup_handler
-from zmqchat.store.accounts import LINK_MINUTES, make_link
+from zmqchat.store.accounts import LINK_MINUTES, create_link
 from zmqchat.store.transactions import open_database
 
 _COLOURS = ("cyan", "yellow", "green", "magenta", "blue", "bright_cyan", "bright_yellow")
@@ -79,7 +79,7 @@ def _sign_in_lines(config: Config, url: str) -> list[str]:
     """Return lines with a sign-in link for the desk account, which has no password at first."""
     try:
         with open_database(config.database) as transactions:
-            token = make_link(transactions, config.support.account)
+            token = create_link(transactions, config.support.account)
     except ZmqchatError as error:
         return [f"cannot create a sign-in link for the desk: {error}"]
     link = f"{url}/sign-in#link={token}"
@@ -236,7 +236,7 @@ class _ClusterRunner:
             label = click.style(f"{name:{width}} |", fg=self._colours.get(name), bold=name == "up")
             line = f"{label} {line}"
         elif not line.startswith("{"):  # children log JSON lines
-            line = json_line(name, line, logger=__name__)
+            line = format_json_line(name, line, logger=__name__)
         try:
             click.echo(line)
         except OSError as error:

@@ -153,8 +153,8 @@ def user_link(settings: Config, name: str) -> None:
 
     with open_database(settings, may_create=True) as transactions:
         if name == settings.support.account:
-            accounts.make_desk(transactions, name, name)  # as every node does at startup
-        link = accounts.make_link(transactions, name)
+            accounts.ensure_desk_account(transactions, name, name)  # as every node does at startup
+        link = accounts.create_link(transactions, name)
     for url in _node_urls(settings) or [""]:
         click.echo(f"{url}{LINK_PATH}{link}")
     click.echo(

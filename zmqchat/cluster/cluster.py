@@ -176,7 +176,7 @@ class Cluster:
     def on_control(self, header: Header, control: Control) -> None:
         if isinstance(control, Probe) and not self.peers.is_registered(header):
             # The sender retries, and gets a reply once its row has been read.
-            self.peers.refresh_task.soon()
+            self.peers.refresh_task.run_soon()
             return
         self._handshake.on_control(header, control)
         self._apply(self._engine.on_frame(header, control, self._loop.time()))
@@ -204,7 +204,7 @@ class Cluster:
                     level, line = _LOG_LINES[transition]
                     self.peers.resolve_name(node, partial(log.log, level, line))
                     if transition in (Transition.APPEARED, Transition.LEFT):
-                        self.peers.refresh_task.soon()
+                        self.peers.refresh_task.run_soon()
                     self._on_member_event(transition, node)
                 case OnlineChange():
                     self._on_change(effect)

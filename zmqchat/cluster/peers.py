@@ -24,7 +24,7 @@ from zmqchat.protocol.mesh_frames import Header, State
 from zmqchat.store import nodes
 from zmqchat.store.database import Store
 from zmqchat.store.records import NodeRecord
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
@@ -65,13 +65,15 @@ class Peers:
         self.replaced = asyncio.Event()
         # (node number, incarnation) -> when the node was first found to be silent
         self._silent_since: dict[tuple[int, int], float] = {}
-        self.refresh_task = Repeating(
+        self.refresh_task = PeriodicTask(
             "read the list of nodes", self.refresh, lambda: REFRESH_S, min_s=MIN_REFRESH_S
         )
 
     async def refresh(self) -> None:
         """Read the table, and connect to the nodes in it."""
-        records = {record.number: record for record in await self._store.read(nodes.registered)}
+        records = {
+            record.number: record for record in await self._store.read(nodes.list_registered)
+        }
         own = records.pop(self.own.number, None)
         self._records = records
         self._bus.follow(
@@ -107,7 +109,7 @@ class Peers:
     async def unregister(self) -> None:
         try:
             async with asyncio.timeout(LEAVE_TIMEOUT_S):
-                await self._store.write(nodes.leave, self.own.number, self.own.incarnation)
+                await self._store.write(nodes.mark_stopped, self.own.number, self.own.incarnation)
         except (StoreUnavailable, TimeoutError) as error:
             log.warning("cannot unregister this node from the database: %r", error)
 
@@ -132,7 +134,7 @@ class Peers:
         }
         for instance, since in self._silent_since.items():
             if now >= since + FORGET_AFTER_S:
-                await self._store.write(nodes.leave, *instance)
+                await self._store.write(nodes.mark_stopped, *instance)
 
     def is_registered(self, header: Header) -> bool:
         record = self._records.get(header.node)
@@ -144,7 +146,7 @@ class Peers:
             callback(self.node_name(number))
         else:
             self._name_callbacks.append((number, callback))
-            self.refresh_task.soon()
+            self.refresh_task.run_soon()
 
     def node_name(self, number: int) -> str:
         if number == self.own.number:

@@ -22,7 +22,7 @@ from zmqchat.config.formats import MESH_KEY
 from zmqchat.config.network import Mesh
 from zmqchat.config.schema import Config
 from zmqchat.errors import ConfigError
-from zmqchat.file_access import reason
+from zmqchat.file_access import describe_os_error
 
 SECRET_VARIABLE = "ZMQCHAT_SECRET"  # nosec B105 # noqa: S105 - the name of the variable
 MIN_SECRET_BYTES = 32
@@ -75,14 +75,18 @@ def append_key(path: Path, key: str) -> None:
         with path.open("a") as file:
             file.write(f"{key}\n" if text.endswith("\n") or not text else f"\n{key}\n")
     except OSError as error:
-        raise ConfigError(f"--file: {path}: cannot be written: {reason(error)}") from error
+        raise ConfigError(
+            f"--file: {path}: cannot be written: {describe_os_error(error)}"
+        ) from error
 
 
 def _read_key_file(option: str, path: Path) -> list[str]:
     try:
         lines = text_file.decode(path.read_bytes()).splitlines()
     except OSError as error:
-        raise ConfigError(f"{option}: {path}: cannot be read: {reason(error)}") from error
+        raise ConfigError(
+            f"{option}: {path}: cannot be read: {describe_os_error(error)}"
+        ) from error
     except ValueError as error:
         raise ConfigError(f"{option}: {path}: {error}") from error
     return [line.strip() for line in lines if line.strip() and not line.lstrip().startswith("#")]
@@ -173,7 +177,7 @@ def _read(key: str, path: Path) -> bytes:
     try:
         return text_file.secret(path.read_bytes())
     except OSError as error:
-        raise ConfigError(f"{key}: {path}: cannot be read: {reason(error)}") from error
+        raise ConfigError(f"{key}: {path}: cannot be read: {describe_os_error(error)}") from error
 
 
 def read_cluster_secret(environ: Mapping[str, str] = os.environ) -> bytes | None:

@@ -10,7 +10,7 @@ import yaml
 
 from zmqchat.config.text_file import decode
 from zmqchat.errors import ConfigError
-from zmqchat.file_access import reason
+from zmqchat.file_access import describe_os_error
 
 _MAX_DEPTH = 20  # maximum nesting of lists and mappings; the schema needs 5
 _REPLACEMENT_CHAR = "\ufffd"  # replaces a byte that could not be decoded
@@ -84,7 +84,7 @@ def read_yaml(path: Path, *, strict: bool = False) -> object:
         # A comment may be in any code page; a value that cannot be decoded is refused.
         text = decode(path.read_bytes(), errors="replace")
     except OSError as error:
-        raise ConfigError(f"{path}: cannot be read: {reason(error)}") from error
+        raise ConfigError(f"{path}: cannot be read: {describe_os_error(error)}") from error
     loader = _StrictLoader if strict else _Loader
     try:
         raw: object = yaml.load(text, loader)  # nosec B506 # noqa: S506 - a safe loader

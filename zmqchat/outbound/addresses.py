@@ -49,12 +49,12 @@ class CheckedResolver(Resolver):
             self._lookup.add_done_callback(retrieve_exception)
         try:
             async with asyncio.timeout(RESOLVE_TIMEOUT_S):
-                found = await asyncio.shield(self._lookup)
+                results = await asyncio.shield(self._lookup)
         except TimeoutError:
             raise OSError(f"timeout while resolving {host}") from None
         except UnicodeError:
             raise OSError(f"{host} is not a valid host name") from None
-        addresses = [(entry[0], entry[4]) for entry in found]
+        addresses = [(entry[0], entry[4]) for entry in results]
         allowed = [entry for entry in addresses if self._internal or is_public(entry[1][0])]
         if not allowed:
             resolved = ", ".join(sorted({address[0] for _, address in addresses}))

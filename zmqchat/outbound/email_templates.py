@@ -134,7 +134,7 @@ def build_email(
         for agent, text in texts
     )
     footer = _STOP_LINK.format(url=html.escape(links.stop), text=html.escape(strings["stop"]))
-    mail.add_alternative(_html(strings, links.open, quotes, footer), subtype="html")
+    mail.add_alternative(_render_html(strings, links.open, quotes, footer), subtype="html")
     return mail
 
 
@@ -154,7 +154,7 @@ def build_notice(
         strings[key] = strings[f"{kind}.{key}"].format(name=strings["name"], **values)
     mail = _new_mail(strings["name"], sender, to, strings["subject"], secrets.token_hex(16))
     mail.set_content(f"{strings['intro']}\n\n{strings['open']}: {url}\n{strings['note']}\n")
-    mail.add_alternative(_html(strings, url), subtype="html")
+    mail.add_alternative(_render_html(strings, url), subtype="html")
     return mail
 
 
@@ -183,7 +183,7 @@ def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) ->
     return mail
 
 
-def _html(strings: Mapping[str, str], url: str, answers: str = "", footer: str = "") -> str:
+def _render_html(strings: Mapping[str, str], url: str, answers: str = "", footer: str = "") -> str:
     """Render the HTML body; ``answers`` and ``footer`` are already HTML."""
     escaped = {key: html.escape(value) for key, value in strings.items()}
     logo = _LOGO.format(url=escaped["logo_url"]) if escaped["logo_url"] else ""

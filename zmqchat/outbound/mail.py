@@ -16,8 +16,8 @@ import aiosmtplib
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config, Look
 from zmqchat.outbound.email_templates import Branding, MailLinks, build_email
-from zmqchat.outbound.sender import NOT_YET
-from zmqchat.outbound.smtp import MailServer, Outgoing, describe_error
+from zmqchat.outbound.sender import DEFERRED
+from zmqchat.outbound.smtp import MailServer, OutgoingMail, describe_error
 from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import Message, Role
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
@@ -44,7 +44,7 @@ _MESSAGE_ERROR = re.compile(
 )
 
 
-def receiver_of(config: Config) -> Receiver:
+def make_receiver(config: Config) -> Receiver:
     return Receiver(RECEIVER, frozenset({EventKind.ANSWER}), int(config.mail.after_s * 1000))
 
 
@@ -87,19 +87,19 @@ class Mailer:
         """Return a site's appearance; fall back to the mail settings, then to the only site."""
         config = self._settings.config
         looks = {entry.name: entry.look for entry in config.auth.sites}
-        own = looks.get(site, Look())
-        only = config.auth.sites[0].look if len(looks) == 1 else Look()
-        logo = own.logo or only.logo
+        site_look = looks.get(site, Look())
+        fallback = config.auth.sites[0].look if len(looks) == 1 else Look()
+        logo = site_look.logo or fallback.logo
         return Branding(
-            own.name or config.mail.name or only.name,
-            own.colour or config.mail.colour or only.colour,
+            site_look.name or config.mail.name or fallback.name,
+            site_look.colour or config.mail.colour or fallback.colour,
             urljoin(self.base_url, logo) if logo else None,
         )
 
     async def send(self, events: Sequence[QueuedEvent]) -> int:
         """Send one mail for all of these answers, if it is needed."""
         payloads = [event.event for event in events if event.event is not None]
-        answers = await self._unread(payloads)
+        answers = await self._unread_answers(payloads)
         if not answers:
             return len(events)
         first = [event.event and event.event.message for event in events].index(answers[0])
@@ -109,20 +109,22 @@ class Mailer:
         customer = payloads[0].conversation
         is_online = customer in self._cluster.online.users or self._cluster.problem() is not None
         if is_online:  # the customer may still read it there, for up to half a day
-            return sum(now_ms - event.at_ms > MAX_AGE_MS // 2 for event in events) or NOT_YET
+            return sum(now_ms - event.at_ms > MAX_AGE_MS // 2 for event in events) or DEFERRED
         if now_ms - events[0].at_ms < self.server.settings.after_s * 1000:
-            return NOT_YET
+            return DEFERRED
         mail = await self._build(payloads[0], answers)
         return len(events) if mail is None or await self._deliver(mail) else 0
 
-    async def _unread(self, payloads: Sequence[webhooks.Event]) -> list[Message]:
+    async def _unread_answers(self, payloads: Sequence[webhooks.Event]) -> list[Message]:
         if not payloads:
             return []
-        (state,) = await self._store.read(conversations.states, [payloads[0].conversation])
+        (state,) = await self._store.read(conversations.get_states, [payloads[0].conversation])
         answers = [event.message for event in payloads if event.message is not None]
         return [answer for answer in answers if answer.seq > state.customer_read_seq]
 
-    async def _build(self, first: webhooks.Event, answers: Sequence[Message]) -> Outgoing | None:
+    async def _build(
+        self, first: webhooks.Event, answers: Sequence[Message]
+    ) -> OutgoingMail | None:
         """Build the mail; return None without an address, or if the customer has unsubscribed."""
         customer = first.conversation
         profile = await self._store.read(customer_profile.find, customer)
@@ -138,7 +140,7 @@ class Mailer:
             self._store.name_hash, profile.preferred_email
         )  # as stored by release 0.2
         for key in {current_key, legacy_key}:
-            if await self._store.read(customer_profile.has_stopped_mail, key):
+            if await self._store.read(customer_profile.is_unsubscribed, key):
                 return None
         open_token = self._token(
             Purpose.MAIL, customer, OPEN_LINK_LIFETIME_S, name=first.display_name
@@ -157,7 +159,7 @@ class Mailer:
             ),
             message_id=first.id,
         )
-        return Outgoing(to, mail.as_bytes())
+        return OutgoingMail(to, mail.as_bytes())
 
     def _token(
         self, purpose: Purpose, user: str, lifetime_s: int, name: str = "", jti: str = ""
@@ -166,7 +168,7 @@ class Mailer:
         token = UserToken(user, Role.CUSTOMER, name, now_s, now_s + lifetime_s, jti=jti)
         return self._tokens.make(purpose, token)
 
-    async def _deliver(self, mail: Outgoing) -> bool:
+    async def _deliver(self, mail: OutgoingMail) -> bool:
         """Submit an e-mail; return True if it was accepted or permanently rejected."""
         try:
             await self.server.submit(mail)
@@ -177,32 +179,35 @@ class Mailer:
             return self._on_rejection(mail, problem, _MESSAGE_ERROR)
         except (aiosmtplib.SMTPException, OSError) as error:
             status, text = describe_error(error)
-            self._failed(f"{status} {text}" if status else text)
+            self._record_failure(f"{status} {text}" if status else text)
             return False
-        self._succeeded()
+        self._record_success()
         return True
 
     def _on_rejection(
-        self, mail: Outgoing, problem: aiosmtplib.SMTPResponseException, final: re.Pattern[str]
+        self,
+        mail: OutgoingMail,
+        problem: aiosmtplib.SMTPResponseException,
+        permanent_codes: re.Pattern[str],
     ) -> bool:
         """Return whether a rejection is permanent and specific to this e-mail or recipient."""
         reply = f"{problem.code} {problem.message}".replace(mail.to, "the customer")
-        if problem.code >= 500 and final.match(problem.message):
+        if problem.code >= 500 and permanent_codes.match(problem.message):
             log.warning(
                 "%s rejected an e-mail, will not retry: %s", self.server.settings.server, reply
             )
             return True
-        self._failed(reply)
+        self._record_failure(reply)
         return False
 
-    def _failed(self, reason: str) -> None:
+    def _record_failure(self, reason: str) -> None:
         if not self.problem:
             log.warning(
                 "%s is not accepting e-mail, will retry: %s", self.server.settings.server, reason
             )
         self.problem = reason or "no answer"
 
-    def _succeeded(self) -> None:
+    def _record_success(self) -> None:
         if self.problem:
             log.info("%s is accepting e-mail again", self.server.settings.server)
         self.problem = ""

@@ -17,7 +17,7 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store import deliveries, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.events import Receiver
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 __all__ = ["Outbound", "SendResult"]
 
@@ -49,10 +49,12 @@ class Outbound:
         # Keyed by receiver name:
         self._clients: dict[str, WebhookClient] = {}
         self._senders: dict[str, Sender] = {}
-        self._updating = Repeating("update the senders", self._update, lambda: CLEANUP_INTERVAL_S)
-        self.repeating = (
-            self._updating,
-            Repeating("log webhook deliveries", self._store_logs, lambda: LOG_INTERVAL_S),
+        self._update_task = PeriodicTask(
+            "update the senders", self._update, lambda: CLEANUP_INTERVAL_S
+        )
+        self.periodic_tasks = (
+            self._update_task,
+            PeriodicTask("log webhook deliveries", self._store_logs, lambda: LOG_INTERVAL_S),
         )
         settings.on_change(self._on_settings)
         self._on_settings()
@@ -70,7 +72,7 @@ class Outbound:
         }
 
     async def stop(self) -> None:
-        """Finish the deliveries in progress. Call this after the `repeating` tasks have stopped."""
+        """Finish the deliveries in progress. Call this after `periodic_tasks` have stopped."""
         await asyncio.gather(self._staff_mailer.stop(), *(sender.stop() for sender in self.senders))
         for client in self._clients.values():
             client.close()
@@ -85,7 +87,7 @@ class Outbound:
             secret = self._settings.webhook_secrets.get(webhook.url)
             if secret is None:
                 continue
-            receiver = webhooks.receiver_of(item, webhook)
+            receiver = webhooks.make_receiver(item, webhook)
             receivers.append(receiver)
             client = self._clients.pop(receiver.name, None)
             if client is None:
@@ -97,12 +99,12 @@ class Outbound:
             removed.close()
         self._clients = clients
         if self._settings.config.mail.server:
-            receivers.append(mail.receiver_of(self._settings.config))
+            receivers.append(mail.make_receiver(self._settings.config))
         if self._mail_server != self._mailer.server:
             self._mail_server = self._mailer.server
             self._retry(mail.RECEIVER)
         self._store.set_receivers(receivers)
-        self._updating.soon()
+        self._update_task.run_soon()
 
     def _retry(self, receiver: str) -> None:
         if receiver in self._senders:
@@ -137,13 +139,13 @@ class Outbound:
 
     async def webhook_deliveries(self, item: str) -> list[deliveries.WebhookDelivery]:
         """Return the latest attempts, newest first; raise `Refused` for an unknown webhook."""
-        return await self._store.read(deliveries.latest, self._receiver_name(item))
+        return await self._store.read(deliveries.list_recent, self._receiver_name(item))
 
     def _receiver_name(self, item: str) -> str:
         webhook = self._settings.webhooks.get(item)
         if webhook is None:
             raise Refused(ErrorCode.NOT_FOUND, "unknown webhook")
-        return webhooks.receiver_of(item, webhook).name
+        return webhooks.make_receiver(item, webhook).name
 
     async def _store_logs(self) -> None:
         for name, client in list(self._clients.items()):

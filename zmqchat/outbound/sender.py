@@ -20,7 +20,7 @@ from zmqchat.store import event_queue, leases, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.event_queue import DeliveryFailure, QueuedEvent
 from zmqchat.store.leases import LEASE_MS
-from zmqchat.tasks import Repeating, Tasks
+from zmqchat.tasks import PeriodicTask, Tasks
 
 log = logging.getLogger(__name__)
 
@@ -32,8 +32,8 @@ DISCARD_INTERVAL_S = 60.0
 COUNT_INTERVAL_S = 10.0
 STOP_TIMEOUT_S = 1.0  # how long to wait for events in flight at shutdown
 
-NOT_YET = -1  # not a failure; retried after a minute at most
-MAX_NOT_YET_TRIES = 7
+DEFERRED = -1  # not a failure; retried after a minute at most
+MAX_DEFERRED_TRIES = 7
 
 
 class NotSent(enum.StrEnum):
@@ -73,7 +73,7 @@ class Channel(Protocol):
     async def send(self, events: Sequence[QueuedEvent]) -> int:
         """Send a conversation's oldest events.
 
-        Return how many are finished, 0 after a failure, or `NOT_YET`.
+        Return how many are finished, 0 after a failure, or `DEFERRED`.
         """
 
 
@@ -84,7 +84,7 @@ class Sender:
         self, store: Store, receiver: str, channel: Channel, owner: str, now_ms: Callable[[], int]
     ) -> None:
         self.channel = channel
-        self._polling = Repeating(
+        self._poll_task = PeriodicTask(
             f"read events for {self.label}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
         )
         self._poller = Tasks()
@@ -120,13 +120,13 @@ class Sender:
         return self.channel.label
 
     def start(self) -> None:
-        self._poller.spawn(self._polling.run())
+        self._poller.spawn(self._poll_task.run())
 
     def retry_soon(self) -> None:
         """End the backoff of failed events, since changed settings may have fixed the cause."""
         self._retry_requested = True
         self._discard_at = 0.0
-        self._polling.soon()
+        self._poll_task.run_soon()
 
     async def _poll(self) -> None:
         await self._store_results()
@@ -151,22 +151,22 @@ class Sender:
             await self._start_deliveries(free)
 
     async def _start_deliveries(self, limit: int) -> None:
-        found = await self._store.read(
-            event_queue.due, self._receiver, self._now_ms(), self._busy, limit
+        conversations = await self._store.read(
+            event_queue.due_conversations, self._receiver, self._now_ms(), self._busy, limit
         )
-        if found and not await self._store.read(restore_hold.is_held):
-            self._busy.update(found)
-            for conversation in found:
+        if conversations and not await self._store.read(restore_hold.is_held):
+            self._busy.update(conversations)
+            for conversation in conversations:
                 self._tasks.spawn(self._deliver(conversation))
 
     async def _deliver(self, conversation: int) -> None:
         try:
-            events = await self._store.read(event_queue.oldest, self._receiver, conversation)
+            events = await self._store.read(event_queue.read_oldest, self._receiver, conversation)
             while events and self._has_lease() and not self.channel.paused:
                 if (done := await self._try_to_send(events)) <= 0:
                     row, tries = events[0].row, events[0].tries + 1
-                    if done == NOT_YET:
-                        tries = min(tries, MAX_NOT_YET_TRIES)
+                    if done == DEFERRED:
+                        tries = min(tries, MAX_DEFERRED_TRIES)
                     else:
                         self.failed += 1
                         self._failing_since = self._failing_since or time.monotonic()
@@ -180,7 +180,7 @@ class Sender:
             pass  # the next poll logs it
         finally:
             self._finished.append(conversation)
-            self._polling.soon()
+            self._poll_task.run_soon()
 
     async def _try_to_send(self, events: Sequence[QueuedEvent]) -> int:
         try:
@@ -197,7 +197,9 @@ class Sender:
         self._delivered, self._failures, self._finished = [], [], []
         if delivered or failures:
             try:
-                await self._store.write(event_queue.settle, self._receiver, delivered, failures)
+                await self._store.write(
+                    event_queue.record_results, self._receiver, delivered, failures
+                )
             except BaseException:
                 self._delivered += delivered
                 self._failures += failures

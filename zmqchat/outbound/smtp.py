@@ -22,7 +22,7 @@ DATA_TIMEOUT_S = 600.0  # timeout for the message body, which the server may sca
 QUIT_TIMEOUT_S = 5.0
 
 
-class Outgoing(NamedTuple):
+class OutgoingMail(NamedTuple):
     """An e-mail that is ready to send."""
 
     to: str
@@ -45,7 +45,7 @@ class MailServer(NamedTuple):
     def sender(self) -> str:
         return smtp_address(clean_email(self.settings.sender)) if self.settings.sender else ""
 
-    async def submit(self, mail: Outgoing) -> str:
+    async def submit(self, mail: OutgoingMail) -> str:
         """Send a mail and return the server's reply; raise `SMTPException` or `OSError`."""
         settings = self.settings
         address = parse_address(settings.server or "")

@@ -16,7 +16,7 @@ from zmqchat.outbound.addresses import NotPublicError
 from zmqchat.outbound.email_templates import NoticeKind, build_notice
 from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.sender import NotSent, SendResult
-from zmqchat.outbound.smtp import Outgoing, describe_error
+from zmqchat.outbound.smtp import OutgoingMail, describe_error
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
 from zmqchat.store import restore_hold
 from zmqchat.store.database import Store
@@ -74,7 +74,7 @@ class StaffMailer:
 
     def _build(
         self, kind: NoticeKind, to: str, path: str, language: str, **values: str
-    ) -> Outgoing:
+    ) -> OutgoingMail:
         mail = build_notice(
             kind,
             values,
@@ -84,9 +84,9 @@ class StaffMailer:
             branding=self._mailer.branding(),
             url=f"{self._mailer.base_url}{path}",
         )
-        return Outgoing(to, mail.as_bytes())
+        return OutgoingMail(to, mail.as_bytes())
 
-    async def _submit(self, mail: Outgoing, timeout_s: float | None = None) -> SendResult:
+    async def _submit(self, mail: OutgoingMail, timeout_s: float | None = None) -> SendResult:
         try:
             async with asyncio.timeout(timeout_s):
                 reply = await self._mailer.server.submit(mail)

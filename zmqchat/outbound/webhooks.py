@@ -34,7 +34,7 @@ CONNECT_TIMEOUT_S = 5.0
 REQUEST_TIMEOUT_S = 10.0  # includes the time to connect
 
 
-def receiver_of(item: str, webhook: Webhook) -> Receiver:
+def make_receiver(item: str, webhook: Webhook) -> Receiver:
     in_file = bool(webhook.secret_file)
     name = deliveries.file_receiver(webhook.url) if in_file else deliveries.stored_receiver(item)
     kinds = frozenset(map(EventKind, webhook.events))
@@ -110,11 +110,11 @@ class WebhookClient:
                 excerpt.extend(chunk[: MAX_RESPONSE_CHARS - len(excerpt)])
 
         body = encode_event(event)
-        signed = signature_headers(self._secret, event.id, int(time.time()), body)
+        signature = signature_headers(self._secret, event.id, int(time.time()), body)
         request = HTTPRequest(
             self._webhook.url,
             method="POST",
-            headers={"Content-Type": "application/json", **signed},
+            headers={"Content-Type": "application/json", **signature},
             body=body,
             user_agent=f"zmqchat/{__version__}",
             follow_redirects=False,

@@ -1,6 +1,6 @@
 """Changes stored settings: checks locks, conflicts and rules, and writes the audit log.
 
-The functions block. Each runs one exclusive transaction, since rules can span several cards.
+All functions block. Each runs one exclusive transaction, since rules can span several cards.
 """
 
 from __future__ import annotations
@@ -58,12 +58,12 @@ def change(
     transactions: Transactions,
     editor: Editor,
     card_id: CardId,
-    typed: Mapping[str, Any],
+    raw_values: Mapping[str, Any],
     expected: Mapping[str, Any],
 ) -> Card:
     """Change some values of a card, and create it if necessary; raise `Refused`."""
-    values = parse_changes(card_id, typed)
-    with _editing(transactions, editor) as edit:
+    values = parse_changes(card_id, raw_values)
+    with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         current, defaults = card.values, new_card(card_id).values
         for path in values.keys() & expected.keys():
@@ -75,16 +75,16 @@ def change(
 
 
 def change_all(
-    transactions: Transactions, editor: Editor, typed: Mapping[CardId, Mapping[str, Any]]
+    transactions: Transactions, editor: Editor, raw_values: Mapping[CardId, Mapping[str, Any]]
 ) -> list[str]:
     """Change these cards atomically; return a note for each value that was skipped."""
-    parsed = {card_id: parse_changes(card_id, values) for card_id, values in typed.items()}
+    parsed = {card_id: parse_changes(card_id, values) for card_id, values in raw_values.items()}
     skipped = []
-    with _editing(transactions, editor) as edit:
+    with _edit_transaction(transactions, editor) as edit:
         for card_id, values in parsed.items():
             card = edit.card(card_id)
             skipped += [locked.message for locked in _locked_values(card, values)]
-            logo = pictures.key_of(values.get(_LOGO))
+            logo = pictures.key_from_url(values.get(_LOGO))
             if logo is not None and pictures.find(transactions.database, logo) is None:
                 skipped.append(f"{card_id}: {_LOGO}: the picture is not in this database")
                 del values[_LOGO]
@@ -94,11 +94,9 @@ def change_all(
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
     """Delete a site, webhook or team, or reset another card, with its secret; raise `Refused`."""
-    if card_id.section == "site" and shop_settings.has_customers(
-        transactions.reading, card_id.item
-    ):
+    if card_id.section == "site" and shop_settings.has_customers(transactions.reader, card_id.item):
         raise InvalidSetting([problem(card_id, "name", "in_use", "the site has customers")])
-    with _editing(transactions, editor) as edit:
+    with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.in_file and card_id.section in LIST_SECTIONS:
             raise InvalidSetting([problem(card_id, "name", "locked", _LOCKED)])
@@ -113,7 +111,7 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
 
 def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secret: str) -> Card:
     """Replace the secret of a card; an empty one deletes it. Raise `Refused`."""
-    with _editing(transactions, editor) as edit:
+    with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.secret_state == SecretState.FILE:
             raise InvalidSetting([problem(card_id, "secret", "locked", _LOCKED)])
@@ -128,26 +126,26 @@ def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secr
 
 def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> None:
     """Re-encrypt the secrets that were stored before ``ZMQCHAT_SECRET`` was set."""
-    previous = settings.get(transactions.reading, settings.CLUSTER_SECRET)
-    if previous is None or not shop_settings.read(transactions.reading).secrets:
+    previous = settings.get(transactions.reader, settings.CLUSTER_SECRET)
+    if previous is None or not shop_settings.read(transactions.reader).secrets:
         return
     cipher = SecretCipher(bytes.fromhex(previous))
     with transactions.exclusive():
         stored = shop_settings.read(transactions.database)
         for card in MergedSettings(sources, stored).cards.values():
             if secret := cipher.decrypt(stored.secrets.get(str(card.id), ""), card.secret_purpose):
-                renewed = sources.cipher.encrypt(secret.decode(), card.secret_purpose)
-                shop_settings.set_secret(transactions.database, card.id, renewed)
+                reencrypted = sources.cipher.encrypt(secret.decode(), card.secret_purpose)
+                shop_settings.set_secret(transactions.database, card.id, reencrypted)
 
 
 @contextlib.contextmanager
-def _editing(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
+def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_Edit]:
     """Run a transaction; roll it back if it violates a rule that was not violated before."""
     with transactions.exclusive() as now_ms:
         edit = _Edit(transactions, editor, now_ms)
-        known = list(edit.merged.violations.values())
+        existing = list(edit.merged.violations.values())
         yield edit
-        if problems := [item for item in edit.merged.violations.values() if item not in known]:
+        if problems := [item for item in edit.merged.violations.values() if item not in existing]:
             raise InvalidSetting(problems)
 
 
@@ -177,7 +175,7 @@ class _Edit:
             for path, value in values.items()
             if value != current[path] or path in ignored
         }
-        for check in (_locked_values, self._bad_addresses, self._team_problems):
+        for check in (_locked_values, self._address_problems, self._team_problems):
             if problems := list(check(card, changes)):
                 raise InvalidSetting(problems)
         if not changes and card.id in self.merged.cards:
@@ -225,12 +223,12 @@ class _Edit:
         if card.id.section == "team" and not (card.part.name or "name" in changes):
             yield problem(card.id, "name", "required", "must not be empty")
         restricts = card.id == ROUTING and changes.get("visibility") == "teams"
-        if restricts and (outdated := nodes.outdated(self._database)):
+        if restricts and (outdated := nodes.list_outdated(self._database)):
             yield problem(
                 ROUTING, "visibility", "old_nodes", f"upgrade {', '.join(outdated)} first"
             )
 
-    def _bad_addresses(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+    def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         text = "addresses in the internal network must be allowed in nodes.yaml"
         if card.id.section == "webhook" and (url := changes.get("url")):
             if any(hook.url == url for hook in self.merged.webhooks.values()):

@@ -15,11 +15,11 @@ from zmqchat.store.database import Store
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.records import AccountRecord
 from zmqchat.store.shop_settings import StoredSettings
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
-POLL_S = 3.0  # polling picks up CLI changes and changes whose mesh frame was lost
+POLL_INTERVAL_S = 3.0  # polling picks up CLI changes and changes whose mesh frame was lost
 
 
 class LiveSettings:
@@ -34,10 +34,10 @@ class LiveSettings:
         self._announce = announce
         self._stored = StoredSettings({}, {})
         self._callbacks: list[Callable[[], object]] = []
-        self._reloading = asyncio.Lock()  # an older read must not replace a newer one
+        self._reload_lock = asyncio.Lock()  # an older read must not replace a newer one
         self.merged = MergedSettings(sources, self._stored)
         self.teams = TeamDirectory()
-        self.recheck = Repeating("reload the settings", self.reload, lambda: POLL_S)
+        self.recheck = PeriodicTask("reload the settings", self.reload, lambda: POLL_INTERVAL_S)
 
     @property
     def config(self) -> Config:
@@ -82,7 +82,7 @@ class LiveSettings:
     async def reload(self) -> None:
         if self.file.auth.mode == "open":
             return
-        async with self._reloading:
+        async with self._reload_lock:
             teams_in_use, stored, staff = await self._store.read(_read)
             is_changed = stored != self._stored
             if is_changed:
@@ -93,8 +93,8 @@ class LiveSettings:
 
     async def catch_up(self, account: AccountRecord) -> None:
         """Reload if an agent's account has changed, so that no request uses outdated rights."""
-        known = self.teams.staff.get(account.name)
-        if known is None or known.changed_at_ms != account.changed_at_ms:
+        cached = self.teams.staff.get(account.name)
+        if cached is None or cached.changed_at_ms != account.changed_at_ms:
             await self.reload()
 
     def _apply(self, stored: StoredSettings) -> None:

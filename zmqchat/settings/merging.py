@@ -206,10 +206,10 @@ class MergedSettings:
             self.problems.append(f"{card_id}: the stored values are damaged")
             return
         for path, value in values.items():
-            if (found := check_value(card_id, path, value)) is None:
+            if (error := check_value(card_id, path, value)) is None:
                 yield path, value
-            elif found.reason != "unknown":  # a newer release may have more keys
-                self.problems.append(found.message)
+            elif error.reason != "unknown":  # a newer release may have more keys
+                self.problems.append(error.message)
 
     def _take_file_webhook(self, card_id: CardId, stored: Values) -> Card | None:
         """Remove and return the webhook in nodes.yaml that has the URL of a stored one."""

@@ -74,13 +74,14 @@ def check_id(section: str, item: str) -> CardId:
     return card
 
 
-def parse_changes(card: CardId, typed: Mapping[str, Any]) -> Values:
+def parse_changes(card: CardId, raw_values: Mapping[str, Any]) -> Values:
     """Return the normal form of each value; empty ones become the default. Raise `Refused`."""
     keys = editable_keys(card.section)
     values = {
-        path: _parse(value, keys[path]) if path in keys else value for path, value in typed.items()
+        path: _parse(value, keys[path]) if path in keys else value
+        for path, value in raw_values.items()
     }
-    if problems := [found for item in values.items() if (found := check_value(card, *item))]:
+    if problems := [error for item in values.items() if (error := check_value(card, *item))]:
         raise InvalidSetting(problems)
     return values
 
@@ -174,15 +175,17 @@ def normalize_hours(text: str) -> str:
     shifts = parse_shifts(text)
     if shifts is None:
         return text
-    return ", ".join(f"{_clock(start)}-{_clock(end)}" for start, end in shifts) or "closed"
+    return (
+        ", ".join(f"{_format_time(start)}-{_format_time(end)}" for start, end in shifts) or "closed"
+    )
 
 
-def _clock(minutes: int) -> str:
+def _format_time(minutes: int) -> str:
     hour, minute = divmod(minutes - _DAY_MINUTES if minutes > _DAY_MINUTES else minutes, 60)
     return f"{hour}:{minute:02}"
 
 
-def _one_line(text: str) -> str:
+def _collapse_whitespace(text: str) -> str:
     return " ".join(re.sub(r"[\x00-\x1f\x7f]", " ", text).split())
 
 
@@ -193,6 +196,6 @@ _PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
     formats.PAGE_PREFIX: _parse_page_prefix,
     formats.HOST_PORT: _parse_mail_server,
     formats.SHIFTS: normalize_hours,
-    formats.TITLE: _one_line,
-    formats.TEXT: _one_line,
+    formats.TITLE: _collapse_whitespace,
+    formats.TEXT: _collapse_whitespace,
 }

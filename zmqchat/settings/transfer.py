@@ -49,12 +49,12 @@ def _nest(values: Values) -> dict[str, Any]:
 
 def from_document(document: object, settings: MergedSettings) -> dict[CardId, Values]:
     """Return the unvalidated values of each card; raise `ConfigError` or `Refused`."""
-    sections = _mapping("the file", document)
-    hooks = _list("webhooks", sections.pop("webhooks", []))
-    teams = _list("teams", sections.pop("teams", []))
-    sections["auth"] = _mapping("auth", sections.get("auth", {}))
-    sites = _list("auth.sites", sections["auth"].pop("sites", []))
-    cards = {check_id(name, SINGLE): _mapping(name, part) for name, part in sections.items()}
+    sections = _expect_mapping("the file", document)
+    hooks = _expect_list("webhooks", sections.pop("webhooks", []))
+    teams = _expect_list("teams", sections.pop("teams", []))
+    sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
+    sites = _expect_list("auth.sites", sections["auth"].pop("sites", []))
+    cards = {check_id(name, SINGLE): _expect_mapping(name, part) for name, part in sections.items()}
     cards |= _by_key("auth.sites", "site", "name", sites) | _by_key("teams", "team", "id", teams)
     items = {hook.url: item for item, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
@@ -97,13 +97,13 @@ def _flatten(section: str, part: dict[str, Any], prefix: str = "") -> Iterator[t
             yield path, value
 
 
-def _mapping(path: str, value: object) -> dict[str, Any]:
+def _expect_mapping(path: str, value: object) -> dict[str, Any]:
     if not isinstance(value, dict):
         raise ConfigError(f"{path}: expected keys with values")
     return {str(name): item for name, item in value.items()}
 
 
-def _list(path: str, value: object) -> list[dict[str, Any]]:
+def _expect_list(path: str, value: object) -> list[dict[str, Any]]:
     if not isinstance(value, list):
         raise ConfigError(f"{path}: expected a list")
-    return [_mapping(f"{path}[{index}]", item) for index, item in enumerate(value)]
+    return [_expect_mapping(f"{path}[{index}]", item) for index, item in enumerate(value)]

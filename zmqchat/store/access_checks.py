@@ -20,7 +20,7 @@ SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than any cookie or renewal to
 # statement than SQLite takes to run it.
 _COLUMNS = ", ".join(f"user.{field.column_name}" for field in ACCOUNT_ROW)
 _TOKEN_STATUS_SQL = (
-    f"SELECT {_COLUMNS},"  # nosec B608 # noqa: S608 - nothing but the names of columns
+    f"SELECT {_COLUMNS},"  # nosec B608 # noqa: S608 - column names only
     " EXISTS (SELECT 1 FROM erasure WHERE name_hash = ?),"
     " EXISTS (SELECT 1 FROM sign_out WHERE sign_in = ?)"
     " FROM (SELECT 1 AS one) AS sent LEFT JOIN user ON user.name = ?"
@@ -32,7 +32,7 @@ _CUSTOMER_ACCESS_SQL = (
 )
 
 
-def token_status(database: Database, name: str, name_hash: str, sign_in: str) -> TokenStatus:
+def read_token_status(database: Database, name: str, name_hash: str, sign_in: str) -> TokenStatus:
     """Read the data needed to check a token, by its name and its sign-in."""
     sql = _TOKEN_STATUS_SQL.replace("?", database.param)
     row = database.execute_sql(sql, (name_hash, sign_in, name)).fetchone()
@@ -41,20 +41,20 @@ def token_status(database: Database, name: str, name_hash: str, sign_in: str) ->
     return TokenStatus(record, is_erased=bool(is_erased), is_signed_out=bool(is_signed_out))
 
 
-def customer_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
-    """Return which customers may connect; ``names`` maps hashes to names. Plain SQL as above."""
-    found = dict.fromkeys(names.values(), Access())
+def read_customer_access(database: Database, names: Mapping[str, str]) -> dict[str, Access]:
+    """Return which customers may connect; ``names`` maps hashes to names."""
+    access = dict.fromkeys(names.values(), Access())
     for hashes in batched(names):
         placeholders = ", ".join([database.param] * len(hashes))
         sql = _CUSTOMER_ACCESS_SQL.replace("?", placeholders)
         rows = database.execute_sql(sql, [*(names[key] for key in hashes), *hashes]).fetchall()
         for text, display_name, version, is_disabled in rows:
             if text in names:
-                found[names[text]] = Access(refusal=ErrorCode.ERASED)
+                access[names[text]] = Access(refusal=ErrorCode.ERASED)
             else:
                 refusal = ErrorCode.DISABLED if is_disabled else None
-                found[text] = Access(display_name, version, refusal)
-    return found
+                access[text] = Access(display_name, version, refusal)
+    return access
 
 
 def sign_out(transactions: Transactions, sign_in: str) -> None:

@@ -134,7 +134,7 @@ def set_role(
         return change(transactions.database, now_ms, name, **values)
 
 
-def make_link(transactions: Transactions, name: str) -> str:
+def create_link(transactions: Transactions, name: str) -> str:
     """Create the token of a one-time sign-in link, valid for `LINK_MINUTES`."""
     with audited(transactions, "link_made", name) as now_ms:
         return _new_link(transactions.database, now_ms, name, LINK_MINUTES)
@@ -194,11 +194,11 @@ def list_users(transactions: Transactions, *, customers: bool = False) -> list[A
     return sorted(read(transactions.database, where), key=lambda user: user.name)
 
 
-def agents(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
+def list_agents(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
     """List agents and admins by display name; ``disabled`` adds disabled accounts and auditors."""
     staff = _is_staff()
-    found = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
-    return sorted(found, key=lambda user: user.display_name.casefold())
+    members = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
+    return sorted(members, key=lambda user: user.display_name.casefold())
 
 
 def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
@@ -208,7 +208,7 @@ def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
         UserTable.update(values).where(UserTable.name == name).execute(transactions.database)
 
 
-def absent(database: Database) -> dict[str, bool]:
+def list_absent(database: Database) -> dict[str, bool]:
     """List the accounts whose sessions don't count as presence: agents who are away, and bots.
 
     The value is True for a bot.
@@ -253,7 +253,7 @@ def find(database: Database, name: str) -> AccountRecord | None:
     return accounts[0] if accounts else None
 
 
-def find_to_sign_in(database: Database, name: str) -> AccountRecord | None:
+def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
     """Find an account by a name as typed; for agents, case and width don't matter.
 
     If several names differ only in case or width, the exact name is required. The lookup time does
@@ -265,9 +265,9 @@ def find_to_sign_in(database: Database, name: str) -> AccountRecord | None:
 
 def check_name_available(database: Database, name: str) -> None:
     """Raise `Refused` if the account exists, or if an agent has the same `name_key`."""
-    taken = find(database, name) or next(iter(_similar_staff(database, name)), None)
-    if taken is not None:
-        raise Refused(ErrorCode.NAME_IN_USE, f"account {taken.name!r} already exists")
+    existing = find(database, name) or next(iter(_similar_staff(database, name)), None)
+    if existing is not None:
+        raise Refused(ErrorCode.NAME_IN_USE, f"account {existing.name!r} already exists")
 
 
 def _similar_staff(database: Database, name: str) -> list[AccountRecord]:
@@ -323,9 +323,9 @@ def save_customer(transactions: Transactions, name: str, display_name: str) -> A
     Raise `Refused` with ``erased`` or ``disabled``, and with ``forbidden`` if the account is an
     agent's.
     """
-    existing = find(transactions.reading, name)
-    wanted = (Role.CUSTOMER, display_name, False)
-    if existing and (existing.role, existing.display_name, existing.disabled) == wanted:
+    existing = find(transactions.reader, name)
+    expected = (Role.CUSTOMER, display_name, False)
+    if existing and (existing.role, existing.display_name, existing.disabled) == expected:
         return existing  # the usual case, without a write transaction
     with transactions.write() as now_ms:
         account = get_or_create(transactions, now_ms, name, Role.CUSTOMER, display_name)
@@ -338,7 +338,7 @@ def save_customer(transactions: Transactions, name: str, display_name: str) -> A
         return change(transactions.database, now_ms, name, display_name=display_name)
 
 
-def make_desk(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
+def ensure_desk_account(transactions: Transactions, name: str, display_name: str) -> AccountRecord:
     """Return the desk's own admin account; create it if it does not exist."""
     with transactions.write() as now_ms:
         account = get_or_create(transactions, now_ms, name, Role.ADMIN, display_name)
@@ -348,7 +348,7 @@ def make_desk(transactions: Transactions, name: str, display_name: str) -> Accou
         return change(transactions.database, now_ms, name, **values)
 
 
-def use_link(transactions: Transactions, link: str) -> AccountRecord | None:
+def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
     """Use a one-time link; return its account, None if the link is used, expired or unknown."""
     hashed = link_hash(link)
     database = transactions.database
@@ -359,10 +359,10 @@ def use_link(transactions: Transactions, link: str) -> AccountRecord | None:
         if not accounts:
             return None
         # Two requests may have read the link: only one of them deletes it.
-        taken = UserTable.update(link_hash=None, link_expires_at=None).where(
+        consume = UserTable.update(link_hash=None, link_expires_at=None).where(
             UserTable.link_hash == hashed
         )
-        return accounts[0] if taken.execute(database) else None
+        return accounts[0] if consume.execute(database) else None
 
 
 def link_hash(link: str) -> str:
@@ -372,15 +372,15 @@ def link_hash(link: str) -> str:
 
 def display_names(database: Database, names: Collection[str]) -> dict[str, str]:
     """Return the display names of these accounts, where they differ from the account name."""
-    found: dict[str, str] = {}
+    result: dict[str, str] = {}
     for batch in batched(names):
         rows: Any = (
             UserTable.select(UserTable.name, UserTable.display_name)
             .where(UserTable.name.in_(batch))
             .tuples()
         )
-        found.update((name, other) for name, other in rows.bind(database) if name != other)
-    return found
+        result.update((name, other) for name, other in rows.bind(database) if name != other)
+    return result
 
 
 def changed_since(database: Database, since_ms: int) -> list[AccountRecord]:

@@ -31,7 +31,7 @@ def add(transactions: Transactions, text: str, to: To, *, by: str | None = None)
     return Announcement(row_id, text, iso_time(now_ms))
 
 
-def newest(database: Database) -> list[int]:
+def recent_ids(database: Database) -> list[int]:
     """Return the ids of the last `TRACKED_IDS` announcements, newest first."""
     query = (
         AnnouncementTable.select(AnnouncementTable.id)
@@ -41,11 +41,11 @@ def newest(database: Database) -> list[int]:
     return [row_id for (row_id,) in fetch_rows(database, query)]
 
 
-def unknown(database: Database, known: Collection[int]) -> list[tuple[Announcement, To]]:
-    """Return the recent announcements that are not in ``known``, each with its audience."""
-    new = AnnouncementTable.id.not_in(list(known))
-    if len(known) >= TRACKED_IDS:
-        new &= AnnouncementTable.id > min(known)
+def list_unseen(database: Database, seen_ids: Collection[int]) -> list[tuple[Announcement, To]]:
+    """Return the recent announcements that are not in ``seen_ids``, each with its audience."""
+    new = AnnouncementTable.id.not_in(list(seen_ids))
+    if len(seen_ids) >= TRACKED_IDS:
+        new &= AnnouncementTable.id > min(seen_ids)
     query = AnnouncementTable.select(
         AnnouncementTable.id,
         AnnouncementTable.msg,

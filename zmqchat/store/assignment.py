@@ -46,7 +46,7 @@ class Assignment(NamedTuple):
     reason: AssignmentReason
 
 
-def _queue(database: Database, *columns: Any) -> list[tuple[Any, ...]]:
+def _read_queue(database: Database, *columns: Any) -> list[tuple[Any, ...]]:
     """Select columns of the waiting cases: urgent ones first, then by the longest wait."""
     table = ConversationTable
     query = table.select(table.is_urgent, *columns).where(_IS_WAITING)
@@ -54,10 +54,10 @@ def _queue(database: Database, *columns: Any) -> list[tuple[Any, ...]]:
     return [row[1:] for row in sorted(rows, key=lambda row: not row[0])]
 
 
-def unassigned(database: Database) -> list[tuple[str, str | None]]:
+def list_unassigned(database: Database) -> list[tuple[str, str | None]]:
     """List waiting customers without an assignee, and their teams, in queue order."""
     table = ConversationTable
-    rows = _queue(database, table.customer, table.team, table.assignee)
+    rows = _read_queue(database, table.customer, table.team, table.assignee)
     # Filtering in SQL would select the assignee index, which also contains closed cases.
     return [(customer, team) for customer, team, assignee in rows if assignee is None]
 
@@ -73,7 +73,7 @@ def waiting_cases(database: Database) -> list[WaitingCase]:
         .limit(1)
     )
     columns = (table.customer, table.team, table.assignee, table.case_version, known_agent)
-    rows = _queue(database, *columns)
+    rows = _read_queue(database, *columns)
     tried = _tried_agents(database) if rows else {}
     return [WaitingCase._make((*row, tried.get(row[0], ()))) for row in rows]
 
@@ -89,12 +89,12 @@ def _tried_agents(database: Database) -> dict[str, list[str]]:
     )
     tried: dict[str, list[str]] = collections.defaultdict(list)
     for customer, kind, given_to, author in fetch_rows(database, query):
-        if kind in cases.ASSIGNING:
+        if kind in cases.ASSIGNMENT_ACTS:
             tried[customer] += filter(None, (given_to, author))
     return tried
 
 
-def open_counts(database: Database, agents: Collection[str]) -> dict[str, int]:
+def count_open_cases(database: Database, agents: Collection[str]) -> dict[str, int]:
     """Count each agent's open cases."""
     table = ConversationTable
     query = (
@@ -113,13 +113,13 @@ def assign(
     A decision is skipped if its case has changed or its agent has reached the limit.
     """
     database, table = transactions.database, ConversationTable
-    if settings.get(transactions.reading, _LOCK_KEY) is None:
+    if settings.get(transactions.reader, _LOCK_KEY) is None:
         settings.set_default(database, _LOCK_KEY, "")
     changes = {}
     with transactions.write() as now_ms:
         # This row lock keeps the counts valid, even if a node continues after losing its lease.
         settings.swap(database, _LOCK_KEY, "", "")
-        counts = open_counts(database, {agent for _, agent, _ in assignments if agent})
+        counts = count_open_cases(database, {agent for _, agent, _ in assignments if agent})
         # Lock conversations in name order, as the writer does.
         for case, agent, reason in sorted(assignments, key=lambda item: item.case.conversation):
             if agent is not None and counts[agent] >= max_open:

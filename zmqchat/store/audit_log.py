@@ -58,7 +58,7 @@ def read(
     database: Database, *, user: str | None = None, limit: int | None = None
 ) -> list[AuditEntry]:
     """List entries, newest first; ``user`` restricts them to those by or about that user."""
-    query = AuditTable.select(*_ENTRY).order_by(AuditTable.id.desc()).limit(limit)
+    query = AuditTable.select(*_ENTRY_COLUMNS).order_by(AuditTable.id.desc()).limit(limit)
     if user is not None:
         query = query.where((AuditTable.actor == user) | (AuditTable.subject == user))
     return [
@@ -74,7 +74,7 @@ def as_record(entry: AuditEntry) -> dict[str, Any]:
     return {"at": iso_time(values.pop("at_ms")), "node": values.pop("node"), **values}
 
 
-_ENTRY = (
+_ENTRY_COLUMNS = (
     AuditTable.action,
     AuditTable.actor,
     AuditTable.subject,

@@ -26,10 +26,10 @@ import peewee
 
 from zmqchat import __version__
 from zmqchat.errors import StartError
-from zmqchat.file_access import reason
+from zmqchat.file_access import describe_os_error
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store import audit_log, privacy, restore_hold, settings
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Database, Dialect
 from zmqchat.store.dialects.sqlite import SqliteDialect, copy_file
 from zmqchat.store.erased_names import ErasedNames
@@ -47,7 +47,7 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.table_copy import replace_rows
 from zmqchat.store.transactions import (
     OPERATOR,
-    Report,
+    ProgressCallback,
     Transactions,
     ignore_progress,
     open_database,
@@ -67,7 +67,7 @@ class Manifest(msgspec.Struct, frozen=True, rename="camel"):
     """The manifest of a backup."""
 
     version: str  # the zmqchat version that created the backup
-    made_at: str
+    made_at: str  # creation time, ISO 8601
     tables: dict[str, TableChecksum]
 
     def __str__(self) -> str:
@@ -78,54 +78,54 @@ class Manifest(msgspec.Struct, frozen=True, rename="camel"):
 # -- back up ------------------------------------------------------------------------------------
 
 
-def save(url: str, file: Path, report: Report = ignore_progress) -> Manifest:
-    """Write a backup, which appears under its name once it is complete; blocks.
+def save(url: str, file: Path, report: ProgressCallback = ignore_progress) -> Manifest:
+    """Write a backup, which appears under its name once it is complete. Blocking.
 
     Raises `StartError` if the file exists, or the database cannot be read.
     """
     if file.exists():
         raise StartError(f"{file} already exists; refusing to overwrite it")
-    part = file.with_name(f"{file.name}.part")
-    dialect = dialect_of(url)
+    temp_file = file.with_name(f"{file.name}.part")
+    dialect = dialect_from_url(url)
     with open_database(url) as transactions:
         try:
-            part.unlink(missing_ok=True)
-            part.touch(0o600)  # it contains all messages, and the secret that signs tokens
+            temp_file.unlink(missing_ok=True)
+            temp_file.touch(0o600)  # it contains all messages, and the secret that signs tokens
             made_at = iso_time(transactions.now_ms())
             if isinstance(dialect, SqliteDialect):
-                copy_file(dialect.path, part)
+                copy_file(dialect.path, temp_file)
             else:
-                _copy_from_server(dialect, part, report)
-            manifest = _add_manifest(part, made_at, report)
-            part.rename(file)
+                _copy_from_server(dialect, temp_file, report)
+            manifest = _add_manifest(temp_file, made_at, report)
+            temp_file.rename(file)
         except (OSError, sqlite3.Error) as error:
-            cause = reason(error) if isinstance(error, OSError) else error
-            raise StartError(f"{part}: {cause}") from error
+            cause = describe_os_error(error) if isinstance(error, OSError) else error
+            raise StartError(f"{temp_file}: {cause}") from error
         finally:
-            part.unlink(missing_ok=True)
-            _lock_path(part).unlink(missing_ok=True)
+            temp_file.unlink(missing_ok=True)
+            _lock_path(temp_file).unlink(missing_ok=True)
         entry = AuditEntry("backup", OPERATOR, detail=str(manifest))
         audit_log.record(transactions, entry)
     return manifest
 
 
-def _copy_from_server(dialect: Dialect, file: Path, report: Report) -> None:
+def _copy_from_server(dialect: Dialect, file: Path, report: ProgressCallback) -> None:
     target = SqliteDialect(str(file))
     migrate(target)
     source = dialect.database(for_writing=False, no_timeout=True)
-    writing = target.database(for_writing=True, no_timeout=True)
-    with source.connection_context(), writing.connection_context():
+    destination = target.database(for_writing=True, no_timeout=True)
+    with source.connection_context(), destination.connection_context():
         # All reads from here on see the database as it is at this moment.
         source.execute_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         source.execute_sql("START TRANSACTION WITH CONSISTENT SNAPSHOT")
-        replace_rows(source, writing, report)
+        replace_rows(source, destination, report)
         source.execute_sql("ROLLBACK")
 
 
-def _add_manifest(file: Path, made_at: str, report: Report) -> Manifest:
+def _add_manifest(file: Path, made_at: str, report: ProgressCallback) -> Manifest:
     """Add the manifest to a backup, and make it a single file."""
     with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as connection:
-        names = [str(model._meta.table_name) for model in tables()]  # noqa: SLF001 - as above
+        names = [str(model._meta.table_name) for model in tables()]  # noqa: SLF001 - public in peewee
         sums = {name: _checksum(connection, name, report) for name in names}
         manifest = Manifest(__version__, made_at, sums)
         connection.execute("PRAGMA journal_mode = DELETE")
@@ -135,7 +135,9 @@ def _add_manifest(file: Path, made_at: str, report: Report) -> Manifest:
     return manifest
 
 
-def _checksum(connection: sqlite3.Connection, table: str, report: Report) -> TableChecksum:
+def _checksum(
+    connection: sqlite3.Connection, table: str, report: ProgressCallback
+) -> TableChecksum:
     rows, digest = 0, hashlib.sha256()
     for row in connection.execute(f'SELECT * FROM "{table}" ORDER BY rowid'):  # nosec B608 # noqa: S608 - our own names
         digest.update(msgspec.msgpack.encode(row))
@@ -148,14 +150,14 @@ def _checksum(connection: sqlite3.Connection, table: str, report: Report) -> Tab
 # -- verify -------------------------------------------------------------------------------------
 
 # A purge deletes only the oldest messages, so the remaining seqs must be contiguous.
-_GAPS = """
+_GAPS_SQL = """
 SELECT c.customer, COUNT(*), MIN(m.seq), MAX(m.seq), c.last_seq
 FROM message m JOIN conversation c ON c.id = m.conversation_id GROUP BY c.id
 HAVING MAX(m.seq) <> c.last_seq OR MAX(m.seq) - MIN(m.seq) + 1 <> COUNT(*)
 """
 
 
-def verify(file: Path, report: Report = ignore_progress) -> tuple[Manifest, list[str]]:
+def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Manifest, list[str]]:
     """Verify a backup; return its manifest, and every problem found.
 
     Raises `StartError` if the file is not a backup.
@@ -165,7 +167,7 @@ def verify(file: Path, report: Report = ignore_progress) -> tuple[Manifest, list
     try:
         file.open("rb").close()
     except OSError as error:  # SQLite would not report the reason
-        raise StartError(f"{file} cannot be read: {reason(error)}") from error
+        raise StartError(f"{file} cannot be read: {describe_os_error(error)}") from error
     try:
         with _open_read_only(file) as connection, ThreadPoolExecutor(1) as pool:
             manifest = _read_manifest(connection)
@@ -193,11 +195,11 @@ def _read_manifest(connection: sqlite3.Connection) -> Manifest:
 
 def _structure_problems(file: Path) -> list[str]:
     with _open_read_only(file) as connection:
-        found = [str(text) for (text,) in connection.execute("PRAGMA integrity_check")]
-        problems = [text for text in found if text != "ok"]
+        results = [str(text) for (text,) in connection.execute("PRAGMA integrity_check")]
+        problems = [text for text in results if text != "ok"]
         for table, row, other, _ in connection.execute("PRAGMA foreign_key_check"):
             problems.append(f"row {row} of {table} refers to a row of {other} that does not exist")
-        for customer, count, first, last, head in connection.execute(_GAPS):
+        for customer, count, first, last, head in connection.execute(_GAPS_SQL):
             problems.append(
                 f"conversation of {customer!r}: messages are missing; found {count}, numbered"
                 f" {first} to {last}, expected up to {head}"
@@ -206,14 +208,14 @@ def _structure_problems(file: Path) -> list[str]:
 
 
 def _table_problems(
-    connection: sqlite3.Connection, manifest: Manifest, report: Report
+    connection: sqlite3.Connection, manifest: Manifest, report: ProgressCallback
 ) -> Iterator[str]:
     for table, expected in manifest.tables.items():
-        found = _checksum(connection, table, report)
-        if found.rows != expected.rows:
-            yield f"table {table}: {found.rows:,} rows; expected {expected.rows:,}"
-        elif found != expected:
-            yield f"table {table}: checksum mismatch in its {found.rows:,} rows"
+        actual = _checksum(connection, table, report)
+        if actual.rows != expected.rows:
+            yield f"table {table}: {actual.rows:,} rows; expected {expected.rows:,}"
+        elif actual != expected:
+            yield f"table {table}: checksum mismatch in its {actual.rows:,} rows"
 
 
 # -- restore ------------------------------------------------------------------------------------
@@ -227,13 +229,13 @@ class _Revocations(msgspec.Struct):
     signed_out: list[tuple[str, int]]
 
 
-def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress) -> int:
-    """Replace a database with a verified backup; blocks.
+def restore(url: str, file: Path, *, desk: str, report: ProgressCallback = ignore_progress) -> int:
+    """Replace a database with a verified backup. Blocking.
 
     Returns the number of reapplied erasures. Raises `StartError` if the database is in use. Apart
     from migrations, the database is left unchanged until the last step.
     """
-    dialect = dialect_of(url)
+    dialect = dialect_from_url(url)
     migrate(dialect)
     parent = dialect.path.resolve().parent if isinstance(dialect, SqliteDialect) else None
     try:
@@ -248,7 +250,7 @@ def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress
             with open_database(f"sqlite:///{staged.path}") as transactions:
                 manifest = _renew_epoch(transactions)
                 restore_hold.begin(transactions)
-                erased = _repeat_erasures(transactions, revocations, desk)
+                erased = _reapply_erasures(transactions, revocations, desk)
                 entry = AuditEntry("restore", OPERATOR, detail=str(manifest))
                 audit_log.record(transactions, entry)
             _replace_database(staged, dialect, report)
@@ -259,7 +261,7 @@ def restore(url: str, file: Path, *, desk: str, report: Report = ignore_progress
     return erased
 
 
-def _replace_database(staged: SqliteDialect, dialect: Dialect, report: Report) -> None:
+def _replace_database(staged: SqliteDialect, dialect: Dialect, report: ProgressCallback) -> None:
     if isinstance(dialect, SqliteDialect):
         copy_file(staged.path, dialect.path)
         return
@@ -297,17 +299,19 @@ def _renew_epoch(transactions: Transactions) -> Manifest:
     return manifest
 
 
-def _repeat_erasures(transactions: Transactions, revocations: _Revocations, desk: str) -> int:
-    """Repeat the erasures and sign-outs that are newer than the backup."""
+def _reapply_erasures(transactions: Transactions, revocations: _Revocations, desk: str) -> int:
+    """Reapply the erasures and sign-outs that are newer than the backup."""
     database, to_erase = transactions.database, set()
     with database.connection_context():
-        known = {
+        restored_hashes = {
             name_hash
             for (name_hash,) in fetch_rows(database, ErasureTable.select(ErasureTable.name_hash))
         }
-        if missing := revocations.erased.keys() - known:
+        if missing := revocations.erased.keys() - restored_hashes:
             to_erase = {
-                name for name in _names(database) if revocations.names.hash_of(name) in missing
+                name
+                for name in _collect_names(database)
+                if revocations.names.hash_name(name) in missing
             }
     for name in sorted(to_erase):
         privacy.erase(transactions, name, desk=desk)
@@ -315,21 +319,21 @@ def _repeat_erasures(transactions: Transactions, revocations: _Revocations, desk
         for sign_in, at in revocations.signed_out:
             SignOutTable.insert(sign_in=sign_in, at=at).on_conflict_ignore().execute(database)
         # Also copy the erasures of people who are not in the backup, provided the hash keys match.
-        if revocations.names.hash_of("") == transactions.names.hash_of(""):
+        if revocations.names.hash_name("") == transactions.names.hash_name(""):
             for name_hash, at in revocations.erased.items():
                 row = ErasureTable.insert(name_hash=name_hash, erased_at=at)
                 row.on_conflict_ignore().execute(database)
     return len(to_erase)
 
 
-def _names(database: Database) -> set[str]:
+def _collect_names(database: Database) -> set[str]:
     """Find all names of people, in all tables."""
-    found: set[str] = set()
+    names: set[str] = set()
     for model in tables():
         for column in columns_with_names(model):
             query: peewee.Query = model.select(column).distinct()
-            found.update(name for (name,) in fetch_rows(database, query) if name is not None)
-    return found
+            names.update(name for (name,) in fetch_rows(database, query) if name is not None)
+    return names
 
 
 def _lock_path(file: Path) -> Path:

@@ -32,7 +32,7 @@ from zmqchat.store.drafts import (
     may_attach,
 )
 from zmqchat.store.events import Events
-from zmqchat.store.logins import assign_epochs, newest_logins
+from zmqchat.store.logins import assign_epochs, lock_latest
 from zmqchat.store.queue import Append, Job, LogIn, Mark
 from zmqchat.store.read_marks import advance_marks
 from zmqchat.store.records import Draft, Login, Outcome, Stored
@@ -68,7 +68,9 @@ class Batch:
         self._router = router
         # Each job is stored with its index.
         self._pending: list[tuple[int, Append]] = []
-        self._repeats: list[tuple[int, Append, MessageKey]] = []  # duplicates of an earlier draft
+        self._batch_duplicates: list[
+            tuple[int, Append, MessageKey]
+        ] = []  # duplicates of an earlier draft
         self._marks: list[tuple[int, Mark]] = []
         self._logins: list[tuple[int, LogIn]] = []
         self._first_index: dict[MessageKey, int] = {}
@@ -92,7 +94,7 @@ class Batch:
             statements.lock_names_shared(cursor)
             self._refuse_disabled(cursor, statements)
         self._log_in(cursor, statements)
-        self._separate_repeats()
+        self._split_duplicates()
         if self._first_index:
             self._find_existing(cursor, statements)
         if any(job.draft.file for _, job in self._pending):
@@ -111,7 +113,7 @@ class Batch:
         self._refuse_erased(cursor, statements, heads)
         self._route(cursor, statements, heads)
         self._insert(cursor, statements, heads, now_ms)
-        self._end_waits(cursor, statements, heads, now_ms)
+        self._record_ended_waits(cursor, statements, heads, now_ms)
         if self._events is not None:
             jobs = [job for _, job in self._pending]
             self._events.add_messages(cursor, jobs, before, heads, now_ms)
@@ -120,7 +122,7 @@ class Batch:
             seqs = advance_marks(cursor, statements, self._marks, heads, self._added)
             for index, seq in seqs.items():
                 self.results[index] = seq
-        for index, job, key in self._repeats:
+        for index, job, key in self._batch_duplicates:
             first = self.results[self._first_index[key]]
             if isinstance(first, Refused) and key not in self._existing:
                 self._refuse(index, job.draft, first.code, first.detail)
@@ -148,8 +150,8 @@ class Batch:
                 self.results[index] = Stored(message, duplicate=False)
                 self.stored += 1
         self._drop_resolved()
-        if taken := [job for _, job in self._pending if job.id in rows]:
-            self._renumber(taken)
+        if collisions := [job for _, job in self._pending if job.id in rows]:
+            self._renumber(collisions)
 
     def _refuse_disabled(self, cursor: Cursor, statements: Statements) -> None:
         """Refuse jobs from disabled or erased users.
@@ -161,11 +163,11 @@ class Batch:
         agents = {job.draft.author for _, job in self._pending if job.draft.by_desk}
         users = {job.user for _, job in self._logins}
         hashes = {self._name_hash(name): name for name in agents | users}
-        found = statements.disabled_or_erased(cursor, sorted(authors | users), sorted(hashes))
-        if not found:
+        blocked = statements.disabled_or_erased(cursor, sorted(authors | users), sorted(hashes))
+        if not blocked:
             return
-        codes = {hashes[text]: ErrorCode.ERASED for text in found & hashes.keys()}
-        codes |= dict.fromkeys(found - hashes.keys(), ErrorCode.DISABLED)
+        codes = {hashes[text]: ErrorCode.ERASED for text in blocked & hashes.keys()}
+        codes |= dict.fromkeys(blocked - hashes.keys(), ErrorCode.DISABLED)
         for index, job in self._pending:
             if code := codes.get(job.draft.author):
                 self._refuse(index, job.draft, code, repr(job.draft.author))
@@ -191,10 +193,10 @@ class Batch:
         if not created:
             return
         hashes = {self._name_hash(customer): customer for customer in created}
-        found = statements.disabled_or_erased(cursor, (), sorted(hashes))
-        if not found:
+        blocked = statements.disabled_or_erased(cursor, (), sorted(hashes))
+        if not blocked:
             return
-        erased = {hashes[text] for text in found}
+        erased = {hashes[text] for text in blocked}
         statements.drop(cursor, [heads.pop(customer).id for customer in erased])
         for customer in erased:
             del self._added[customer]
@@ -217,7 +219,7 @@ class Batch:
             return
         users = [draft.author for _, draft in fenced]
         users += [login.user for _, login in self._logins]
-        newest = newest_logins(cursor, statements, users)
+        newest = lock_latest(cursor, statements, users)
         for index, draft in fenced:
             login = newest.get(draft.author)
             if login is not None and login.epoch > (draft.login_epoch or 0):
@@ -228,15 +230,15 @@ class Batch:
             for (index, _), login in zip(self._logins, logins, strict=True):
                 self.results[index] = login
 
-    def _separate_repeats(self) -> None:
-        """Move drafts that repeat an earlier key in this batch to ``_repeats``."""
+    def _split_duplicates(self) -> None:
+        """Move drafts that repeat an earlier key in this batch to ``_batch_duplicates``."""
         drafts, self._pending = self._pending, []
         for index, job in drafts:
             draft = job.draft
             if draft.client_id is not None:
                 key = (draft.conversation, draft.author, draft.client_id)
                 if self._first_index.setdefault(key, index) != index:
-                    self._repeats.append((index, job, key))
+                    self._batch_duplicates.append((index, job, key))
                     continue
             self._pending.append((index, job))
 
@@ -255,14 +257,14 @@ class Batch:
 
     def _find_files(self, cursor: Cursor, statements: Statements) -> None:
         keys = sorted({job.draft.file for _, job in self._pending if job.draft.file is not None})
-        found = {row.key: row for row in statements.files(cursor, keys)}
+        files_by_key = {row.key: row for row in statements.files(cursor, keys)}
         for index, job in self._pending:
             draft = job.draft
             if draft.file is None:
                 continue
-            row = found.get(draft.file)
+            row = files_by_key.get(draft.file)
             if row is not None and may_attach(draft, row):
-                self._files[index] = found.pop(draft.file)
+                self._files[index] = files_by_key.pop(draft.file)
             else:
                 self._refuse(index, draft, ErrorCode.NO_FILE, "unknown or already sent")
         self._drop_resolved()
@@ -286,7 +288,7 @@ class Batch:
             counts[0] += 1
             counts[1] += by_desk
             runs = updates.setdefault(customer, [])
-            messages, assignee = 1, draft.author if by_desk and draft.takes else None
+            messages, assignee = 1, draft.author if by_desk and draft.assigns_case else None
             if runs and (runs[-1].waiting_since is None) == by_desk:
                 last = runs.pop()
                 messages, assignee = last.messages + 1, last.assignee or assignee
@@ -321,7 +323,7 @@ class Batch:
         statements.attach_files(cursor, attachments)
         self.stored += len(self._pending)
 
-    def _end_waits(
+    def _record_ended_waits(
         self, cursor: Cursor, statements: Statements, heads: dict[str, HeadRow], now_ms: int
     ) -> None:
         """Store the waiting times of customers whose wait ends with this batch."""
@@ -340,7 +342,7 @@ class Batch:
                 head = heads[draft.conversation]
                 since, site = cast("int", head.waited_since), get_customer_site(head.customer)
                 waits.append(NewWait(head.id, site, since, now_ms, draft.author))
-        statements.end_waits(cursor, waits)
+        statements.insert_ended_waits(cursor, waits)
 
     def _add_cases(self, heads: dict[str, HeadRow], now_ms: int) -> None:
         """Attach each changed case to the result of its conversation's last message."""

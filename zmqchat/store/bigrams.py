@@ -39,10 +39,10 @@ class _Codes(dict[str, str]):
 _codes = _Codes()
 
 
-def tokens_of(text: str) -> str:
+def tokenize(text: str) -> str:
     """Return the text's tokens in order, separated by spaces.
 
-    >>> tokens_of("上海 ok")
+    >>> tokenize("上海 ok")
     'u4e0au6d77 u6d77 u6fu6b u6b'
     """
     codes = [_codes[char] for char in fold(text)]
@@ -59,13 +59,13 @@ class SearchQuery(NamedTuple):
     def read(cls, text: str) -> SearchQuery:
         """Parse a query as typed; raise `Refused` if it cannot be searched for."""
         if len(text) > MAX_CHARS:
-            raise _refusal(f"{len(text)} characters; expected at most {MAX_CHARS}")
+            raise _query_error(f"{len(text)} characters; expected at most {MAX_CHARS}")
         spaced = "".join(char if _codes[char] else " " for char in fold_letters(text))
         runs = tuple(dict.fromkeys(spaced.split()))
         if not runs:
-            raise _refusal("expected letters, digits or symbols")
+            raise _query_error("expected letters, digits or symbols")
         if not any(map(_is_selective, runs)):
-            raise _refusal("expected more than single letters or digits")
+            raise _query_error("expected more than single letters or digits")
         return cls(runs)
 
     @property
@@ -79,12 +79,12 @@ class SearchQuery(NamedTuple):
         return all(run in folded for run in self.runs)
 
 
-def bigrams_of(run: str) -> list[str]:
+def encode_bigrams(run: str) -> list[str]:
     """Return the adjacent tokens of a run of two or more characters."""
     return [_codes[char] + _codes[following] for char, following in itertools.pairwise(run)]
 
 
-def code_of(char: str) -> str:
+def encode_char(char: str) -> str:
     return _codes[char]
 
 
@@ -93,5 +93,5 @@ def _is_selective(run: str) -> bool:
     return len(run) > 1 or not run.isascii()
 
 
-def _refusal(text: str) -> Refused:
+def _query_error(text: str) -> Refused:
     return Refused(ErrorCode.BAD_ARGUMENT, f"q: {text}")

@@ -27,12 +27,12 @@ from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, may_change
 
-ASSIGNING = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
+ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
-_WAITING = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
-_UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
-_BLOCKING = {Act.BLOCK, Act.UNBLOCK}
-_KEEPING_STATUS = {Act.UNBLOCK, Act.NOT_URGENT}
+_WAIT_ACTS = {Act.GIVE, Act.REOPEN, Act.WAIT, Act.URGENT}
+_WAIT_UNLESS_ANSWERED = {Act.GIVE, Act.REOPEN}
+_BLOCK_ACTS = {Act.BLOCK, Act.UNBLOCK}
+_STATUS_NEUTRAL_ACTS = {Act.UNBLOCK, Act.NOT_URGENT}
 
 _ENTRY_ROW = (
     CaseEntryTable.id,
@@ -77,22 +77,24 @@ def act(
         _check_access(database, viewer, conversation)
         before = events.before(database.cursor(), [conversation])
         where = ConversationTable.customer == conversation
-        ends = act in (Act.DONE, Act.BLOCK)
-        values: dict[Any, Any] = {} if act in _KEEPING_STATUS else {ConversationTable.is_done: ends}
-        if ends or act in (Act.URGENT, Act.NOT_URGENT):
+        closes_case = act in (Act.DONE, Act.BLOCK)
+        values: dict[Any, Any] = (
+            {} if act in _STATUS_NEUTRAL_ACTS else {ConversationTable.is_done: closes_case}
+        )
+        if closes_case or act in (Act.URGENT, Act.NOT_URGENT):
             values[ConversationTable.is_urgent] = act is Act.URGENT
-        if act in _BLOCKING:
+        if act in _BLOCK_ACTS:
             blocked = act is Act.BLOCK
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=blocked)
-        resumed: int | None = None
-        if act in _WAITING:
+        resumed_wait_id: int | None = None
+        if act in _WAIT_ACTS:
             last = _last_wait(database, conversation)
-            if not (act in _UNLESS_ANSWERED and _is_answered(database, last, act)):
+            if not (act in _WAIT_UNLESS_ANSWERED and _is_answered(database, last, act)):
                 since = None if last is None else last.since
                 waiting = fn.COALESCE(ConversationTable.waiting_since, since, now_ms)
                 values[ConversationTable.waiting_since] = waiting
-                resumed = None if last is None or last.has_asked_again else last.id
-        if act in ASSIGNING:
+                resumed_wait_id = None if last is None or last.is_waiting_again else last.id
+        if act in ASSIGNMENT_ACTS:
             values |= _handover(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to
             where &= _assigned_to(seen) | _assigned_to(assignee)  # already set if this is a retry
@@ -101,9 +103,9 @@ def act(
             where &= (ConversationTable.last_seq <= seq) | ConversationTable.waiting_since.is_null()
         if not update_case(database, now_ms, where, values):
             raise _refusal(database, conversation, act)
-        if resumed is not None:  # the wait continues, and must not count twice
-            EndedWaitTable.delete().where(EndedWaitTable.id == resumed).execute(database)
-        if ends:
+        if resumed_wait_id is not None:  # the wait continues, and must not count twice
+            EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
+        if closes_case:
             _end_wait(database, now_ms, conversation)
         case, entry = add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
         events.add_change(database.cursor(), before, conversation, case, now_ms)
@@ -123,8 +125,8 @@ def _check_access(database: Database, viewer: Viewer, conversation: str) -> None
 def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
     """End a customer's wait as unanswered; the conversation's row must already be locked."""
     query = ConversationTable.select(ConversationTable.id, ConversationTable.waiting_since)
-    found: Any = query.where(ConversationTable.customer == conversation).tuples().bind(database)
-    ((row_id, since),) = found
+    rows: Any = query.where(ConversationTable.customer == conversation).tuples().bind(database)
+    ((row_id, since),) = rows
     if since is None:
         return
     wait = {"conversation": row_id, "site": get_customer_site(conversation), "since": since}
@@ -145,13 +147,13 @@ def mark_waiting(transactions: Transactions) -> int:
     )
     by_customer = MessageTable.author == ConversationTable.customer
     is_newer = MessageTable.create_time > ConversationTable.case_version
-    wrote = MessageTable.select().where(is_last & by_customer & is_newer)
-    unmarked = ConversationTable.waiting_since.is_null() & fn.EXISTS(wrote)
+    customer_message = MessageTable.select().where(is_last & by_customer & is_newer)
+    unmarked = ConversationTable.waiting_since.is_null() & fn.EXISTS(customer_message)
     recent = ConversationTable.updated_at > transactions.now_ms() - WEEK_MS
     query = ConversationTable.select(ConversationTable.id).where(recent & unmarked)
-    found = fetch_rows(transactions.reading, query)
+    candidates = fetch_rows(transactions.reader, query)
     rows = 0
-    for batch in batched(row_id for (row_id,) in found):
+    for batch in batched(row_id for (row_id,) in candidates):
         with transactions.write():
             values = {
                 ConversationTable.waiting_since: ConversationTable.updated_at,
@@ -170,7 +172,7 @@ class _LastWait(NamedTuple):
     id: int
     since: int
     agent: str | None  # who answered; None if the case was closed without an answer
-    has_asked_again: bool
+    is_waiting_again: bool
 
 
 def _last_wait(database: Database, conversation: str) -> _LastWait | None:
@@ -199,7 +201,7 @@ def _assigned_to(assignee: str | None) -> Any:
     return column.is_null() if assignee is None else column == assignee
 
 
-def note(
+def add_note(
     transactions: Transactions,
     conversation: str,
     agent: tuple[str, str],
@@ -213,8 +215,8 @@ def note(
         _check_access(database, viewer, conversation)
         if client_id is not None:
             sent = (CaseEntryTable.author == agent[0]) & (CaseEntryTable.client_id == client_id)
-            if found := _entries(database, conversation, sent):
-                return _case(database, conversation), found[0]
+            if found := _read_entries(database, conversation, sent):
+                return _read_case(database, conversation), found[0]
         if not update_case(database, now_ms, ConversationTable.customer == conversation, {}):
             raise _refusal(database, conversation)
         return add_entry(database, now_ms, conversation, NOTE, agent, msg=msg, client_id=client_id)
@@ -227,19 +229,19 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
     """
     with transactions.write() as now_ms:
         database = transactions.database
-        own = ConversationTable.customer == customer
-        if not update_case(database, now_ms, own & ConversationTable.is_done, {}):
+        is_customer = ConversationTable.customer == customer
+        if not update_case(database, now_ms, is_customer & ConversationTable.is_done, {}):
             raise Refused(ErrorCode.FORBIDDEN, "the conversation is not done")
-        before = rating_of(database, customer)
-        if before is not None:
+        previous = find_rating(database, customer)
+        if previous is not None:
             values = {CaseEntryTable.kind: str(rating), CaseEntryTable.msg: msg}
-            CaseEntryTable.update(values).where(CaseEntryTable.id == before.id).execute(database)
-            case = _case(database, customer)
-            entry = msgspec.structs.replace(before, kind=str(rating), msg=msg)
+            CaseEntryTable.update(values).where(CaseEntryTable.id == previous.id).execute(database)
+            case = _read_case(database, customer)
+            entry = msgspec.structs.replace(previous, kind=str(rating), msg=msg)
         else:
             assignee = (
                 ConversationTable.select(ConversationTable.assignee)
-                .where(own)
+                .where(is_customer)
                 .bind(database)
                 .scalar()
             )
@@ -252,16 +254,18 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
         return case, entry
 
 
-def rating_of(database: Database, customer: str) -> Entry | None:
+def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating since the case was last closed, if there is one."""
-    rated = [*Rating, Act.DONE]
-    found = _entries(database, customer, CaseEntryTable.kind.in_([str(kind) for kind in rated]), 1)
+    kinds = [*Rating, Act.DONE]
+    found = _read_entries(
+        database, customer, CaseEntryTable.kind.in_([str(kind) for kind in kinds]), 1
+    )
     return found[0] if found and found[0].kind != Act.DONE else None
 
 
-def entries(database: Database, conversation: str, after: int = 0) -> list[Entry]:
+def list_entries(database: Database, conversation: str, after: int = 0) -> list[Entry]:
     """Return the entries of a case above an id, oldest first, at most the newest `MAX_ENTRIES`."""
-    return _entries(database, conversation, CaseEntryTable.id > after)
+    return _read_entries(database, conversation, CaseEntryTable.id > after)
 
 
 def addressed_to(
@@ -295,17 +299,19 @@ def addressed_to(
             .order_by(CaseEntryTable.create_time.desc())
             .limit(MAX_ENTRIES)
         )
-        found += [(customer, _entry(*row)) for customer, *row in fetch_rows(database, query)]
+        found += [
+            (customer, _entry_from_row(*row)) for customer, *row in fetch_rows(database, query)
+        ]
     return sorted(found, key=lambda pair: pair[1].id)
 
 
 def update_case(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
     """Update a case, incrementing its entry count and version."""
     version = ConversationTable.case_version
-    newer = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
+    next_version = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
     updated_at = ConversationTable.updated_at
     values |= {
-        ConversationTable.case_version: newer,
+        ConversationTable.case_version: next_version,
         ConversationTable.entries: ConversationTable.entries + 1,
         updated_at: peewee.Case(None, [(updated_at > now_ms, updated_at)], now_ms),
     }
@@ -342,16 +348,16 @@ def add_entry(
     }
     entry_id = insert_entry(database, values)
     entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms), team, reason)
-    return _case(database, conversation), entry
+    return _read_case(database, conversation), entry
 
 
-def _case(database: Database, conversation: str) -> Case:
+def _read_case(database: Database, conversation: str) -> Case:
     query = ConversationTable.select(*CASE_ROW).where(ConversationTable.customer == conversation)
     (row,) = fetch_rows(database, query)
     return make_case(*row)
 
 
-def _entries(
+def _read_entries(
     database: Database, conversation: str, where: Any, limit: int = MAX_ENTRIES
 ) -> list[Entry]:
     query = (
@@ -361,10 +367,10 @@ def _entries(
         .order_by(CaseEntryTable.id.desc())
         .limit(limit)
     )
-    return [_entry(*row) for row in reversed(fetch_rows(database, query))]
+    return [_entry_from_row(*row) for row in reversed(fetch_rows(database, query))]
 
 
-def _entry(*row: Any) -> Entry:
+def _entry_from_row(*row: Any) -> Entry:
     row_id, kind, author, agent, to, msg, create_time, team, reason = row
     return Entry(row_id, kind, author, agent, to, msg, iso_time(create_time), team, reason)
 
@@ -387,11 +393,11 @@ def _refusal(database: Database, conversation: str, act: Act | None = None) -> R
     query = ConversationTable.select(ConversationTable.assignee).where(
         ConversationTable.customer == conversation
     )
-    found = fetch_rows(database, query)
-    if not found:
+    rows = fetch_rows(database, query)
+    if not rows:
         return Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
     if act is Act.DONE:
         return Refused(ErrorCode.UNREAD)
-    ((assignee,),) = found
+    ((assignee,),) = rows
     detail = "not assigned" if assignee is None else f"assigned to {assignee!r}"
     return Refused(ErrorCode.TAKEN, detail)

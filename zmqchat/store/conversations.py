@@ -24,7 +24,7 @@ _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
 
 
-def page(
+def read_page(
     database: Database,
     conversation: str,
     *,
@@ -54,17 +54,17 @@ def _iter_messages(
             where &= MessageTable.seq < _clamp(before)
         if after is not None:
             where &= MessageTable.seq > _clamp(after)
-        found = message_rows(database, where, order, batch_size)
-        yield from (row.to_message() for row in found)
-        if len(found) < batch_size:
+        rows = message_rows(database, where, order, batch_size)
+        yield from (row.to_message() for row in rows)
+        if len(rows) < batch_size:
             return
         if after is None:
-            before = found[-1].seq
+            before = rows[-1].seq
         else:
-            after = found[-1].seq
+            after = rows[-1].seq
 
 
-def between(
+def read_range(
     database: Database, conversation: str, first: int, last: int
 ) -> list[client_events.Message]:
     """Return the messages ``first`` to ``last`` that exist, oldest first."""
@@ -110,20 +110,20 @@ def _last_seq_before(database: Database, conversation: str, before_ms: int) -> i
     return head if oldest is None else int(oldest) - 1
 
 
-def changed(database: Database, since_ms: int, limit: int) -> list[ConversationState]:
+def changed_since(database: Database, since_ms: int, limit: int) -> list[ConversationState]:
     """List conversations that have changed since a time, the oldest change first.
 
     A change becomes visible some time after its timestamp, so callers that poll must look back by
     `LOOK_BACK_MS`.
     """
-    query = ConversationTable.select(*_STATE).where(
+    query = ConversationTable.select(*_STATE_ROW).where(
         ConversationTable.updated_at >= _clamp(since_ms)
     )
     query = query.order_by(ConversationTable.updated_at, ConversationTable.id).limit(limit)
     return _read_states(database, query)
 
 
-def states(database: Database, conversations: Collection[str]) -> list[ConversationState]:
+def get_states(database: Database, conversations: Collection[str]) -> list[ConversationState]:
     """Return the states of these conversations, skipping unknown ones.
 
     This runs for each customer who connects. It is plain SQL, because peewee takes longer to build
@@ -143,23 +143,25 @@ def is_visible(database: Database, conversation: str, viewer: Viewer) -> bool:
     return bool(query.where(visible(viewer)).bind(database).exists())
 
 
-def customers(database: Database, limit: int = 1000, viewer: Viewer = UNRESTRICTED) -> list[str]:
+def list_customers(
+    database: Database, limit: int = 1000, viewer: Viewer = UNRESTRICTED
+) -> list[str]:
     """List customers who have written, most recent first; a ``limit`` of 0 returns all."""
-    wrote = MessageTable.select(MessageTable.id).where(
+    customer_messages = MessageTable.select(MessageTable.id).where(
         MessageTable.conversation == ConversationTable.id,
         MessageTable.author == ConversationTable.customer,
     )
     query = ConversationTable.select(ConversationTable.customer)
-    query = query.where(visible(viewer), fn.EXISTS(wrote))
+    query = query.where(visible(viewer), fn.EXISTS(customer_messages))
     if limit and isinstance(database, peewee.MySQLDatabase):
         # A server may prefer sorting all rows to reading the newest ones from the index.
-        by_change = peewee.SQL("FORCE INDEX (conversation_updated_at)")
-        query = query.from_(peewee.NodeList((ConversationTable, by_change)))
+        index_hint = peewee.SQL("FORCE INDEX (conversation_updated_at)")
+        query = query.from_(peewee.NodeList((ConversationTable, index_hint)))
     query = query.order_by(ConversationTable.updated_at.desc(), ConversationTable.id.desc())
     return [name for (name,) in fetch_rows(database, query.limit(limit or None))]
 
 
-def heads(
+def list_heads(
     database: Database,
     *,
     before: str | None,
@@ -172,7 +174,7 @@ def heads(
     ``assignee`` restricts the list to that agent's open conversations.
     """
     changed = ConversationTable.updated_at
-    query = _heads(viewer).order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
+    query = _heads_query(viewer).order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
@@ -184,12 +186,12 @@ def heads(
     return _read_heads(database, query, changed, viewer)
 
 
-def waiting(
+def list_waiting(
     database: Database, *, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
 ) -> list[ConversationHead]:
     """List conversations whose customers are waiting for a reply, longest wait first."""
     since = ConversationTable.waiting_since
-    query = _heads(viewer).where(since.is_null(False))
+    query = _heads_query(viewer).where(since.is_null(False))
     query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _resolve_cursor(database, before, since, viewer)
@@ -199,24 +201,24 @@ def waiting(
     return _read_heads(database, query, since, viewer)
 
 
-def _heads(viewer: Viewer) -> Any:
+def _heads_query(viewer: Viewer) -> Any:
     newest = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
     )
-    query = ConversationTable.select(ConversationTable.id, *_STATE, *MESSAGE_ROW)
+    query = ConversationTable.select(ConversationTable.id, *_STATE_ROW, *MESSAGE_ROW)
     return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest).where(visible(viewer))
 
 
 def _read_heads(
     database: Database, query: Any, ordered_by: Any, viewer: Viewer
 ) -> list[ConversationHead]:
-    by = 1 + [column.name for column in _STATE].index(ordered_by.name)
-    return [_head_from_row(row, row[by], viewer) for row in fetch_rows(database, query)]
+    sort_index = 1 + [column.name for column in _STATE_ROW].index(ordered_by.name)
+    return [_head_from_row(row, row[sort_index], viewer) for row in fetch_rows(database, query)]
 
 
 def _head_from_row(row: tuple[Any, ...], ordered_by: int, viewer: Viewer) -> ConversationHead:
-    row_id, state = row[0], _state_from_row(row[1 : 1 + len(_STATE)])
-    newest = MessageRow._make(row[1 + len(_STATE) :])
+    row_id, state = row[0], _state_from_row(row[1 : 1 + len(_STATE_ROW)])
+    newest = MessageRow._make(row[1 + len(_STATE_ROW) :])
     return ConversationHead(
         conversation=state.conversation,
         last_seq=state.last_seq,
@@ -248,13 +250,13 @@ def _resolve_cursor(
 
 
 def _parse_cursor(cursor: str) -> tuple[int, int]:
-    found = _CURSOR.fullmatch(cursor)
-    if found is None:
+    match = _CURSOR.fullmatch(cursor)
+    if match is None:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"before: invalid cursor {cursor!r}")
-    return int(found[1]), int(found[2])
+    return int(match[1]), int(match[2])
 
 
-_STATE = (  # in the order of `ConversationState`
+_STATE_ROW = (  # in the order of `ConversationState`
     ConversationTable.customer,
     ConversationTable.last_seq,
     ConversationTable.customer_read_seq,
@@ -262,7 +264,7 @@ _STATE = (  # in the order of `ConversationState`
     ConversationTable.updated_at,
     *CASE_ROW,
 )
-_STATE_COLUMNS = ", ".join(column.column_name for column in _STATE)
+_STATE_COLUMNS = ", ".join(column.column_name for column in _STATE_ROW)
 
 
 def _read_states(database: Database, query: Any) -> list[ConversationState]:

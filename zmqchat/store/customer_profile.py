@@ -25,14 +25,14 @@ def find(database: Database, customer: str) -> Details:
 
 
 def update(
-    transactions: Transactions, customer: str, parts: dict[str, Any]
+    transactions: Transactions, customer: str, changes: dict[str, Any]
 ) -> tuple[Details, bool]:
     """Replace some details; return all of them, and whether anything changed.
 
     Raise `Refused` if the customer was erased.
     """
-    current = find(transactions.reading, customer)
-    if msgspec.structs.replace(current, **parts) == current:
+    current = find(transactions.reader, customer)
+    if msgspec.structs.replace(current, **changes) == current:
         return current, False  # the usual case, without a write transaction
     with transactions.write() as now_ms:
         database = transactions.database
@@ -40,12 +40,12 @@ def update(
             raise Refused(ErrorCode.ERASED, repr(customer))
         row = {"customer": customer, "told": "{}", "changed_at": now_ms}
         CustomerDetailsTable.insert(row).on_conflict_ignore().execute(database)
-        own = CustomerDetailsTable.customer == customer
+        is_customer = CustomerDetailsTable.customer == customer
         # This locks the row before it is read, so that no concurrent change is lost.
-        CustomerDetailsTable.update(changed_at=now_ms).where(own).execute(database)
-        details = msgspec.structs.replace(find(database, customer), **parts)
+        CustomerDetailsTable.update(changed_at=now_ms).where(is_customer).execute(database)
+        details = msgspec.structs.replace(find(database, customer), **changes)
         encoded = _encode(details).decode()
-        CustomerDetailsTable.update(told=encoded).where(own).execute(database)
+        CustomerDetailsTable.update(told=encoded).where(is_customer).execute(database)
         return details, True
 
 
@@ -57,9 +57,9 @@ def address_key(name_hash: Callable[[str], str], address: str) -> str:
     return f"no_mail_{name_hash(address.lower())[:48]}"  # not casefold: straße.de is not strasse.de
 
 
-def stop_mail(transactions: Transactions, key: str) -> None:
+def unsubscribe(transactions: Transactions, key: str) -> None:
     settings.set_default(transactions.database, key, "")
 
 
-def has_stopped_mail(database: Database, key: str) -> bool:
+def is_unsubscribed(database: Database, key: str) -> bool:
     return settings.get(database, key) is not None

@@ -18,7 +18,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import Details
 from zmqchat.protocol.search_text import fold
 from zmqchat.store import settings
-from zmqchat.store.bigrams import code_of
+from zmqchat.store.bigrams import encode_char
 from zmqchat.store.dialects.base import Clock, Database
 from zmqchat.store.index_writer import IndexWriter
 from zmqchat.store.models import (
@@ -46,12 +46,12 @@ _MAX_CHAR = "\U0010ffff"  # sorts after any continuation of a prefix
 _decode = msgspec.json.Decoder(Details).decode
 
 
-def words_of(text: str) -> set[str]:
+def extract_words(text: str) -> set[str]:
     """Return every substring that runs from the start of a word to the next space.
 
     In scripts without spaces between words, every character begins a word.
 
-    >>> sorted(words_of("Zoë t.meier@a.com"))
+    >>> sorted(extract_words("Zoë t.meier@a.com"))
     ['a.com', 'com', 'meier@a.com', 't.meier@a.com', 'zoe']
     """
     parts = fold(text).split()
@@ -60,24 +60,24 @@ def words_of(text: str) -> set[str]:
 
 
 def _word_starts(part: str) -> Iterator[int]:
-    inside = False
+    in_word = False
     for at, char in enumerate(part):
-        if unicodedata.category(char) == "Lo" or (code_of(char) and not inside):
+        if unicodedata.category(char) == "Lo" or (encode_char(char) and not in_word):
             yield at
-        inside = code_of(char) != ""
+        in_word = encode_char(char) != ""
 
 
 def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[FoundCustomer]:
     """Find matching customers who have a conversation, most recently updated first."""
-    wanted = sorted(set(map(_trimmed, fold(q).split())) - {""}, key=len, reverse=True)
-    if not wanted or (len(wanted[0]) < 2 and wanted[0].isascii()):
+    prefixes = sorted(set(map(_strip_separators, fold(q).split())) - {""}, key=len, reverse=True)
+    if not prefixes or (len(prefixes[0]) < 2 and prefixes[0].isascii()):
         return []  # would match nearly every customer
     names = {name for (name,) in _by_account_name(database, q.strip(), viewer)}
     for source in SOURCES:
-        names.update(source.customers(database, wanted, viewer))
+        names.update(source.customers(database, prefixes, viewer))
     query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.told)
-    own = CustomerDetailsTable.customer == ConversationTable.customer
-    query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=own)
+    same_customer = CustomerDetailsTable.customer == ConversationTable.customer
+    query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=same_customer)
     query = query.where(ConversationTable.customer.in_(sorted(names)), visible(viewer))
     rows = fetch_rows(
         database, query.order_by(ConversationTable.updated_at.desc()).limit(MAX_RESULTS)
@@ -85,9 +85,9 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     return [FoundCustomer(name, _decode(details or "{}").preferred_email) for name, details in rows]
 
 
-def _trimmed(part: str) -> str:
+def _strip_separators(part: str) -> str:
     """Strip separators from both ends."""
-    return part.strip("".join(char for char in part if not code_of(char)))[:MAX_WORD_CHARS]
+    return part.strip("".join(char for char in part if not encode_char(char)))[:MAX_WORD_CHARS]
 
 
 def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[str]]:
@@ -99,12 +99,12 @@ def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[s
 
 def _user_words(row: tuple[Any, ...]) -> set[str]:
     role, display_name = row
-    return words_of(display_name) if role == Role.CUSTOMER else set()
+    return extract_words(display_name) if role == Role.CUSTOMER else set()
 
 
 def _details_words(row: tuple[Any, ...]) -> set[str]:
     details = _decode(row[0])
-    return words_of(f"{details.email} {details.proven.email} {details.said.email}")
+    return extract_words(f"{details.email} {details.proven.email} {details.said.email}")
 
 
 class Source(NamedTuple):
@@ -113,13 +113,13 @@ class Source(NamedTuple):
     model: type[Table]
     customer: Any
     columns: tuple[Any, ...]
-    words_of: Callable[[tuple[Any, ...]], set[str]]
+    extract_words: Callable[[tuple[Any, ...]], set[str]]
     word: type[Table]
     since: str  # key of the setting that records indexing progress
 
-    def customers(self, database: Database, wanted: list[str], viewer: Viewer) -> list[str]:
+    def customers(self, database: Database, prefixes: list[str], viewer: Viewer) -> list[str]:
         """Find customers by prefixes of words, all of which must match."""
-        first, *others = wanted  # start with the longest word, which is the most selective
+        first, *others = prefixes  # start with the longest word, which is the most selective
         word: Any = self.word
         first_matches = word.select(word.owner).where(_has_prefix(word, first))
         first_matches = (
@@ -131,12 +131,14 @@ class Source(NamedTuple):
         )
         for prefix in others:
             other: Any = word.alias()
-            same = (other.owner == model.id) & _has_prefix(other, prefix)
+            matches = (other.owner == model.id) & _has_prefix(other, prefix)
             # Use COUNT: MySQL would turn EXISTS into a join and sort all matches on either side.
-            query = query.where(other.select(fn.COUNT(other.id)).where(same) > 0)
+            query = query.where(other.select(fn.COUNT(other.id)).where(matches) > 0)
         if viewer.restricted:  # hidden customers must not count towards the limit
-            own = (ConversationTable.customer == self.customer) & visible(viewer)
-            count: Any = ConversationTable.select(fn.COUNT(ConversationTable.id)).where(own)
+            same_customer = (ConversationTable.customer == self.customer) & visible(viewer)
+            count: Any = ConversationTable.select(fn.COUNT(ConversationTable.id)).where(
+                same_customer
+            )
             query = query.where(count > 0)
         return [name for (name,) in fetch_rows(database, query.limit(MAX_CANDIDATES))]
 
@@ -182,28 +184,30 @@ class WordIndexer:
 
     def step(self) -> bool:
         """Index some rows, the oldest change first; return whether there may be more."""
-        reading, model = self._transactions.reading, self._source.model
+        reader, model = self._transactions.reader, self._source.model
         changed, key = _column(model, "changed_at"), _column(model, "id")
         if self._position is None:
-            stored_ms = int(settings.get(reading, self._source.since) or 0)
+            stored_ms = int(settings.get(reader, self._source.since) or 0)
             self._position = (max(0, stored_ms - LOOK_BACK_MS), 0)
         since_ms, last = self._position
-        settled_ms = self._clock(reading.cursor()) - LOOK_BACK_MS  # older changes are visible
+        settled_ms = self._clock(reader.cursor()) - LOOK_BACK_MS  # older changes are visible
         later = (changed > since_ms) | (key > last)
         query = model.select(key, changed, *self._source.columns).where(changed >= since_ms, later)
-        rows = fetch_rows(reading, query.order_by(changed, key).limit(BATCH_ROWS))
-        wanted = {row_id: self._source.words_of(tuple(columns)) for row_id, _, *columns in rows}
-        self._store(wanted, rows[-1][1] if rows else since_ms)
+        rows = fetch_rows(reader, query.order_by(changed, key).limit(BATCH_ROWS))
+        new_words = {
+            row_id: self._source.extract_words(tuple(columns)) for row_id, _, *columns in rows
+        }
+        self._store(new_words, rows[-1][1] if rows else since_ms)
         if len(rows) == BATCH_ROWS:
             self._position = (rows[-1][1], rows[-1][0])
             return True
         self._position = max(self._position, (settled_ms, 0))
         return False
 
-    def _store(self, wanted: dict[int, set[str]], upto_ms: int) -> None:
+    def _store(self, new_words: dict[int, set[str]], upto_ms: int) -> None:
         """Update the index for rows whose words have changed."""
-        known = self._stored_words(self._transactions.reading, wanted)
-        if all(known[row_id] == words for row_id, words in wanted.items()):
+        indexed = self._stored_words(self._transactions.reader, new_words)
+        if all(indexed[row_id] == words for row_id, words in new_words.items()):
             return
         word: Any = self._source.word
         key = _column(self._source.model, "id")
@@ -214,13 +218,13 @@ class WordIndexer:
                 SettingTable.key == self._source.since
             )
             mark.execute(database)  # run this first to lock out other nodes until the commit
-            existing = self._source.model.select(key).where(key.in_(list(wanted)))
-            known = self._stored_words(
+            existing = self._source.model.select(key).where(key.in_(list(new_words)))
+            indexed = self._stored_words(
                 database, {row_id for (row_id,) in fetch_rows(database, existing)}
             )
-            changed = [row_id for row_id in sorted(known) if known[row_id] != wanted[row_id]]
+            changed = [row_id for row_id in sorted(indexed) if indexed[row_id] != new_words[row_id]]
             word.delete().where(word.owner.in_(changed)).execute(database)
-            rows = [(row_id, text) for row_id in changed for text in sorted(wanted[row_id])]
+            rows = [(row_id, text) for row_id in changed for text in sorted(new_words[row_id])]
             if rows:
                 word.insert_many(rows, [word.owner, word.word]).execute(database)
             return True
@@ -229,11 +233,11 @@ class WordIndexer:
 
     def _stored_words(self, database: Database, owners: Collection[int]) -> dict[int, set[str]]:
         word: Any = self._source.word
-        known: dict[int, set[str]] = {owner: set() for owner in owners}
+        indexed: dict[int, set[str]] = {owner: set() for owner in owners}
         query = word.select(word.owner, word.word).where(word.owner.in_(list(owners)))
         for owner, text in fetch_rows(database, query) if owners else ():
-            known[owner].add(text)
-        return known
+            indexed[owner].add(text)
+        return indexed
 
 
 def _column(model: type[Table], name: str) -> Any:

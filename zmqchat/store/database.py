@@ -14,7 +14,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from zmqchat.config import Routing, Team
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.store import files, migrate, nodes, scheduled
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Clock, Database, Dialect
 from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.events import Events, Receiver
@@ -25,7 +25,7 @@ from zmqchat.store.records import Draft, Login, NodeRecord, Outcome, SearchPage,
 from zmqchat.store.routing import Router
 from zmqchat.store.search import MessageSearch
 from zmqchat.store.search_index import Indexer
-from zmqchat.store.threads import Threads
+from zmqchat.store.threads import DatabaseThreadPool
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.writer import Writer
@@ -63,11 +63,11 @@ class Store:
         self.where = dialect.where  # the address of the database, without its password
         self._clock: Clock = dialect.statements.now_ms if clock is None else lambda _: clock()
         self._full_disk = dialect.full_disk
-        self._threads = Threads(dialect)
+        self._threads = DatabaseThreadPool(dialect)
         self._database = self._threads.database
         self._search = MessageSearch(self._database, dialect.search)
-        self._searching = asyncio.Lock()  # concurrent searches would occupy all processors
-        self._adding_chunk = asyncio.Lock()
+        self._search_lock = asyncio.Lock()  # concurrent searches would occupy all processors
+        self._chunk_lock = asyncio.Lock()
         self._file_limits = files.FileLimits(file_quota, reserved, dialect.free_bytes)
         self._statements = dialect.statements
         events = Events(dialect.statements, receivers)
@@ -75,7 +75,7 @@ class Store:
             dialect,
             loop,
             clock=self._clock,
-            name_hash=names.hash_of,
+            name_hash=names.hash_name,
             events=events if receivers else None,
             max_jobs=max_queued_jobs,
             max_bytes=max_queued_bytes,
@@ -94,9 +94,9 @@ class Store:
         ``options`` are passed to the constructor. Raises `StartError` with a one-line message that
         names the database and the problem.
         """
-        dialect = dialect_of(url)
+        dialect = dialect_from_url(url)
         migrate.migrate(dialect)
-        return cls(dialect, loop, migrate.erased_names(dialect), **options)
+        return cls(dialect, loop, migrate.load_erased_names(dialect), **options)
 
     async def close(self, deadline_s: float = CLOSE_DEADLINE_S) -> None:
         """Finish the queued writes, and close the database.
@@ -234,7 +234,7 @@ class Store:
         self, q: str, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
     ) -> SearchPage:
         search = self._search.for_viewer(viewer)
-        async with self._searching:
+        async with self._search_lock:
             try:
                 return await self._threads.run(lambda: search.page(q, before, limit))
             except QueryTimeout:
@@ -247,20 +247,20 @@ class Store:
         """
         return await self._threads.run(self._indexer.run)
 
-    async def scheduled_in_s(self, node: int) -> float:
+    async def seconds_until_scheduled(self, node: int) -> float:
         """Return the seconds until a node must deliver a scheduled message, infinite if none."""
-        return await self.read(scheduled.due_in_s, node, self._clock)
+        return await self.read(scheduled.seconds_until_due, node, self._clock)
 
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
         """Store one chunk at a time, then pause for as long as it took to let other writes run."""
-        async with self._adding_chunk:
+        async with self._chunk_lock:
             started = time.monotonic()
             await self.write(files.add_chunk, upload, number, data, self._file_limits)
             await asyncio.sleep(time.monotonic() - started)
 
     def name_hash(self, name: str) -> str:
         """Return the hash that identifies an erased name; does not use the database."""
-        return self._names.hash_of(name)
+        return self._names.hash_name(name)
 
     async def is_erased(self, name: str) -> bool:
         return await self.read(self._names.is_erased, name)

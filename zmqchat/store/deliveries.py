@@ -70,7 +70,7 @@ def add(transactions: Transactions, receiver: str, attempts: Sequence[WebhookDel
             table.delete().where(table.id.in_(old)).execute(database)
 
 
-def latest(database: Database, receiver: str) -> list[WebhookDelivery]:
+def list_recent(database: Database, receiver: str) -> list[WebhookDelivery]:
     """Return the logged attempts, newest first."""
     table = WebhookDeliveryTable
     query = table.select(*_COLUMNS).where(table.receiver == receiver)
@@ -86,13 +86,13 @@ def delete_orphans(transactions: Transactions) -> None:
 
     Webhooks defined in nodes.yaml are left alone, since another node's file may still list them.
     """
-    table, reading = WebhookDeliveryTable, transactions.reading
-    names = event_queue.receivers(reading)
-    names |= {name for (name,) in fetch_rows(reading, table.select(table.receiver).distinct())}
+    table, reader = WebhookDeliveryTable, transactions.reader
+    names = event_queue.list_receivers(reader)
+    names |= {name for (name,) in fetch_rows(reader, table.select(table.receiver).distinct())}
     # Read last, so that a webhook that was just added is not taken for an orphan.
     cards = ShopSettingTable.select(ShopSettingTable.item)
     cards = cards.where(ShopSettingTable.section == "webhook")
-    for name in names - {stored_receiver(item) for (item,) in fetch_rows(reading, cards)}:
+    for name in names - {stored_receiver(item) for (item,) in fetch_rows(reader, cards)}:
         if name.startswith(_STORED_PREFIX):
             event_queue.delete_receiver(transactions, name)
             with transactions.write():

@@ -7,7 +7,7 @@ from zmqchat.store.dialects.base import (
     HeadUpdate,
     NewMessageRow,
 )
-from zmqchat.store.ids import id_text
+from zmqchat.store.ids import format_id
 from zmqchat.store.models import KIND_FILE, KIND_TEXT
 from zmqchat.store.queue import Append
 from zmqchat.store.records import Draft
@@ -22,7 +22,7 @@ def build_message(job: Append, seq: int, create_time: str, file: FileRow | None)
         kind, sent_file = KIND_FILE, file.to_file()
         msg = msg or file.name  # shown by clients that don't support files
     return Message(
-        id_text(job.id),
+        format_id(job.id),
         seq,
         draft.conversation,
         draft.sender,

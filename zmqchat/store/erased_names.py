@@ -26,19 +26,19 @@ class ErasedNames:
 
     @classmethod
     def load(cls, database: Database) -> ErasedNames:
-        """Read the key from a database, or create it; blocks. ``database`` must be writable."""
+        """Load or create the database's key. Blocking. ``database`` must be writable."""
         key = settings.set_default(database, ERASE_KEY, secrets.token_hex(32))
         return cls(bytes.fromhex(key))
 
-    def hash_of(self, name: str) -> str:
+    def hash_name(self, name: str) -> str:
         return hmac.digest(self._key, name.encode(errors="replace"), "sha256").hex()
 
     def pseudonym(self, name: str) -> str:
         """Return the pseudonym of an erased person, for rows that must remain."""
-        return f"erased-{self.hash_of(name)[:PSEUDONYM_CHARS]}"
+        return f"erased-{self.hash_name(name)[:PSEUDONYM_CHARS]}"
 
     def is_erased(self, database: Database, name: str) -> bool:
-        query = ErasureTable.select().where(ErasureTable.name_hash == self.hash_of(name))
+        query = ErasureTable.select().where(ErasureTable.name_hash == self.hash_name(name))
         return bool(query.bind(database).exists())
 
 

@@ -59,7 +59,7 @@ class DeliveryFailure(NamedTuple):
     tries: int  # failed attempts, including this one
 
 
-def due(
+def due_conversations(
     database: Database, receiver: str, now_ms: int, busy: Collection[int], limit: int
 ) -> list[int]:
     """List conversations with events that are due, by row id.
@@ -67,7 +67,7 @@ def due(
     Conversations that are ``busy``, or backing off after a failure, are omitted.
     """
     other = EventTable.alias()
-    pauses = other.select(other.id).where(
+    in_backoff = other.select(other.id).where(
         other.conversation == EventTable.conversation,
         other.receiver == receiver,
         other.due_at > now_ms,
@@ -75,7 +75,7 @@ def due(
     )
     query = EventTable.select(EventTable.conversation).distinct()
     query = query.where(
-        EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(pauses)
+        EventTable.receiver == receiver, EventTable.due_at <= now_ms, ~fn.EXISTS(in_backoff)
     )
     query = query.where(EventTable.conversation.not_in(list(busy))).limit(limit)
     return [conversation for (conversation,) in fetch_rows(database, query)]
@@ -85,7 +85,7 @@ def count(database: Database, receiver: str) -> int:
     return int(EventTable.select().where(EventTable.receiver == receiver).bind(database).count())
 
 
-def oldest(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
+def read_oldest(database: Database, receiver: str, conversation: int) -> list[QueuedEvent]:
     """Return a conversation's oldest events that are queued for a receiver."""
     customer = UserTable.name == ConversationTable.customer
     query = EventTable.select(
@@ -99,11 +99,11 @@ def oldest(database: Database, receiver: str, conversation: int) -> list[QueuedE
     )
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
     query = query.where(EventTable.conversation == conversation, EventTable.receiver == receiver)
-    found = fetch_rows(database, query.order_by(EventTable.id).limit(BATCH_EVENTS))
-    messages = _messages(database, [row[4] for row in found if row[3] in _MESSAGE_KINDS])
-    ratings = _ratings(database, [row[4] for row in found if row[3] == EventKind.RATED])
-    waiting = []
-    for row_id, at, tries, kind, about, display_name, name, *case in found:
+    results = fetch_rows(database, query.order_by(EventTable.id).limit(BATCH_EVENTS))
+    messages = _messages(database, [row[4] for row in results if row[3] in _MESSAGE_KINDS])
+    ratings = _ratings(database, [row[4] for row in results if row[3] == EventKind.RATED])
+    queued = []
+    for row_id, at, tries, kind, about, display_name, name, *case in results:
         message = messages.get(about) if kind in _MESSAGE_KINDS else None
         rating = ratings.get(about) if kind == EventKind.RATED else None
         event = webhooks.Event(
@@ -117,8 +117,8 @@ def oldest(database: Database, receiver: str, conversation: int) -> list[QueuedE
             rating=rating,
         )
         is_complete = about is None or message is not None or rating is not None
-        waiting.append(QueuedEvent(row_id, at, tries, event if is_complete else None))
-    return waiting
+        queued.append(QueuedEvent(row_id, at, tries, event if is_complete else None))
+    return queued
 
 
 def _messages(database: Database, ids: Sequence[int]) -> dict[int, Any]:
@@ -134,11 +134,11 @@ def _ratings(database: Database, ids: Sequence[int]) -> dict[int, Rated]:
     query = CaseEntryTable.select(
         CaseEntryTable.id, CaseEntryTable.kind, CaseEntryTable.msg, CaseEntryTable.given_to
     )
-    found = fetch_rows(database, query.where(CaseEntryTable.id.in_(ids)))
-    return {entry: Rated(rating, msg, agent) for entry, rating, msg, agent in found}
+    results = fetch_rows(database, query.where(CaseEntryTable.id.in_(ids)))
+    return {entry: Rated(rating, msg, agent) for entry, rating, msg, agent in results}
 
 
-def settle(
+def record_results(
     transactions: Transactions,
     receiver: str,
     delivered: Sequence[int],
@@ -183,13 +183,13 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
 
     ``display_name`` is the name of the receiver in that entry.
     """
-    old = transactions.now_ms() - MAX_AGE_MS
-    if int(settings.get(transactions.reading, _PAUSE_PREFIX + receiver) or old) > old:
+    cutoff_ms = transactions.now_ms() - MAX_AGE_MS
+    if int(settings.get(transactions.reader, _PAUSE_PREFIX + receiver) or cutoff_ms) > cutoff_ms:
         return 0
     # Each is tried at least once, unless it has waited for twice as long.
-    expired = (EventTable.tries > 0) | (EventTable.at < old - MAX_AGE_MS)
-    where = (EventTable.receiver == receiver) & (EventTable.at < old) & expired
-    if not EventTable.select().where(where).bind(transactions.reading).exists():
+    expired = (EventTable.tries > 0) | (EventTable.at < cutoff_ms - MAX_AGE_MS)
+    where = (EventTable.receiver == receiver) & (EventTable.at < cutoff_ms) & expired
+    if not EventTable.select().where(where).bind(transactions.reader).exists():
         return 0
     with transactions.write() as now_ms:
         rows = int(EventTable.delete().where(where).execute(transactions.database))
@@ -200,7 +200,7 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
         return rows
 
 
-def receivers(database: Database) -> set[str]:
+def list_receivers(database: Database) -> set[str]:
     """Return the names of all receivers that have events or a lease."""
     queued = EventTable.select(EventTable.receiver).distinct()
     leases = SettingTable.select(SettingTable.key).where(
@@ -213,8 +213,8 @@ def receivers(database: Database) -> set[str]:
 def delete_receiver(transactions: Transactions, receiver: str) -> None:
     """Delete the events and the lease of a receiver, in short transactions."""
     query = EventTable.select(EventTable.id).where(EventTable.receiver == receiver)
-    while rows := fetch_rows(transactions.reading, query.limit(_DELETE_ROWS)):
-        settle(transactions, receiver, [row for (row,) in rows], [])
+    while rows := fetch_rows(transactions.reader, query.limit(_DELETE_ROWS)):
+        record_results(transactions, receiver, [row for (row,) in rows], [])
     keys = [RECEIVER_PREFIX + receiver, _PAUSE_PREFIX + receiver]
     with transactions.write():
         SettingTable.delete().where(SettingTable.key.in_(keys)).execute(transactions.database)
@@ -223,7 +223,7 @@ def delete_receiver(transactions: Transactions, receiver: str) -> None:
 # Personal data export and erasure.
 
 
-def for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the waiting events of a customer's conversation."""
     query = (
         EventTable.select(EventTable.kind, EventTable.at)
@@ -235,6 +235,8 @@ def for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
 
 
 def delete_for_person(database: Database, name: str) -> int:
-    found = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
-    rows = [row_id for (row_id,) in fetch_rows(database, found)]
+    results = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.customer == name
+    )
+    rows = [row_id for (row_id,) in fetch_rows(database, results)]
     return int(EventTable.delete().where(EventTable.conversation.in_(rows)).execute(database))

@@ -101,7 +101,7 @@ class Events:
                 continue
             # A conversation that was transferred from another team is new to this receiver.
             is_known = before is not None and receiver.covers(before.team)
-            for kind in changes(before if is_known else None, after):
+            for kind in case_change_events(before if is_known else None, after):
                 if kind in receiver.kinds:
                     yield receiver.event(kind, conversation, now_ms)
 
@@ -113,7 +113,7 @@ class Events:
                 yield receiver.event(kind, head.id, now_ms, about)
 
 
-def changes(before: Case | None, after: Case) -> Iterator[EventKind]:
+def case_change_events(before: Case | None, after: Case) -> Iterator[EventKind]:
     """Yield the events between two states of a case; ``before`` is None for a new one."""
     was_open = before is not None and before.status is Status.OPEN
     is_open = after.status is Status.OPEN

@@ -47,7 +47,7 @@ class FileLimits(NamedTuple):
             raise Refused(ErrorCode.NO_ROOM, text)
 
 
-def begin(transactions: Transactions, conversation: str, uploader: str) -> Upload:
+def begin_upload(transactions: Transactions, conversation: str, uploader: str) -> Upload:
     """Begin an upload; raise `Refused` for people who were erased or disabled."""
     key = secrets.token_hex(16)
     database = transactions.database
@@ -73,15 +73,15 @@ def add_chunk(
     """
     with transactions.write():
         database = transactions.database
-        found = FileTable.select(FileTable.conversation).where(_in_progress(upload)).bind(database)
-        conversation: str | None = found.scalar()
+        query = FileTable.select(FileTable.conversation).where(_in_progress(upload)).bind(database)
+        conversation: str | None = query.scalar()
         if conversation is None:
             raise _upload_deleted()
         limits.check(database, conversation, len(data))
         FileChunkTable.insert(file=upload.row, number=number, data=data).execute(database)
 
 
-def finish(transactions: Transactions, upload: Upload, file: client_events.File) -> None:
+def finish_upload(transactions: Transactions, upload: Upload, file: client_events.File) -> None:
     """Complete an upload, so that a message may use it; raise `Refused` if it was deleted."""
     with transactions.write():
         complete = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
@@ -89,7 +89,7 @@ def finish(transactions: Transactions, upload: Upload, file: client_events.File)
             raise _upload_deleted()
 
 
-def drop(transactions: Transactions, upload: Upload) -> None:
+def abort_upload(transactions: Transactions, upload: Upload) -> None:
     with transactions.write():
         _delete(transactions.database, _in_progress(upload))
 
@@ -146,7 +146,7 @@ def delete_for_person(database: Database, name: str, pseudonym: str) -> int:
     return rows + int(anonymize.execute(database))
 
 
-def for_person(database: Database, name: str) -> Iterator[FileRow]:
+def list_for_person(database: Database, name: str) -> Iterator[FileRow]:
     """Yield the files of a person's conversation, and those that the person uploaded elsewhere."""
     last = 0
     where = (
@@ -175,8 +175,8 @@ def _used_bytes(database: Database, conversation: str) -> int:
         .join(FileTable)
         .where(in_conversation & FileTable.bytes.is_null())
     )
-    uploading = int(parts.bind(database).scalar()) * CHUNK_BYTES
-    return int(complete.bind(database).scalar() or 0) + uploading
+    pending_bytes = int(parts.bind(database).scalar()) * CHUNK_BYTES
+    return int(complete.bind(database).scalar() or 0) + pending_bytes
 
 
 def _in_progress(upload: Upload) -> Any:
@@ -212,8 +212,8 @@ def _lock(database: Database, key: str, where: Any) -> int | None:
     query = FileTable.select(FileTable.id).where((FileTable.key == key) & where)
     if database.for_update:
         query = query.for_update()
-    found: int | None = query.bind(database).scalar()
-    return found
+    file_id: int | None = query.bind(database).scalar()
+    return file_id
 
 
 def _upload_deleted() -> Refused:
@@ -223,8 +223,8 @@ def _upload_deleted() -> Refused:
 def find(database: Database, conversation: str, file_id: str) -> StoredFile | None:
     complete = (FileTable.conversation == conversation) & FileTable.bytes.is_null(False)
     query = FileTable.select(*FILE_ROW).where((FileTable.key == file_id) & complete)
-    found = [FileRow._make(row) for row in fetch_rows(database, query)]
-    return StoredFile(found[0].id, found[0].to_file()) if found else None
+    rows = [FileRow._make(row) for row in fetch_rows(database, query)]
+    return StoredFile(rows[0].id, rows[0].to_file()) if rows else None
 
 
 def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | None:

@@ -53,10 +53,10 @@ def lowest_id(ms: int) -> int:
     return max(0, ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
 
 
-def id_text(message_id: int) -> str:
+def format_id(message_id: int) -> str:
     """Format an id as clients see it: 16 lower-case hex digits.
 
-    >>> id_text(1 << 22)
+    >>> format_id(1 << 22)
     '0000000000400000'
     """
     return f"{message_id:016x}"

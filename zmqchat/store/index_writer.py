@@ -36,11 +36,11 @@ class IndexWriter:
 
     def _write(self, change: Callable[[], bool]) -> bool:
         with self._without_fsync(), self._transactions.write():
-            began = time.monotonic()
+            started = time.monotonic()
             try:
                 return change()
             finally:
-                self.held_s += time.monotonic() - began
+                self.held_s += time.monotonic() - started
 
     @contextlib.contextmanager
     def _without_fsync(self) -> Iterator[None]:

@@ -12,19 +12,19 @@ RECEIVER_PREFIX = "delivers_"  # followed by the name of a receiver of events
 
 def acquire(transactions: Transactions, key: str, owner: str) -> bool:
     """Take or renew a lease for `LEASE_MS`; return False while another node holds it."""
-    found = settings.get(transactions.reading, key)
-    if found is None:
-        found = settings.set_default(transactions.database, key, FREE)
-    holder, _, until = found.partition(" ")
-    if holder != owner and transactions.now_ms() < int(until):
+    lease = settings.get(transactions.reader, key)
+    if lease is None:
+        lease = settings.set_default(transactions.database, key, FREE)
+    holder, _, expires_at = lease.partition(" ")
+    if holder != owner and transactions.now_ms() < int(expires_at):
         return False
     with transactions.write() as now_ms:
-        return settings.swap(transactions.database, key, found, f"{owner} {now_ms + LEASE_MS}")
+        return settings.swap(transactions.database, key, lease, f"{owner} {now_ms + LEASE_MS}")
 
 
 def release(transactions: Transactions, key: str, owner: str) -> None:
     """Release a lease, so that another node can continue immediately."""
-    found = settings.get(transactions.reading, key)
-    if found is not None and found.startswith(f"{owner} "):
+    lease = settings.get(transactions.reader, key)
+    if lease is not None and lease.startswith(f"{owner} "):
         with transactions.write():
-            settings.swap(transactions.database, key, found, FREE)
+            settings.swap(transactions.database, key, lease, FREE)

@@ -15,7 +15,7 @@ from zmqchat.store.queue import LogIn
 from zmqchat.store.records import Login
 
 
-def newest_logins(cursor: Cursor, statements: Statements, users: Iterable[str]) -> dict[str, Login]:
+def lock_latest(cursor: Cursor, statements: Statements, users: Iterable[str]) -> dict[str, Login]:
     """Read the newest logins of users, and lock them until the end of the transaction."""
     names = sorted(set(users))
     return {login.user: login for login in statements.logins(cursor, names)} if names else {}
@@ -37,7 +37,7 @@ def assign_epochs(
         granted.append(job)
     rows = [NewLogin(job.user, job.session, job.node, job.incarnation) for job in granted]
     statements.log_in(cursor, sorted(rows, key=lambda row: row.user))
-    after = newest_logins(cursor, statements, (job.user for job in jobs))
+    after = lock_latest(cursor, statements, (job.user for job in jobs))
     later: Counter[str] = Counter()  # the last login of a user has the epoch that is stored now
     epochs = {}
     for job in reversed(granted):
@@ -51,7 +51,7 @@ def assign_epochs(
     ]
 
 
-def newest(database: Database, users: Collection[str]) -> list[Login]:
+def read_latest(database: Database, users: Collection[str]) -> list[Login]:
     """Return the newest logins of these users, if they ever logged in with a single session."""
     found: list[Login] = []
     for batch in batched(users):

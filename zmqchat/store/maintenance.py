@@ -9,7 +9,7 @@ from collections.abc import Callable
 from zmqchat.config import Config
 from zmqchat.store import files, pictures
 from zmqchat.store.database import Store
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
@@ -44,7 +44,7 @@ class StoreClock:
     """
 
     def __init__(self, store: Store, wall_ms: Callable[[], int] = wall_ms) -> None:
-        self.measuring = Repeating(
+        self.sync_task = PeriodicTask(
             "read the database's clock", self.measure, lambda: CLOCK_SYNC_INTERVAL_S
         )
         self._store = store
@@ -67,7 +67,7 @@ class StoreClock:
             log.info("the system clock is in sync with the database's again")
 
 
-def maintenance_tasks(store: Store, file_config: Config) -> tuple[Repeating, ...]:
+def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, ...]:
     """Return the tasks that index messages for search and delete unused uploads and pictures."""
     pause_s = 0.0
 
@@ -84,12 +84,12 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[Repeating, ...
         logos = [site.look.logo for site in file_config.auth.sites]
         await store.write(pictures.delete_unused, logos)
 
-    indexing = Repeating("index messages", index, lambda: pause_s, min_s=0)
-    deleting = Repeating(
+    index_task = PeriodicTask("index messages", index, lambda: pause_s, min_s=0)
+    upload_cleanup = PeriodicTask(
         "delete unattached uploads", delete_unsent, lambda: UPLOAD_CLEANUP_INTERVAL_S
     )
-    deleting.soon()
-    cleaning = Repeating(
+    upload_cleanup.run_soon()
+    picture_cleanup = PeriodicTask(
         "delete unused pictures", delete_pictures, lambda: PICTURE_CLEANUP_INTERVAL_S
     )
-    return indexing, deleting, cleaning
+    return index_task, upload_cleanup, picture_cleanup

@@ -18,8 +18,8 @@ from peewee import fn
 from playhouse.migrations import Runner
 
 from zmqchat.errors import StartError
-from zmqchat.store.dialects import dialect_of
-from zmqchat.store.dialects.base import Database, Dialect, start_errors
+from zmqchat.store.dialects import dialect_from_url
+from zmqchat.store.dialects.base import Database, Dialect, as_start_error
 from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.models import ConversationTable, MessageTable, NodeTable, SearchMarkTable
 
@@ -43,14 +43,14 @@ class SchemaState(enum.Enum):
 
 
 def migrate(dialect: Dialect, scripts: Path = SCRIPTS) -> list[str]:
-    """Run the pending migrations and return their names; blocks.
+    """Run the pending migrations and return their names. Blocking.
 
     Raises `StartError` if the database cannot be used, or has the schema of a newer version.
     """
     with dialect.migration_lock():
         dialect.prepare()
         database = dialect.database(for_writing=True, no_timeout=True)
-        with start_errors(dialect), database.connection_context():
+        with as_start_error(dialect), database.connection_context():
             return _run(dialect, database, scripts)
 
 
@@ -82,20 +82,22 @@ def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
             f"database {dialect.where}: a newer zmqchat has changed its tables"
             f" ({', '.join(unknown)}); install that version or a later one"
         )
-    done: list[str] = []
+    applied: list[str] = []
     for script, runner in pending:
         # The script's own transaction is nested in this one, which a failed check rolls back.
         with runner.migrator.migration_context():
-            done += runner.up(script.name)
+            applied += runner.up(script.name)
             dialect.check(database)
-    if done:
-        log.info("database %s: ran %d migrations, up to %s", dialect.where, len(done), done[-1])
-    return done
+    if applied:
+        log.info(
+            "database %s: ran %d migrations, up to %s", dialect.where, len(applied), applied[-1]
+        )
+    return applied
 
 
-def erased_names(dialect: Dialect) -> ErasedNames:
-    """Read the hash key of erased names, or create it; blocks, and raises as `migrate` does."""
-    with start_errors(dialect):
+def load_erased_names(dialect: Dialect) -> ErasedNames:
+    """Load or create the hash key for erased names. Blocking; may raise `StartError`."""
+    with as_start_error(dialect):
         return ErasedNames.load(dialect.database(for_writing=True, no_timeout=True))
 
 
@@ -108,7 +110,7 @@ def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
     return SchemaState.CURRENT
 
 
-_COUNTED = {"nodes": NodeTable, "conversations": ConversationTable, "messages": MessageTable}
+_COUNTED_TABLES = {"nodes": NodeTable, "conversations": ConversationTable, "messages": MessageTable}
 
 
 class Overview(msgspec.Struct, frozen=True):
@@ -130,22 +132,24 @@ def inspect_database(url: str) -> Overview:
 
     Raises `StartError` if it cannot be read.
     """
-    dialect = dialect_of(url)
+    dialect = dialect_from_url(url)
     if not dialect.exists():
         return Overview(dialect.where, SchemaState.PENDING, {})
     database = dialect.database(for_writing=False, no_timeout=True)
-    with start_errors(dialect), database.connection_context():
+    with as_start_error(dialect), database.connection_context():
         state = schema_state(database)
-        counted = _COUNTED if state is SchemaState.CURRENT else {}
+        counted = _COUNTED_TABLES if state is SchemaState.CURRENT else {}
         rows = {name: model.select().bind(database).count() for name, model in counted.items()}
-        if rows and (unindexed := _unindexed(database)):
+        if rows and (unindexed := _count_unindexed(database)):
             rows["messages to index for search"] = unindexed
         return Overview(dialect.where, state, rows, dialect.warnings(database), dialect.full_disk())
 
 
-def _unindexed(database: Database) -> int:
+def _count_unindexed(database: Database) -> int:
     """Count the messages that are not indexed for search yet."""
-    own = SearchMarkTable.conversation == ConversationTable.id
+    same_conversation = SearchMarkTable.conversation == ConversationTable.id
     missing = fn.SUM(ConversationTable.last_seq - fn.COALESCE(SearchMarkTable.seq, 0))
-    query = ConversationTable.select(missing).join(SearchMarkTable, peewee.JOIN.LEFT_OUTER, on=own)
+    query = ConversationTable.select(missing).join(
+        SearchMarkTable, peewee.JOIN.LEFT_OUTER, on=same_conversation
+    )
     return int(query.bind(database).scalar() or 0)

@@ -20,7 +20,7 @@ from zmqchat.store.models import MessageTable, NodeTable, SettingTable, fetch_ro
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
-REPLACED_FOR_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
+REPLACED_TTL_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
 # Raised by each release whose features need all nodes to be upgraded.
 FEATURE_LEVEL = 2  # 1: settings in the database; 2: teams and auditors
 
@@ -82,7 +82,7 @@ def announce(
         NodeTable.update(http=http, mesh=mesh).where(current).execute(database)
 
 
-def leave(transactions: Transactions, number: int, incarnation: int) -> None:
+def mark_stopped(transactions: Transactions, number: int, incarnation: int) -> None:
     """Mark this incarnation of a node as stopped, unless there is a newer one.
 
     When all numbers are taken, those of stopped nodes are reused.
@@ -93,7 +93,7 @@ def leave(transactions: Transactions, number: int, incarnation: int) -> None:
         NodeTable.update(http="").where(current).execute(database)
 
 
-class Replaced(msgspec.Struct, frozen=True):
+class ReplacedInstance(msgspec.Struct, frozen=True):
     """An instance of a node that stopped because a newer one had started under its name."""
 
     at_ms: int  # when it noticed that it had been replaced
@@ -103,7 +103,7 @@ class Replaced(msgspec.Struct, frozen=True):
 
 def record_replaced(transactions: Transactions, record: NodeRecord, host: str) -> None:
     """Record that this incarnation was replaced while it ran, for `last_replaced`."""
-    value = msgspec.json.encode(Replaced(transactions.now_ms(), record.http, host)).decode()
+    value = msgspec.json.encode(ReplacedInstance(transactions.now_ms(), record.http, host)).decode()
     key = _replaced_key(record.name)
     settings.set_default(transactions.database, key, value)
     with transactions.database.connection_context(), transactions.database.atomic():
@@ -112,24 +112,26 @@ def record_replaced(transactions: Transactions, record: NodeRecord, host: str) -
         )
 
 
-def last_replaced(database: Database, name: str) -> Replaced | None:
+def last_replaced(database: Database, name: str) -> ReplacedInstance | None:
     value = settings.get(database, _replaced_key(name))
-    return None if value is None else msgspec.json.decode(value, type=Replaced)
+    return None if value is None else msgspec.json.decode(value, type=ReplacedInstance)
 
 
-def replacement(
+def find_replacement(
     database: Database, name: str, *, http: str, host: str, now_ms: int
 ) -> NodeRecord | None:
     """Return the running instance that recently replaced the one at this address, if there is one.
 
     If both were restarted automatically, they would stop each other in turn.
     """
-    found = last_replaced(database, name)
-    if found is None or (found.http, found.host) != (http, host):
+    replaced = last_replaced(database, name)
+    if replaced is None or (replaced.http, replaced.host) != (http, host):
         return None
-    if now_ms >= found.at_ms + REPLACED_FOR_MS:
+    if now_ms >= replaced.at_ms + REPLACED_TTL_MS:
         return None
-    return next((node for node in registered(database) if node.name == name and node.http), None)
+    return next(
+        (node for node in list_registered(database) if node.name == name and node.http), None
+    )
 
 
 def _replaced_key(name: str) -> str:
@@ -137,7 +139,7 @@ def _replaced_key(name: str) -> str:
     return f"replaced_{hashlib.sha256(name.encode()).hexdigest()[:32]}"
 
 
-def registered(database: Database) -> list[NodeRecord]:
+def list_registered(database: Database) -> list[NodeRecord]:
     """List all nodes that ever registered, by number."""
     columns = (
         NodeTable.number,
@@ -151,9 +153,9 @@ def registered(database: Database) -> list[NodeRecord]:
     return [NodeRecord(*row) for row in fetch_rows(database, query)]
 
 
-def outdated(database: Database) -> list[str]:
+def list_outdated(database: Database) -> list[str]:
     """List the names of the running nodes whose release has a lower `FEATURE_LEVEL`."""
-    running = (node for node in registered(database) if node.http)
+    running = (node for node in list_registered(database) if node.http)
     return sorted(node.name for node in running if _feature_level(database, node) < FEATURE_LEVEL)
 
 

@@ -28,13 +28,13 @@ def read(database: Database, conversations: Collection[str]) -> dict[str, Owner]
 
     This is plain SQL because it runs for each batch of live events.
     """
-    found = {}
+    owners = {}
     for batch in batched(conversations):
         names = ", ".join([database.param] * len(batch))
         sql = f"SELECT customer, team, assignee FROM conversation WHERE customer IN ({names})"  # nosec B608 # noqa: S608 - placeholders only
         for customer, team, assignee in database.execute_sql(sql, batch).fetchall():
-            found[customer] = Owner(team, assignee)
-    return found
+            owners[customer] = Owner(team, assignee)
+    return owners
 
 
 def read_recent(database: Database, limit: int) -> dict[str, Owner]:

@@ -44,12 +44,12 @@ def _problem(password: str, name: str) -> str | None:
 
 
 def hash_password(password: str) -> str:
-    """Hash a password for storage; blocks."""
+    """Hash a password for storage. Blocking."""
     return _hasher.hash(_as_bytes(password))
 
 
 def verify_password(password_hash: str | None, password: str) -> bool:
-    """Check a password against its hash; blocks.
+    """Check a password against its hash. Blocking.
 
     Pass None if there is no account or no password. The check then fails but takes just as long, so
     the response time does not reveal which names exist.

@@ -26,7 +26,7 @@ from zmqchat.store import (
     scheduled,
 )
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.ids import id_text
+from zmqchat.store.ids import format_id
 from zmqchat.store.models import (
     AuditTable,
     CaseEntryTable,
@@ -64,7 +64,7 @@ class PersonalData(NamedTuple):
     erase: Callable[[Database, Person], int]  # inside a transaction; returns the number of rows
 
 
-def _account(database: Database, name: str) -> Iterator[Record]:
+def _export_account(database: Database, name: str) -> Iterator[Record]:
     account = accounts.find(database, name)
     if account is not None:
         record = account.to_record() | {"changedAt": iso_time(account.changed_at_ms)}
@@ -72,7 +72,7 @@ def _account(database: Database, name: str) -> Iterator[Record]:
         yield record | {key: value for key, value in profile.items() if value}
 
 
-def _pictures(database: Database, name: str) -> Iterator[Record]:
+def _export_pictures(database: Database, name: str) -> Iterator[Record]:
     for key in pictures.uploaded_by(database, name):
         if (picture := pictures.find(database, key)) is not None:
             yield {
@@ -89,7 +89,7 @@ def _erase_pictures(database: Database, person: Person) -> int:
     return rows + int(logos.where(PictureTable.uploader == person.name).execute(database))
 
 
-def _settings(database: Database, name: str) -> Iterator[Record]:
+def _export_settings(database: Database, name: str) -> Iterator[Record]:
     """Yield the settings cards that the person changed last."""
     for row in ShopSettingTable.select().where(ShopSettingTable.changed_by == name).bind(database):
         yield {"section": row.section, "item": row.item, "changedAt": iso_time(row.changed_at)}
@@ -100,15 +100,17 @@ def _erase_settings(database: Database, person: Person) -> int:
     return int(anonymized.where(ShopSettingTable.changed_by == person.name).execute(database))
 
 
-def _memberships(database: Database, name: str) -> Iterator[Record]:
+def _export_memberships(database: Database, name: str) -> Iterator[Record]:
     for row in TeamMemberTable.select().where(TeamMemberTable.agent == name).bind(database):
         yield {"team": row.team, "lead": row.is_lead}
 
 
-def _reads(database: Database, name: str) -> Iterator[Record]:
+def _export_reads(database: Database, name: str) -> Iterator[Record]:
     """Yield the person's own reads, and reads of their conversation without the agent's name."""
-    named = (ReadLogTable.agent == name) | (ReadLogTable.conversation == name)
-    for row in ReadLogTable.select().where(named).order_by(ReadLogTable.id).bind(database):
+    involves_person = (ReadLogTable.agent == name) | (ReadLogTable.conversation == name)
+    for row in (
+        ReadLogTable.select().where(involves_person).order_by(ReadLogTable.id).bind(database)
+    ):
         record = {"type": row.kind, "at": iso_time(row.at), "conversation": row.conversation}
         yield record | ({"agent": name, "detail": row.detail} if row.agent == name else {})
 
@@ -136,14 +138,14 @@ def _erase_events(database: Database, person: Person) -> int:
     return event_queue.delete_for_person(database, person.name)
 
 
-def _details(database: Database, name: str) -> Iterator[Record]:
+def _export_details(database: Database, name: str) -> Iterator[Record]:
     details = customer_profile.find(database, name)
     if details != Details():
         yield msgspec.to_builtins(details)
 
 
-def _conversation(database: Database, name: str) -> Iterator[Record]:
-    for state in conversations.states(database, [name]):
+def _export_conversation(database: Database, name: str) -> Iterator[Record]:
+    for state in conversations.get_states(database, [name]):
         yield {
             "conversation": name,
             "lastSeq": state.last_seq,
@@ -153,16 +155,16 @@ def _conversation(database: Database, name: str) -> Iterator[Record]:
         }
 
 
-def _messages(database: Database, name: str) -> Iterator[Record]:
+def _export_messages(database: Database, name: str) -> Iterator[Record]:
     """Yield the person's conversation, then the person's messages in other conversations."""
     last_seq = 0
-    own = ConversationTable.customer == name
+    is_customer = ConversationTable.customer == name
     while page := conversations.message_rows(
-        database, own & (MessageTable.seq > last_seq), MessageTable.seq, MAX_PARAMETERS
+        database, is_customer & (MessageTable.seq > last_seq), MessageTable.seq, MAX_PARAMETERS
     ):
         yield from map(_message_record, page)
         last_seq = page[-1].seq
-    for batch in batched(written_elsewhere(database, name)):
+    for batch in batched(find_sent_messages(database, name)):
         rows = conversations.message_rows(database, MessageTable.id.in_(batch), MessageTable.id)
         yield from map(_message_record, rows)
 
@@ -184,20 +186,20 @@ def _message_record(row: MessageRow) -> Record:
     }
 
 
-def written_elsewhere(database: Database, name: str) -> list[int]:
+def find_sent_messages(database: Database, name: str) -> list[int]:
     """Find the messages of a person in other conversations; scans all messages."""
     query = MessageTable.select(MessageTable.id).join(ConversationTable)
     query = query.where(MessageTable.author == name, ConversationTable.customer != name)
     return [message_id for (message_id,) in fetch_rows(database, query.order_by(MessageTable.id))]
 
 
-def _entries(database: Database, name: str) -> Iterator[Record]:
+def _export_entries(database: Database, name: str) -> Iterator[Record]:
     """Yield the entries of the person's case, and those by or for the person in other cases."""
     query = CaseEntryTable.select(CaseEntryTable, ConversationTable.customer).join(
         ConversationTable
     )
-    named = (ConversationTable.customer == name) | (CaseEntryTable.author == name)
-    for row in query.where(named | (CaseEntryTable.given_to == name)).bind(database):
+    involves_person = (ConversationTable.customer == name) | (CaseEntryTable.author == name)
+    for row in query.where(involves_person | (CaseEntryTable.given_to == name)).bind(database):
         yield {
             "conversation": row.conversation.customer,
             "type": row.kind,
@@ -235,7 +237,7 @@ def _erase_entries(database: Database, person: Person) -> int:
     return rows
 
 
-def _waits(database: Database, name: str) -> Iterator[Record]:
+def _export_waits(database: Database, name: str) -> Iterator[Record]:
     """Yield the waits of the person, and those that the person answered."""
     query = EndedWaitTable.select(EndedWaitTable, ConversationTable.customer).join(
         ConversationTable
@@ -265,9 +267,9 @@ def _erase_messages(database: Database, person: Person) -> int:
     return int(MessageTable.delete().where(MessageTable.conversation.in_(ids)).execute(database))
 
 
-def _files(database: Database, name: str) -> Iterator[Record]:
+def _export_files(database: Database, name: str) -> Iterator[Record]:
     """Yield the metadata of the person's files, without their content."""
-    for row in files.for_person(database, name):
+    for row in files.list_for_person(database, name):
         yield {
             "id": row.key,
             "conversation": row.conversation,
@@ -275,7 +277,7 @@ def _files(database: Database, name: str) -> Iterator[Record]:
             "type": row.type,
             "bytes": row.bytes,
             "createTime": iso_time(row.created_at),
-            "message": None if row.message is None else id_text(row.message),
+            "message": None if row.message is None else format_id(row.message),
         }
 
 
@@ -283,8 +285,8 @@ def _erase_files(database: Database, person: Person) -> int:
     return files.delete_for_person(database, person.name, person.pseudonym)
 
 
-def _login(database: Database, name: str) -> Iterator[Record]:
-    for login in logins.newest(database, [name]):
+def _export_login(database: Database, name: str) -> Iterator[Record]:
+    for login in logins.read_latest(database, [name]):
         yield {
             "user": name,
             "loginEpoch": login.epoch,
@@ -293,7 +295,7 @@ def _login(database: Database, name: str) -> Iterator[Record]:
         }
 
 
-def _audit(database: Database, name: str) -> Iterator[Record]:
+def _export_audit(database: Database, name: str) -> Iterator[Record]:
     for entry in audit_log.read(database, user=name):
         yield audit_log.as_record(entry)
 
@@ -322,23 +324,23 @@ def _delete_by(column: Any) -> Callable[[Database, Person], int]:
 
 # Listed in export order. Erasure runs in reverse, because messages refer to their conversation.
 PERSONAL_DATA = (
-    PersonalData("account", _account, _delete_by(UserTable.name)),
-    PersonalData("details", _details, _delete_by(CustomerDetailsTable.customer)),
-    PersonalData("conversation", _conversation, _delete_by(ConversationTable.customer)),
-    PersonalData("case entry", _entries, _erase_entries),
-    PersonalData("wait", _waits, _erase_waits),
-    PersonalData("event", event_queue.for_person, _erase_events),
-    PersonalData("message", _messages, _erase_messages),
+    PersonalData("account", _export_account, _delete_by(UserTable.name)),
+    PersonalData("details", _export_details, _delete_by(CustomerDetailsTable.customer)),
+    PersonalData("conversation", _export_conversation, _delete_by(ConversationTable.customer)),
+    PersonalData("case entry", _export_entries, _erase_entries),
+    PersonalData("wait", _export_waits, _erase_waits),
+    PersonalData("event", event_queue.export_for_person, _erase_events),
+    PersonalData("message", _export_messages, _erase_messages),
     PersonalData(
         "scheduled message",
-        scheduled.for_person,
+        scheduled.export_for_person,
         lambda database, person: scheduled.delete_for_person(database, person.name),
     ),
-    PersonalData("file", _files, _erase_files),
-    PersonalData("picture", _pictures, _erase_pictures),
-    PersonalData("setting", _settings, _erase_settings),
-    PersonalData("team membership", _memberships, _delete_by(TeamMemberTable.agent)),
-    PersonalData("read log entry", _reads, _erase_reads),
-    PersonalData("login", _login, _delete_by(LoginTable.user)),
-    PersonalData("audit", _audit, _erase_audit),
+    PersonalData("file", _export_files, _erase_files),
+    PersonalData("picture", _export_pictures, _erase_pictures),
+    PersonalData("setting", _export_settings, _erase_settings),
+    PersonalData("team membership", _export_memberships, _delete_by(TeamMemberTable.agent)),
+    PersonalData("read log entry", _export_reads, _erase_reads),
+    PersonalData("login", _export_login, _delete_by(LoginTable.user)),
+    PersonalData("audit", _export_audit, _erase_audit),
 )

@@ -25,7 +25,7 @@ class Picture(NamedTuple):
     data: bytes
 
 
-def key_of(url: str | None) -> str | None:
+def key_from_url(url: str | None) -> str | None:
     """Return the key of an uploaded picture, None for any other URL."""
     return url.removeprefix(PICTURE_PATH) if url and url.startswith(PICTURE_PATH) else None
 

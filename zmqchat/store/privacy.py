@@ -41,7 +41,7 @@ from zmqchat.store.personal_data import (
     PERSONAL_DATA,
     Person,
     Record,
-    written_elsewhere,
+    find_sent_messages,
 )
 from zmqchat.store.purge import PAUSE_S
 from zmqchat.store.records import AuditEntry
@@ -86,7 +86,7 @@ def erase(transactions: Transactions, name: str, *, desk: str) -> dict[str, int]
 def _anonymize_messages(transactions: Transactions, person: Person) -> int:
     """Anonymize a person's messages in other conversations, with pauses as in a purge."""
     database, rows = transactions.database, 0
-    for batch in batched(written_elsewhere(database, person.name)):
+    for batch in batched(find_sent_messages(database, person.name)):
         started = time.monotonic()
         with transactions.write():
             anonymized = MessageTable.update(author=person.pseudonym, agent=None)
@@ -100,7 +100,7 @@ def _erase(transactions: Transactions, person: Person) -> dict[str, int]:
     with transactions.exclusive() as now_ms:
         if names.is_erased(database, person.name):
             raise _not_found(transactions, person.name)
-        tombstone = {"name_hash": names.hash_of(person.name), "erased_at": now_ms}
+        tombstone = {"name_hash": names.hash_name(person.name), "erased_at": now_ms}
         ErasureTable.insert(tombstone).execute(database)
         rows = {data.kind: data.erase(database, person) for data in reversed(PERSONAL_DATA)}
         entry = AuditEntry("erase", OPERATOR, subject=person.pseudonym)
@@ -115,7 +115,7 @@ def count_remaining(transactions: Transactions, name: str) -> dict[str, int]:
         if columns := columns_with_names(model):
             has_name = functools.reduce(operator.or_, (column == name for column in columns))
             query = model.select().where(has_name).bind(transactions.database)
-            counts[str(model._meta.table_name)] = int(query.count())  # noqa: SLF001 - as above
+            counts[str(model._meta.table_name)] = int(query.count())  # noqa: SLF001 - public in peewee
     return counts
 
 
@@ -134,7 +134,7 @@ def count_orphans(transactions: Transactions) -> dict[str, int]:
     counts = {}
     for model, owner, key in owners:
         query = model.select().where(~fn.EXISTS(key.model.select().where(key == owner)))
-        counts[str(model._meta.table_name)] = int(query.bind(database).count())  # noqa: SLF001 - as above
+        counts[str(model._meta.table_name)] = int(query.bind(database).count())  # noqa: SLF001 - public in peewee
     return counts
 
 

@@ -35,7 +35,7 @@ def update(
         if email not in (None, account.email):
             values["email"] = email or None
         if picture_url not in (None, account.picture_url or ""):
-            values["picture"] = key = pictures.key_of(picture_url)
+            values["picture"] = key = pictures.key_from_url(picture_url)
             if picture_url and key not in pictures.uploaded_by(database, name):
                 raise Refused(ErrorCode.BAD_ARGUMENT, "picture: expected one of your own uploads")
             if account.picture is not None:
@@ -68,12 +68,12 @@ def replace_password(
         )
 
 
-def find_to_reset(database: Database, text: str) -> list[AccountRecord]:
+def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
     """Find the accounts that can get a reset link, by name or e-mail address as typed."""
-    named = None if name_problem(text) else accounts.find_to_sign_in(database, text)
+    named = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     return [
         account
-        for account in accounts.agents(database, disabled=True)
+        for account in accounts.list_agents(database, disabled=True)
         if not account.disabled
         if account.email and account.password_hash is not None and account.role is not Role.BOT
         if account == named or account.email.casefold() == text.casefold()

@@ -32,7 +32,7 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.search_index import BATCH_CHARS
-from zmqchat.store.transactions import OPERATOR, Report, Transactions, ignore_progress
+from zmqchat.store.transactions import OPERATOR, ProgressCallback, Transactions, ignore_progress
 
 BATCH_ROWS = 1000
 PAUSE_S = 0.01  # minimum pause between transactions
@@ -60,18 +60,20 @@ class PurgeRule(NamedTuple):
 
 def _idle_customer(cutoff_ms: int) -> Any:
     """Match customers who never wrote; disabled accounts are kept, so that they stay disabled."""
-    wrote = ConversationTable.select(ConversationTable.id).where(
+    conversation = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == UserTable.name
     )
-    never_wrote = ~fn.EXISTS(wrote)
+    never_wrote = ~fn.EXISTS(conversation)
     idle = (UserTable.changed_at < cutoff_ms) & UserTable.disabled_at.is_null()
     return (UserTable.role == Role.CUSTOMER) & idle & never_wrote
 
 
 def _old_details(cutoff_ms: int) -> Any:
     """Match details of customers without a visit or message since then."""
-    own = ConversationTable.customer == CustomerDetailsTable.customer
-    newer = ConversationTable.select().where(own & (ConversationTable.updated_at >= cutoff_ms))
+    is_related = ConversationTable.customer == CustomerDetailsTable.customer
+    newer = ConversationTable.select().where(
+        is_related & (ConversationTable.updated_at >= cutoff_ms)
+    )
     return (CustomerDetailsTable.changed_at < cutoff_ms) & ~fn.EXISTS(newer)
 
 
@@ -80,14 +82,16 @@ def _old_announcement(cutoff_ms: int) -> Any:
     other = AnnouncementTable.alias()
     newest = other.select(fn.MAX(other.id).alias("id")).alias("newest")
     # MySQL can use the table in a subquery of DELETE only as a derived table.
-    kept = Select([newest], [newest.c.id])
-    return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < kept)
+    newest_id = Select([newest], [newest.c.id])
+    return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < newest_id)
 
 
 def _old_file(cutoff_ms: int) -> Any:
     """Match by the time of sending: a scheduled message is sent long after its upload."""
-    own = MessageTable.id == FileTable.message
-    return fn.EXISTS(MessageTable.select().where(own & (MessageTable.create_time < cutoff_ms)))
+    is_related = MessageTable.id == FileTable.message
+    return fn.EXISTS(
+        MessageTable.select().where(is_related & (MessageTable.create_time < cutoff_ms))
+    )
 
 
 FILES = PurgeRule("files", FileTable, _old_file, chars=FileTable.bytes)  # their messages remain
@@ -124,7 +128,7 @@ def purge(
     days: int,
     dry_run: bool = False,
     pause: Callable[[float], None] = time.sleep,
-    report: Report = ignore_progress,
+    report: ProgressCallback = ignore_progress,
 ) -> dict[str, int]:
     """Delete data older than a number of days; return the number of rows by kind.
 
@@ -154,7 +158,7 @@ def _delete(
     rule: PurgeRule,
     cutoff_ms: int,
     pause: Callable[[float], None],
-    report: Report,
+    report: ProgressCallback,
 ) -> int:
     database, expired = transactions.database, rule.older_than(cutoff_ms)
     rows, last = 0, -1

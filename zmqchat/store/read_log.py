@@ -18,8 +18,8 @@ from zmqchat.store.purge import DAY_MS
 from zmqchat.store.timed_worker import TimedJob
 from zmqchat.store.transactions import Transactions
 
-REPEAT_WINDOW_MS = 5 * 60 * 1000  # identical reads within this time share one entry
-REPEAT_ROWS = 50
+DEDUP_WINDOW_MS = 5 * 60 * 1000  # identical reads within this time share one entry
+DEDUP_ROWS = 50
 MAX_DETAIL_CHARS = 255
 
 
@@ -56,7 +56,7 @@ def record(transactions: Transactions, access: ReadAccess) -> None:
     """Add an entry, unless it repeats a recent one or names an erased customer."""
     access = access._replace(detail=access.detail and access.detail[:MAX_DETAIL_CHARS])
     # Most reads are repeats, which must not wait for the write lock.
-    if _is_repeat(transactions.reading, access, transactions.now_ms()):
+    if _is_repeat(transactions.reader, access, transactions.now_ms()):
         return
     database, customer = transactions.database, access.conversation
     with transactions.write() as now_ms:
@@ -70,14 +70,14 @@ def _is_repeat(database: Database, access: ReadAccess, now_ms: int) -> bool:
     table = ReadLogTable
     # Only the agent's latest entries are checked, so the cost does not grow with the log.
     query = table.select(table.at, table.agent, table.kind, table.conversation, table.detail)
-    latest = query.where(table.agent == access.agent).order_by(table.id.desc()).limit(REPEAT_ROWS)
+    latest = query.where(table.agent == access.agent).order_by(table.id.desc()).limit(DEDUP_ROWS)
     return any(
-        row[0] > now_ms - REPEAT_WINDOW_MS and row[1:] == access
+        row[0] > now_ms - DEDUP_WINDOW_MS and row[1:] == access
         for row in fetch_rows(database, latest)
     )
 
 
-def entries(
+def list_entries(
     database: Database, *, before: int | None, agent: str | None, limit: int
 ) -> list[ReadLogEntry]:
     """List entries, newest first; ``before`` is an entry id."""

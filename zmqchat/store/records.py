@@ -27,7 +27,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     client_id: str | None
     login_epoch: int | None = None  # the session's epoch, if the author is limited to one session
     file: str | None = None  # an upload id; the file name is used if msg is empty
-    takes: bool = True  # assigns an unassigned case to its author, an agent; not for bots
+    assigns_case: bool = True  # assign an unassigned case to the author; False for bots
     route: Route | None = None  # selects the team if this message creates the conversation
 
 
@@ -139,7 +139,7 @@ class NodeRecord(msgspec.Struct, frozen=True):
     incarnation: int  # higher with every start
     http: str  # host:port it listens on, "" once it has left
     url: str  # the public URL, for browsers
-    mesh: str  # endpoint of its PUB socket, "" if peers need none
+    mesh: str  # endpoint of its PUB socket, "" if the mesh uses forwarders
 
     def session_name(self, number: int) -> str:
         """Return a name for a session of this incarnation that is unique in the cluster forever."""
@@ -202,7 +202,7 @@ class AuditEntry(msgspec.Struct, frozen=True):
     subject: str | None = None  # the affected account, if not the actor's own
     address: str | None = None  # the client's IP address
     detail: str | None = None  # free text, which must not contain names of people
-    at_ms: int = 0  # this and the node are set by the store
+    at_ms: int = 0  # set by the store, as is `node`
     node: str = ""  # "" for a command
     before: dict[str, Any] | None = None  # previous values of the changed settings, keyed by path
     after: dict[str, Any] | None = None

@@ -61,18 +61,18 @@ def save(
     name: str,
     texts: Texts,
     *,
-    instead_of: str | None = None,
+    replaces: str | None = None,
     keep_other_languages: bool = False,
 ) -> Reply:
-    """Save a reply, or replace the one called ``instead_of``; a reply without text is deleted."""
+    """Save a reply, or replace the one called ``replaces``; a reply without text is deleted."""
     database = transactions.database
     with transactions.write():
         stored = _by_stored_name(database)
         current = {reply.name: reply for reply in stored.values()}
-        if keep_other_languages and instead_of in current:
-            texts = current[instead_of].texts | texts
+        if keep_other_languages and replaces in current:
+            texts = current[replaces].texts | texts
         reply = Reply.from_texts(name, texts)
-        replaced = instead_of if reply.texts else name
+        replaced = replaces if reply.texts else name
         others = current.keys() - {replaced}
         if name in others:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"saved reply {name!r} already exists")

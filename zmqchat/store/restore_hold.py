@@ -12,7 +12,7 @@ from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import Transactions
 
 _KEY = "restore_hold"
-_ENDLESS_LEASE = f"{_KEY} {2**62}"
+_PERMANENT_LEASE = f"{_KEY} {2**62}"
 
 
 def is_held(database: Database) -> bool:
@@ -24,7 +24,7 @@ def begin(transactions: Transactions) -> None:
     with transactions.write() as now_ms:
         settings.put(database, _KEY, str(now_ms))
         receivers = SettingTable.key.startswith(leases.RECEIVER_PREFIX)
-        SettingTable.update(value=_ENDLESS_LEASE).where(receivers).execute(database)
+        SettingTable.update(value=_PERMANENT_LEASE).where(receivers).execute(database)
 
 
 def confirm(transactions: Transactions, actor: str) -> bool:
@@ -33,8 +33,8 @@ def confirm(transactions: Transactions, actor: str) -> bool:
     with transactions.write() as now_ms:
         if not SettingTable.delete().where(SettingTable.key == _KEY).execute(database):
             return False
-        taken = SettingTable.select(SettingTable.key).where(SettingTable.value == _ENDLESS_LEASE)
+        taken = SettingTable.select(SettingTable.key).where(SettingTable.value == _PERMANENT_LEASE)
         for (key,) in fetch_rows(database, taken):  # by key: a scan would lock all settings
-            settings.swap(database, key, _ENDLESS_LEASE, leases.FREE)
+            settings.swap(database, key, _PERMANENT_LEASE, leases.FREE)
         audit_log.add(transactions, now_ms, AuditEntry("restore_confirmed", actor))
     return True

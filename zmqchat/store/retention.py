@@ -56,8 +56,8 @@ def retention_job(
 
 def is_due(database: Database, periods: Retention, now_ms: int) -> bool:
     run = msgspec.json.decode(settings.get(database, _KEY) or _NO_RUN, type=_Run)
-    starts = periods != Retention() and now_ms >= run.started_ms + DAY_MS
-    return (starts or bool(run.deleted)) and not restore_hold.is_held(database)
+    should_start = periods != Retention() and now_ms >= run.started_ms + DAY_MS
+    return (should_start or bool(run.deleted)) and not restore_hold.is_held(database)
 
 
 def step(transactions: Transactions, periods: Retention) -> None:
@@ -69,7 +69,7 @@ def step(transactions: Transactions, periods: Retention) -> None:
         run = _Run(transactions.now_ms(), [0])
     rule = _RULES[len(run.deleted) - 1]
     cutoff_ms = _cutoff_ms(rule, periods, run.started_ms)
-    keys, after = _scan(transactions.reading, rule, cutoff_ms, run.after)
+    keys, after = _scan(transactions.reader, rule, cutoff_ms, run.after)
     with transactions.write() as now_ms:
         if not settings.swap(database, _KEY, stored, ""):
             return  # another node has done this step
@@ -127,6 +127,10 @@ def preview(database: Database, periods: Retention, now_ms: int) -> RetentionPre
 
 def _count_conversations(database: Database, cutoff_ms: int) -> int:
     """Count the conversations whose first message has expired, without reading later ones."""
-    own = MessageTable.conversation == ConversationTable.id
-    first = MessageTable.select(MessageTable.create_time).where(own).order_by(MessageTable.seq)
+    same_conversation = MessageTable.conversation == ConversationTable.id
+    first = (
+        MessageTable.select(MessageTable.create_time)
+        .where(same_conversation)
+        .order_by(MessageTable.seq)
+    )
     return int(ConversationTable.select().where(first.limit(1) < cutoff_ms).bind(database).count())

@@ -18,7 +18,7 @@ def role_columns(
     """Return the values that give an account a role; raise `Refused` if it cannot have it."""
     if auditor and role is not Role.AGENT:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"auditors must have the agent role, got {role}")
-    if auditor and not account.auditor and (outdated := nodes.outdated(database)):
+    if auditor and not account.auditor and (outdated := nodes.list_outdated(database)):
         raise Refused(ErrorCode.OLD_NODES, f"auditors are not supported by {', '.join(outdated)}")
     enabled = {} if account.disabled else enabled_columns(auditor=auditor)
     return {"role": role, "is_auditor": auditor, **enabled}

@@ -60,10 +60,10 @@ class Router:
         """
         if not self._routing.auto_assign:
             return
-        if asking := [update.customer for update in updates if update.waiting_since is not None]:
+        if customers := [update.customer for update in updates if update.waiting_since is not None]:
             # Lock all of the batch's rows first, to preserve the lock order.
             statements.lock_conversations(cursor, [update.customer for update in updates])
-            statements.unassign_closed(cursor, asking)
+            statements.unassign_closed(cursor, customers)
 
 
 def _specificity(team: Team, site: str, route: Route) -> tuple[int, int, int] | None:

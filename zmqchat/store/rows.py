@@ -9,7 +9,7 @@ import msgspec
 from zmqchat.protocol import client_events
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.client_events import Role
-from zmqchat.store.ids import id_text
+from zmqchat.store.ids import format_id
 from zmqchat.store.models import ConversationTable, FileTable, MessageTable, UserTable
 from zmqchat.store.records import AccountRecord
 
@@ -60,7 +60,7 @@ class MessageRow(NamedTuple):
     def to_message(self) -> client_events.Message:
         """Convert the row to the message that clients receive, without its author."""
         return client_events.Message(
-            id=id_text(self.id),
+            id=format_id(self.id),
             seq=self.seq,
             conversation=self.conversation,
             sender=self.sender,

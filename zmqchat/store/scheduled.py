@@ -31,7 +31,7 @@ _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 
 
-class Due(NamedTuple):
+class DueMessage(NamedTuple):
     """A message whose delivery has begun."""
 
     row: int
@@ -54,8 +54,10 @@ def add(
     """
     database = transactions.database
     with transactions.write():
-        same = ScheduledMessageTable.select().where(_by_client_id(draft.author, draft.client_id))
-        if same.bind(database).exists() or _delivered(
+        existing = ScheduledMessageTable.select().where(
+            _by_client_id(draft.author, draft.client_id)
+        )
+        if existing.bind(database).exists() or _find_delivered(
             database, draft.author, draft.client_id, draft.conversation
         ):
             return find(database, draft)
@@ -64,10 +66,10 @@ def add(
                 raise Refused(ErrorCode.ERASED, repr(name))
         if draft.file is not None:
             files.check_unsent(database, draft.file, draft.conversation, draft.author)
-        own = ScheduledMessageTable.select().where(_author == draft.author)
-        if own.bind(database).count() >= max_scheduled:
+        authored = ScheduledMessageTable.select().where(_author == draft.author)
+        if authored.bind(database).count() >= max_scheduled:
             raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {max_scheduled}")
-        row = {field: getattr(draft, field.name) for field in _DRAFT}
+        row = {field: getattr(draft, field.name) for field in _DRAFT_COLUMNS}
         when = {_due_at: due_at, _is_held: is_held, ScheduledMessageTable.node: node}
         ScheduledMessageTable.insert(row | when).execute(database)
     return Receipt(str(draft.client_id), **_time_field(due_at, is_held))
@@ -78,7 +80,7 @@ def find(database: Database, draft: Draft) -> Receipt | None:
     pending = _by_client_id(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(
         False
     )
-    query = ScheduledMessageTable.select(*_LISTED).where(pending)
+    query = ScheduledMessageTable.select(*_LIST_COLUMNS).where(pending)
     for client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
         if (receiver, msg, file) != (draft.receiver, draft.msg, draft.file):
             raise Refused(ErrorCode.CLIENT_ID_REUSED, repr(client_id))
@@ -86,19 +88,24 @@ def find(database: Database, draft: Draft) -> Receipt | None:
     return None
 
 
-def by_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
+def list_by_author(database: Database, author: str, after: str, limit: int) -> list[ToCome]:
     """List an author's scheduled messages in client id order, starting after ``after``."""
-    own = (_author == author) & (_client_id > after)
-    query = ScheduledMessageTable.select(*_LISTED).where(own).order_by(_client_id).limit(limit)
+    condition = (_author == author) & (_client_id > after)
+    query = (
+        ScheduledMessageTable.select(*_LIST_COLUMNS)
+        .where(condition)
+        .order_by(_client_id)
+        .limit(limit)
+    )
     return [
         ToCome(*fields, **_time_field(due_at, is_held))
         for *fields, due_at, is_held in fetch_rows(database, query)
     ]
 
 
-def for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
     """Yield the scheduled messages by and to a person."""
-    query = ScheduledMessageTable.select(_author, *_LISTED).where(_involves(name))
+    query = ScheduledMessageTable.select(_author, *_LIST_COLUMNS).where(_involves(name))
     for author, client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
         fields = {"author": author, "receiver": receiver, "msg": msg, "clientId": client_id}
         yield fields | {"file": file, "dueAt": iso_time(due_at), "held": bool(is_held)}
@@ -112,29 +119,37 @@ def _involves(name: str) -> Any:
     return (_author == name) | (ScheduledMessageTable.receiver == name)
 
 
-def due_in_s(database: Database, node: int, clock: Clock) -> float:
+def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
     """Return the seconds until a node must deliver a message, infinite if there is none."""
     query = ScheduledMessageTable.select(fn.MIN(_due_at))
     first = query.bind(database).scalar()
     if first is None:
         return math.inf
-    own = query.where(ScheduledMessageTable.node == node).bind(database).scalar()
-    due_at = first + TAKEOVER_DELAY_MS if own is None else min(own, first + TAKEOVER_DELAY_MS)
+    local_due_at = query.where(ScheduledMessageTable.node == node).bind(database).scalar()
+    due_at = (
+        first + TAKEOVER_DELAY_MS
+        if local_due_at is None
+        else min(local_due_at, first + TAKEOVER_DELAY_MS)
+    )
     return float(due_at - clock(database.cursor())) / 1000
 
 
-def take(transactions: Transactions, node: int, delivered: Collection[Due]) -> list[Due]:
-    """Take the messages that a node must deliver now, and delete those that were ``delivered``.
+def claim_due(
+    transactions: Transactions, node: int, delivered: Collection[DueMessage]
+) -> list[DueMessage]:
+    """Claim the messages that a node must deliver now, and delete those already ``delivered``.
 
     Messages that were held for too long are discarded.
     """
     database = transactions.database
     with transactions.write() as now_ms:
         # SQLite may have given their ids to new rows.
-        same = _author.in_([item.draft.author for item in delivered])
-        same &= _client_id.in_([item.draft.client_id for item in delivered])
+        same_message = _author.in_([item.draft.author for item in delivered])
+        same_message &= _client_id.in_([item.draft.client_id for item in delivered])
         _delete(
-            database, [item.row for item in delivered], same & ScheduledMessageTable.node.is_null()
+            database,
+            [item.row for item in delivered],
+            same_message & ScheduledMessageTable.node.is_null(),
         )
         is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
         due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
@@ -148,7 +163,7 @@ def take(transactions: Transactions, node: int, delivered: Collection[Due]) -> l
         return _start_delivery(database, now_ms, [row for row in rows if not row[1]])
 
 
-def release(transactions: Transactions, author: str, client_id: str) -> Due | Message:
+def release(transactions: Transactions, author: str, client_id: str) -> DueMessage | Message:
     """Take a message for immediate delivery, or return it if it was delivered already.
 
     Raise `Refused` if there is none.
@@ -157,21 +172,21 @@ def release(transactions: Transactions, author: str, client_id: str) -> Due | Me
     with transactions.write() as now_ms:
         if rows := _lock(database, _by_client_id(author, client_id)):
             return _start_delivery(database, now_ms, rows)[0]
-        if found := _delivered(database, author, client_id):
+        if found := _find_delivered(database, author, client_id):
             return found[0]
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
 
 
 def cancel(transactions: Transactions, author: str, client_id: str) -> None:
     """Delete a scheduled message, if there is one; raise `Refused` once delivery has begun."""
-    database, own = transactions.database, _by_client_id(author, client_id)
+    database, condition = transactions.database, _by_client_id(author, client_id)
     with transactions.write():
-        pending = own & ScheduledMessageTable.node.is_null(False)
+        pending = condition & ScheduledMessageTable.node.is_null(False)
         if ScheduledMessageTable.delete().where(pending).execute(database):
             return
         # The order matters: the scheduled row is deleted only after the message is stored.
-        in_delivery = ScheduledMessageTable.select().where(own).bind(database).exists()
-        if in_delivery or _delivered(database, author, client_id):
+        in_delivery = ScheduledMessageTable.select().where(condition).bind(database).exists()
+        if in_delivery or _find_delivered(database, author, client_id):
             raise Refused(ErrorCode.DELIVERED, repr(client_id))
 
 
@@ -181,11 +196,15 @@ def _by_client_id(author: str, client_id: str | None) -> Any:
 
 def _lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
-    query = ScheduledMessageTable.select(ScheduledMessageTable.id, _is_held, *_DRAFT).where(where)
+    query = ScheduledMessageTable.select(ScheduledMessageTable.id, _is_held, *_DRAFT_COLUMNS).where(
+        where
+    )
     return fetch_rows(database, query.for_update() if database.for_update else query)
 
 
-def _start_delivery(database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]) -> list[Due]:
+def _start_delivery(
+    database: Database, now_ms: int, rows: Sequence[tuple[Any, ...]]
+) -> list[DueMessage]:
     """Mark the beginning of delivery; if it fails, the rows soon count as late and are retried."""
     values = {ScheduledMessageTable.node: None, _due_at: now_ms, _is_held: False}
     ids = [row[0] for row in rows]
@@ -193,10 +212,10 @@ def _start_delivery(database: Database, now_ms: int, rows: Sequence[tuple[Any, .
         ScheduledMessageTable.update(values).where(ScheduledMessageTable.id.in_(ids)).execute(
             database
         )
-    return [Due(row_id, _draft(*draft)) for row_id, _, *draft in rows]
+    return [DueMessage(row_id, _draft_from_row(*draft)) for row_id, _, *draft in rows]
 
 
-def _draft(
+def _draft_from_row(
     author: str,
     client_id: str,
     sender: str,
@@ -209,7 +228,7 @@ def _draft(
     conversation = receiver if by_desk else author
     parties = (conversation, author, by_desk, sender, receiver, agent)
     # It does not assign the case: its author may be offline by then.
-    return Draft(*parties, msg, client_id, file=file, takes=False)
+    return Draft(*parties, msg, client_id, file=file, assigns_case=False)
 
 
 def _delete(database: Database, ids: Collection[int], where: Any) -> None:
@@ -218,7 +237,7 @@ def _delete(database: Database, ids: Collection[int], where: Any) -> None:
         ScheduledMessageTable.delete().where(rows).execute(database)
 
 
-def _delivered(
+def _find_delivered(
     database: Database, author: str, client_id: str | None, conversation: str | None = None
 ) -> list[Message]:
     """Find the stored message with a client id, the newest if an agent has several."""
@@ -233,7 +252,7 @@ def _time_field(due_at: int, is_held: int) -> dict[str, Any]:
     return {"held_until" if is_held else "due_at": iso_time(due_at)}
 
 
-_DRAFT = (
+_DRAFT_COLUMNS = (
     _author,
     _client_id,
     ScheduledMessageTable.sender,
@@ -242,7 +261,7 @@ _DRAFT = (
     ScheduledMessageTable.msg,
     ScheduledMessageTable.file,
 )
-_LISTED = (
+_LIST_COLUMNS = (
     _client_id,
     ScheduledMessageTable.receiver,
     ScheduledMessageTable.msg,

@@ -18,12 +18,12 @@ from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.bigrams import SearchQuery
 from zmqchat.store.conversations import message_rows
 from zmqchat.store.dialects.base import Database, SearchStatements
-from zmqchat.store.ids import id_text
+from zmqchat.store.ids import format_id
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import Hit, SearchPage
 from zmqchat.store.rows import MessageRow
-from zmqchat.store.search_index import indexed_since, limit_spans, recently_changed, within
+from zmqchat.store.search_index import in_spans, indexed_since, limit_spans, recently_changed
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 MAX_UNINDEXED = 5000  # maximum unindexed messages to scan
@@ -34,7 +34,7 @@ BATCH_CANDIDATES = 200
 _CURSOR = re.compile("[0-9a-f]{16}")
 
 
-class _Tail(NamedTuple):
+class _UnindexedMatches(NamedTuple):
     """Matches among unindexed messages, newest first. ``complete`` means none were skipped.
 
     Rows are read lazily: there may be thousands of long ones.
@@ -66,22 +66,22 @@ class MessageSearch:
         """
         terms = SearchQuery.read(q)
         below = MAX_NUMBER if before is None else _parse_cursor(before)
-        tail = self._tail(terms, below)
+        tail = self._scan_unindexed(terms, below)
         progress = _ScanProgress()
         rows = self._matches(terms, below, tail.rows, progress)
-        found = (Hit(row.to_message(), row.conversation, id_text(row.id)) for row in rows)
+        found = (Hit(row.to_message(), row.conversation, format_id(row.id)) for row in rows)
         hits, has_more = first_page(found, limit)
         if has_more:
             next_cursor: str | None = hits[-1].cursor
         else:
-            next_cursor = None if progress.last is None else id_text(progress.last)
+            next_cursor = None if progress.last is None else format_id(progress.last)
         return SearchPage(hits, next_cursor, complete=tail.complete)
 
     def _matches(
         self, terms: SearchQuery, below: int, tail: Iterator[MessageRow], progress: _ScanProgress
     ) -> Iterator[MessageRow]:
         """Yield each match once."""
-        indexed = self._indexed(terms, below, progress)
+        indexed = self._indexed_matches(terms, below, progress)
         last = below
         for row in heapq.merge(tail, indexed, key=lambda row: row.id, reverse=True):
             if progress.last is not None and row.id < progress.last:
@@ -90,13 +90,13 @@ class MessageSearch:
                 last = row.id
                 yield row
 
-    def _indexed(
+    def _indexed_matches(
         self, terms: SearchQuery, below: int, progress: _ScanProgress
     ) -> Iterator[MessageRow]:
         """Yield the matches among the candidates, which are read lazily."""
-        first = self._statements.scans_first
+        first = self._statements.initial_scan_rows
         if first:
-            newest = self._newest(MessageTable.id < below, first)
+            newest = self._newest_ids(MessageTable.id < below, first)
             yield from self._scan(terms, newest)
             if len(newest) < first:
                 return
@@ -111,7 +111,7 @@ class MessageSearch:
             progress.candidates += len(ids)
         progress.last = below
 
-    def _newest(self, where: Any, limit: int) -> list[int]:
+    def _newest_ids(self, where: Any, limit: int) -> list[int]:
         query = (
             MessageTable.select(MessageTable.id)
             .where(where)
@@ -135,7 +135,7 @@ class MessageSearch:
         condition, condition_values = self._candidate_filter()
         sql, values = self._statements.candidates(terms, below, BATCH_CANDIDATES, condition)
         cursor = self._database.execute_sql(sql, (*condition_values, *values))
-        return [found for (found,) in cursor.fetchall()]
+        return [message_id for (message_id,) in cursor.fetchall()]
 
     def _candidate_filter(self) -> tuple[str, list[Any]]:
         """Return the SQL condition that excludes hidden messages, and its values.
@@ -150,7 +150,7 @@ class MessageSearch:
         sql, values = query.where(is_candidate, visible(self._viewer)).bind(self._database).sql()
         return f"({sql}) > 0", values
 
-    def _tail(self, terms: SearchQuery, below: int) -> _Tail:
+    def _scan_unindexed(self, terms: SearchQuery, below: int) -> _UnindexedMatches:
         database = self._database
         changed = recently_changed(
             database, indexed_since(database), MAX_CONVERSATIONS, self._viewer
@@ -159,9 +159,11 @@ class MessageSearch:
         spans = limit_spans(MAX_UNINDEXED, unindexed, newest=True)
         complete = spans == unindexed and len(changed) < MAX_CONVERSATIONS
         ids = (
-            self._newest(within(spans) & (MessageTable.id < below), MAX_UNINDEXED) if spans else []
+            self._newest_ids(in_spans(spans) & (MessageTable.id < below), MAX_UNINDEXED)
+            if spans
+            else []
         )
-        return _Tail(self._scan(terms, ids), complete)
+        return _UnindexedMatches(self._scan(terms, ids), complete)
 
     def _rows(self, ids: list[int]) -> list[MessageRow]:
         where = MessageTable.id.in_(ids) & visible(self._viewer)
@@ -177,7 +179,7 @@ class _ScanProgress:
 
 
 def _parse_cursor(cursor: str) -> int:
-    found = int(cursor, 16) if _CURSOR.fullmatch(cursor) else -1
-    if not 0 <= found <= MAX_NUMBER:
+    message_id = int(cursor, 16) if _CURSOR.fullmatch(cursor) else -1
+    if not 0 <= message_id <= MAX_NUMBER:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"before: invalid cursor {cursor[:40]!r}")
-    return found
+    return message_id

@@ -24,9 +24,9 @@ from peewee import fn
 
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store import settings
-from zmqchat.store.bigrams import tokens_of
+from zmqchat.store.bigrams import tokenize
 from zmqchat.store.customer_search import SOURCES, WordIndexer
-from zmqchat.store.dialects.base import Clock, Database, SearchStatements, for_rows
+from zmqchat.store.dialects.base import Clock, Database, SearchStatements, expand_rows
 from zmqchat.store.ids import lowest_id
 from zmqchat.store.index_writer import IndexWriter
 from zmqchat.store.models import (
@@ -118,19 +118,19 @@ def limit_spans(messages: int, spans: Sequence[Span], *, newest: bool = False) -
 
     The last span keeps its oldest messages, or its newest ones if ``newest`` is set.
     """
-    cut = []
+    truncated = []
     for span in spans:
         if messages <= 0:
             break
         if newest:
-            cut.append(span._replace(first=max(span.first, span.last - messages + 1)))
+            truncated.append(span._replace(first=max(span.first, span.last - messages + 1)))
         else:
-            cut.append(span._replace(last=min(span.last, span.first + messages - 1)))
+            truncated.append(span._replace(last=min(span.last, span.first + messages - 1)))
         messages -= span.messages
-    return cut
+    return truncated
 
 
-def within(spans: Sequence[Span]) -> Any:
+def in_spans(spans: Sequence[Span]) -> Any:
     """Build a condition that matches messages in any of ``spans``, which must not be empty."""
     parts = [
         (MessageTable.conversation == span.conversation)
@@ -157,7 +157,7 @@ SWEEP_CONVERSATIONS = 200
 BUSY_MESSAGES = 200  # the cluster is busy if it stored this many messages within `BUSY_MS`
 BUSY_MS = 1000
 IDLE_MS = 2000  # the cluster is idle after this long without a message
-IDLE_SHARE = 0.5  # fraction of time spent indexing while idle
+IDLE_DUTY_CYCLE = 0.5  # fraction of time spent indexing while idle
 IDLE_BATCH_FACTOR = 4
 BUSY_PAUSE_FACTOR = 4.0  # on a busy machine, pause this many times as long as a step took
 MAX_WAIT_S = 20.0  # longest pause under load, since a search scans only 5,000 unindexed messages
@@ -171,9 +171,11 @@ class Indexer:
         self._transactions = transactions
         self._search = search
         self._writer = IndexWriter(transactions)
-        self._words = [WordIndexer(transactions, clock, self._writer, source) for source in SOURCES]
+        self._word_indexers = [
+            WordIndexer(transactions, clock, self._writer, source) for source in SOURCES
+        ]
         # Conversation id reached by the startup sweep, or None when it is done.
-        self._swept_to: int | None = MAX_NUMBER
+        self._sweep_cursor: int | None = MAX_NUMBER
         self._since_ms = 0  # after the sweep, all changes before this time are indexed
         self._caught_up_at = time.monotonic()  # when the index was last complete
         self._is_idle = False
@@ -188,13 +190,13 @@ class Indexer:
             return POLL_INTERVAL_S
         self._is_idle = not self._stored_recently(1, IDLE_MS)
         started, held_before_s = time.monotonic(), self._writer.held_s
-        more = any([self.step(), *(indexer.step() for indexer in self._words)])
-        took_s = time.monotonic() - started
+        more = any([self.step(), *(indexer.step() for indexer in self._word_indexers)])
+        elapsed_s = time.monotonic() - started
         if self._is_idle:
-            pause_s = took_s * (1 / IDLE_SHARE - 1)
+            pause_s = elapsed_s * (1 / IDLE_DUTY_CYCLE - 1)
         else:
             held_s = self._writer.held_s - held_before_s
-            pause_s = max(held_s * (1 / self._search.share - 1), took_s * BUSY_PAUSE_FACTOR)
+            pause_s = max(held_s * (1 / self._search.duty_cycle - 1), elapsed_s * BUSY_PAUSE_FACTOR)
         return pause_s if more else max(pause_s, POLL_INTERVAL_S)
 
     def _should_pause(self) -> bool:
@@ -206,17 +208,17 @@ class Indexer:
     def _stored_recently(self, messages: int, within_ms: int) -> bool:
         recent = MessageTable.id >= lowest_id(time.time_ns() // 1_000_000 - within_ms)
         query = MessageTable.select(MessageTable.id).where(recent).order_by(MessageTable.id)
-        nth = query.limit(1).offset(messages - 1).bind(self._transactions.reading)
+        nth = query.limit(1).offset(messages - 1).bind(self._transactions.reader)
         return nth.scalar() is not None
 
     def step(self) -> bool:
         """Index some messages; return whether there may be more."""
-        reading = self._transactions.reading  # most steps find nothing to do
-        if self._swept_to is not None:
-            return self._sweep(reading, self._swept_to)
-        newest_ms = newest_change(reading)  # read first, so the next step finds later changes
-        spans = unindexed_since(reading, self._since_ms, BATCH_CONVERSATIONS)
-        done = self._index(reading, spans)
+        reader = self._transactions.reader  # most steps find nothing to do
+        if self._sweep_cursor is not None:
+            return self._sweep(reader, self._sweep_cursor)
+        newest_ms = newest_change(reader)  # read first, so the next step finds later changes
+        spans = unindexed_since(reader, self._since_ms, BATCH_CONVERSATIONS)
+        done = self._index(reader, spans)
         if done == len(spans) < BATCH_CONVERSATIONS:
             self._since_ms = max(self._since_ms, newest_ms)
             self._caught_up_at = time.monotonic()
@@ -224,20 +226,20 @@ class Indexer:
         self._since_ms = max(self._since_ms, spans[min(done, len(spans) - 1)].updated_at)
         return True
 
-    def _sweep(self, reading: Database, last: int) -> bool:
+    def _sweep(self, reader: Database, last: int) -> bool:
         if last == MAX_NUMBER:
-            self._since_ms = newest_change(reading)
-        spans = created_before(reading, last, SWEEP_CONVERSATIONS)
+            self._since_ms = newest_change(reader)
+        spans = created_before(reader, last, SWEEP_CONVERSATIONS)
         unindexed = [span for span in spans if span.messages]
-        if self._index(reading, unindexed) < len(unindexed):
+        if self._index(reader, unindexed) < len(unindexed):
             return True
-        self._swept_to = spans[-1].conversation if len(spans) == SWEEP_CONVERSATIONS else None
-        if self._swept_to is None and indexed_since(reading) < self._since_ms:
+        self._sweep_cursor = spans[-1].conversation if len(spans) == SWEEP_CONVERSATIONS else None
+        if self._sweep_cursor is None and indexed_since(reader) < self._since_ms:
             with self._transactions.write():
                 self._save_progress()
         return True
 
-    def _index(self, reading: Database, spans: list[Span]) -> int:
+    def _index(self, reader: Database, spans: list[Span]) -> int:
         """Index one batch from the start of ``spans``; return the number of completed spans.
 
         With SQLite the transaction blocks all other writes, so everything possible is prepared
@@ -247,27 +249,27 @@ class Indexer:
             return 0
         database = self._transactions.database
         batch, texts = _next_batch(
-            reading, spans, BATCH_MESSAGES * (IDLE_BATCH_FACTOR if self._is_idle else 1)
+            reader, spans, BATCH_MESSAGES * (IDLE_BATCH_FACTOR if self._is_idle else 1)
         )
-        tokens = {message_id: tokens_of(msg) for message_id, msg in texts}
-        lock = _compile(database, self._search.locking(_progress_row(), shared=False))
-        marks = _compile(database, _marks(batch))
-        locking = self._search.locking(
-            MessageTable.select(MessageTable.id).where(within(batch)), shared=True
+        tokens = {message_id: tokenize(msg) for message_id, msg in texts}
+        lock = _compile(database, self._search.with_row_lock(_progress_row(), shared=False))
+        marks = _compile(database, _marks_query(batch))
+        lock_query = self._search.with_row_lock(
+            MessageTable.select(MessageTable.id).where(in_spans(batch)), shared=True
         )
-        messages = _compile(database, locking)
-        changes = list(_changes(database, batch, tokens))
+        messages = _compile(database, lock_query)
+        changes = list(_write_statements(database, batch, tokens))
 
         def store() -> bool:
             ((since_ms,),) = _run(database, lock)  # waits for any other node that is indexing
-            upto = dict(_run(database, marks))
-            if any(upto.get(span.conversation, 0) != span.first - 1 for span in batch):
+            indexed_seqs = dict(_run(database, marks))
+            if any(indexed_seqs.get(span.conversation, 0) != span.first - 1 for span in batch):
                 return False  # another node has already indexed part of the batch
             if {message_id for (message_id,) in _run(database, messages)} != tokens.keys():
                 return False  # some of the messages have been deleted
             for change in changes:
                 database.execute_sql(*change)
-            if self._swept_to is None and int(since_ms) < self._since_ms:
+            if self._sweep_cursor is None and int(since_ms) < self._since_ms:
                 self._save_progress()
             return True
 
@@ -290,7 +292,7 @@ def _next_batch(
     """Limit spans to the size of one step, and read the ids and texts of their messages."""
     while True:
         batch = limit_spans(messages, spans)
-        query = MessageTable.select(MessageTable.id, MessageTable.msg).where(within(batch))
+        query = MessageTable.select(MessageTable.id, MessageTable.msg).where(in_spans(batch))
         texts = [(message_id, msg) for message_id, msg in fetch_rows(database, query)]
         if messages == 1 or sum(len(msg) for _, msg in texts) <= BATCH_CHARS:
             return batch, texts
@@ -314,19 +316,19 @@ def _progress_row() -> Any:
     return SettingTable.select(SettingTable.value).where(SettingTable.key == settings.SEARCH_SINCE)
 
 
-def _marks(spans: list[Span]) -> Any:
+def _marks_query(spans: list[Span]) -> Any:
     ids = [span.conversation for span in spans]
     query = SearchMarkTable.select(SearchMarkTable.conversation, SearchMarkTable.seq)
     return query.where(SearchMarkTable.conversation.in_(ids))
 
 
-def _changes(
+def _write_statements(
     database: Database, spans: list[Span], tokens: Mapping[int, str]
 ) -> Iterator[_Compiled]:
     """Yield the statements that store tokens and marks, in plain SQL because peewee is slower."""
     placeholders = f"[({database.param},{database.param})]"
     if tokens:
         sql = f"INSERT INTO search_text (message, tokens) VALUES {placeholders}"  # nosec B608 # noqa: S608 - placeholders only
-        yield for_rows(sql, len(tokens)), [value for row in tokens.items() for value in row]
+        yield expand_rows(sql, len(tokens)), [value for row in tokens.items() for value in row]
     sql = f"REPLACE INTO search_mark (conversation, seq) VALUES {placeholders}"  # nosec B608 # noqa: S608 - as above
-    yield for_rows(sql, len(spans)), [value for span in spans for value in (span[0], span.last)]
+    yield expand_rows(sql, len(spans)), [value for span in spans for value in (span[0], span.last)]

@@ -12,7 +12,7 @@ from zmqchat.store.models import ConversationTable, SiteSightingTable
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
-_FINISHED = "first_start_finished"
+_FINISHED_KEY = "first_start_finished"
 
 
 class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
@@ -35,7 +35,7 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
 
 def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> SetupStatus:
     hours = [config.support.hours, *(site.hours for site in config.auth.sites)]
-    people = [account for account in accounts.agents(database) if account.role is not Role.BOT]
+    people = [account for account in accounts.list_agents(database) if account.role is not Role.BOT]
     steps = SetupSteps(
         tried_chat=ConversationTable.select().where(visible(viewer)).bind(database).exists(),
         pasted_code=SiteSightingTable.select().bind(database).exists(),
@@ -43,9 +43,9 @@ def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> S
         invited_colleague=len(people) > 1,
     )
     is_in_use = config.auth.sites or steps.set_hours or steps.tried_chat
-    is_new = not is_in_use and settings.get(database, _FINISHED) is None
-    return SetupStatus(restore_hold.is_held(database), nodes.outdated(database), is_new, steps)
+    is_new = not is_in_use and settings.get(database, _FINISHED_KEY) is None
+    return SetupStatus(restore_hold.is_held(database), nodes.list_outdated(database), is_new, steps)
 
 
-def finish_first_start(transactions: Transactions) -> None:
-    settings.set_default(transactions.database, _FINISHED, "1")
+def mark_finished(transactions: Transactions) -> None:
+    settings.set_default(transactions.database, _FINISHED_KEY, "1")

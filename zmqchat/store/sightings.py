@@ -1,4 +1,4 @@
-"""When the widget of each site was last loaded on each of its origins."""
+"""Sightings: when each site's widget was last loaded on each of its origins."""
 
 from __future__ import annotations
 

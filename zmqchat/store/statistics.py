@@ -42,7 +42,7 @@ class Numbers(msgspec.Struct, rename="camel"):
     waiting: int  # customers who are currently waiting
     longest_ms: int | None  # the longest current wait
     median_ms: int | None  # median time from the first unanswered message to the answer
-    most_ms: int | None  # 90 % were answered within this time
+    most_ms: int | None  # 90th percentile of the waiting time
     unanswered: int  # waits that ended without an answer, because the case was closed
     total: Figures
     agents: list[Figures]
@@ -51,7 +51,7 @@ class Numbers(msgspec.Struct, rename="camel"):
     display_names: dict[str, str]
 
 
-class Days(NamedTuple):
+class DayRange(NamedTuple):
     """Days in a time zone; ``boundaries`` are their beginnings, and the end of the last one."""
 
     first: datetime.date
@@ -66,14 +66,14 @@ class Days(NamedTuple):
         return self.boundaries[bisect.bisect_right(self.boundaries, ms) - 1]
 
 
-def days_between(first: datetime.date, last: datetime.date, zone: zoneinfo.ZoneInfo) -> Days:
+def days_between(first: datetime.date, last: datetime.date, zone: zoneinfo.ZoneInfo) -> DayRange:
     midnight = datetime.time()
     dates = [first + datetime.timedelta(n) for n in range((last - first).days + 2)]
     starts = [datetime.datetime.combine(date, midnight, zone) for date in dates]
-    return Days(first, [int(start.timestamp() * 1000) for start in starts])
+    return DayRange(first, [int(start.timestamp() * 1000) for start in starts])
 
 
-class _Rated(NamedTuple):
+class _RatingRow(NamedTuple):
     """A rating, with the keys that it is counted by."""
 
     is_good: bool
@@ -83,7 +83,7 @@ class _Rated(NamedTuple):
 
 
 def read(
-    database: Database, days: Days, now_ms: int, teams: Collection[str] | None = None
+    database: Database, days: DayRange, now_ms: int, teams: Collection[str] | None = None
 ) -> Numbers:
     """Compute the statistics of these days, and of the customers who are currently waiting.
 
@@ -106,12 +106,14 @@ def read(
     )
     ratings = _ratings(database, days, teams)
 
-    def by(key: Any, key_of: Callable[[_Rated], Any]) -> dict[Any, Figures]:
-        return _figures(database, answered, key, [(key_of(item), item.is_good) for item in ratings])
+    def by(key: Any, key_of: Callable[[_RatingRow], Any]) -> dict[Any, Figures]:
+        return _aggregate(
+            database, answered, key, [(key_of(item), item.is_good) for item in ratings]
+        )
 
     total = by(peewee.Value(0), lambda _: 0).get(0, Figures(""))
     agents = by(EndedWaitTable.agent, lambda item: item.agent)
-    found = by(_day_of(database, EndedWaitTable.ended_at, days), lambda item: item.day)
+    by_day = by(_truncate_to_day(database, EndedWaitTable.ended_at, days), lambda item: item.day)
     return Numbers(
         waiting=waiting,
         longest_ms=None if since is None else max(0, now_ms - since),
@@ -122,7 +124,7 @@ def read(
         agents=_busiest_first(agents),
         sites=_busiest_first(by(EndedWaitTable.site, lambda item: item.site)),
         days=[
-            msgspec.structs.replace(found.get(begin, Figures("")), name=date)
+            msgspec.structs.replace(by_day.get(begin, Figures("")), name=date)
             for begin, date in days.dates().items()
         ],
         display_names=accounts.display_names(database, [name for name in agents if name]),
@@ -134,19 +136,19 @@ def _conversations_in(teams: Collection[str]) -> Any:
     return query.where(ConversationTable.team.in_(sorted(teams)))
 
 
-def _figures(
+def _aggregate(
     database: Database, answered: Any, key: Any, ratings: list[tuple[Any, bool]]
 ) -> dict[Any, Figures]:
     """Group answers by a column, and add ``ratings``, each given with its key."""
     conversations = fn.COUNT(EndedWaitTable.conversation.distinct())
     query = EndedWaitTable.select(key.alias("name"), conversations, fn.COUNT(EndedWaitTable.id))
     rows = _rows(database, query.where(answered).group_by(peewee.SQL("name")))
-    found = {name: Figures(str(name), *counts) for name, *counts in rows}
+    groups = {name: Figures(str(name), *counts) for name, *counts in rows}
     for name, is_good in ratings:
-        figures = found.setdefault(name, Figures(str(name or "")))
+        figures = groups.setdefault(name, Figures(str(name or "")))
         figures.good += is_good
         figures.bad += not is_good
-    return found
+    return groups
 
 
 def _busiest_first(figures: dict[Any, Figures]) -> list[Figures]:
@@ -156,13 +158,13 @@ def _busiest_first(figures: dict[Any, Figures]) -> list[Figures]:
 def _percentile(database: Database, answered: Any, answers: int, percent: int) -> int | None:
     """Return the time within which this percentage of customers was answered."""
     waited = EndedWaitTable.ended_at - EndedWaitTable.since
-    before = max(0, (answers * percent + 99) // 100 - 1)
-    query = EndedWaitTable.select(waited).where(answered).order_by(waited).limit(1).offset(before)
-    found: int | None = query.bind(database).scalar()
-    return found
+    offset = max(0, (answers * percent + 99) // 100 - 1)
+    query = EndedWaitTable.select(waited).where(answered).order_by(waited).limit(1).offset(offset)
+    wait_ms: int | None = query.bind(database).scalar()
+    return wait_ms
 
 
-def _day_of(database: Database, column: Any, days: Days) -> Any:
+def _truncate_to_day(database: Database, column: Any, days: DayRange) -> Any:
     """Build an SQL expression that truncates a timestamp to its day, allowing for DST changes."""
     on_server = isinstance(database, peewee.MySQLDatabase)
 
@@ -181,7 +183,7 @@ def _day_of(database: Database, column: Any, days: Days) -> Any:
     return peewee.Case(None, changes, day_start(start)) if changes else day_start(start)
 
 
-def _ratings(database: Database, days: Days, teams: Collection[str] | None) -> list[_Rated]:
+def _ratings(database: Database, days: DayRange, teams: Collection[str] | None) -> list[_RatingRow]:
     """Read all ratings: there is at most one each time that a case is closed."""
     columns = (
         CaseEntryTable.kind,
@@ -194,7 +196,7 @@ def _ratings(database: Database, days: Days, teams: Collection[str] | None) -> l
     if teams is not None:
         query = query.where(CaseEntryTable.conversation.in_(_conversations_in(teams)))
     return [
-        _Rated(kind == Rating.GOOD, agent, get_customer_site(customer), days.start_of(at))
+        _RatingRow(kind == Rating.GOOD, agent, get_customer_site(customer), days.start_of(at))
         for kind, agent, customer, at in _rows(database, query)
     ]
 

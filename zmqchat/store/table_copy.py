@@ -18,7 +18,7 @@ from zmqchat.store.models import (
     fetch_rows,
     tables,
 )
-from zmqchat.store.transactions import Report
+from zmqchat.store.transactions import ProgressCallback
 
 BATCH_ROWS = 500
 BATCH_FILE_CHUNKS = 4
@@ -26,7 +26,7 @@ BATCH_FILE_CHUNKS = 4
 _DERIVED_TABLES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordTable)
 
 
-def replace_rows(source: Database, target: Database, report: Report) -> None:
+def replace_rows(source: Database, target: Database, report: ProgressCallback) -> None:
     """Replace all rows in ``target`` with those from ``source``, in one transaction."""
     with target.atomic():
         for model in reversed(tables()):

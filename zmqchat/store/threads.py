@@ -18,7 +18,7 @@ from zmqchat.errors import QueryTimeout, StoreUnavailable
 from zmqchat.store.dialects.base import Database, Dialect, ErrorKind, error_text, retry_delays_s
 from zmqchat.tasks import is_cancelled
 
-THREADS = 4
+POOL_SIZE = 4
 NICE = 10
 
 _Result = TypeVar("_Result")
@@ -30,15 +30,15 @@ def lower_priority() -> None:
         os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), NICE)
 
 
-class Threads:
-    """Runs functions that use ``database``, at most `THREADS` at once."""
+class DatabaseThreadPool:
+    """Runs functions that use ``database``, at most `POOL_SIZE` at once."""
 
     def __init__(self, dialect: Dialect) -> None:
         self.database: Database = dialect.database(for_writing=False)
         self._dialect = dialect
         # Include driver errors, since peewee does not always wrap them (e.g. while fetching rows).
         self._errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
-        self._pool = concurrent.futures.ThreadPoolExecutor(THREADS, "store", lower_priority)
+        self._pool = concurrent.futures.ThreadPoolExecutor(POOL_SIZE, "store", lower_priority)
         self._connections: set[Any] = set()
         self._lock = threading.Lock()
 
@@ -65,13 +65,13 @@ class Threads:
 
     async def _run_in_thread(self, work: Callable[[], _Result]) -> _Result:
         try:
-            running = asyncio.get_running_loop().run_in_executor(self._pool, self._run, work)
+            future = asyncio.get_running_loop().run_in_executor(self._pool, self._run, work)
         except RuntimeError:  # the pool is shut down
             raise StoreUnavailable("the store is closed") from None
         try:
-            return await running
+            return await future
         except asyncio.CancelledError:
-            if running.cancelled() and not is_cancelled():
+            if future.cancelled() and not is_cancelled():
                 raise StoreUnavailable("the store is closed") from None
             raise
 
@@ -80,18 +80,18 @@ class Threads:
             return self._run_connected(work)
         except self._errors as error:
             self._disconnect()
-            if self._dialect.timed_out(error) and not self._dialect.lost(error):
+            if self._dialect.is_timeout(error) and not self._dialect.is_disconnect(error):
                 raise QueryTimeout(f"database query timed out: {error_text(error)}") from error
             cause = self._dialect.explain(error)
             raise StoreUnavailable(f"the database is unavailable: {cause}") from error
 
     def _run_connected(self, work: Callable[[], _Result]) -> _Result:
         """Run a function; if an existing connection was lost, run it again on a new one."""
-        fresh = self._connect()
+        is_new = self._connect()
         try:
             return work()
         except self._errors as error:
-            if fresh or self._dialect.timed_out(error) or not self._dialect.lost(error):
+            if is_new or self._dialect.is_timeout(error) or not self._dialect.is_disconnect(error):
                 raise
         self._disconnect()
         self._connect()
@@ -99,11 +99,11 @@ class Threads:
 
     def _connect(self) -> bool:
         """Connect this thread if necessary; return whether the connection is new."""
-        fresh: bool = self.database.connect(reuse_if_open=True)
-        if fresh:
+        is_new: bool = self.database.connect(reuse_if_open=True)
+        if is_new:
             with self._lock:
                 self._connections.add(self.database.connection())  # `close` runs in another thread
-        return fresh
+        return is_new
 
     def _disconnect(self) -> None:
         if not self.database.is_closed():

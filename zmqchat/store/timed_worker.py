@@ -14,7 +14,7 @@ from typing import NamedTuple
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store import leases
 from zmqchat.store.database import Store
-from zmqchat.tasks import Repeating
+from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
@@ -41,7 +41,7 @@ class TimedWorker:
     """Runs the steps of due jobs in turn; ``owner`` identifies this node."""
 
     def __init__(self, store: Store, owner: str, jobs: Sequence[TimedJob]) -> None:
-        self.polling = Repeating(
+        self.poll_task = PeriodicTask(
             "run timed jobs", self.poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
         )
         self._store = store

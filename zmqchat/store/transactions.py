@@ -10,13 +10,13 @@ import peewee
 
 from zmqchat.errors import StartError
 from zmqchat.store import migrate
-from zmqchat.store.dialects import dialect_of
-from zmqchat.store.dialects.base import Clock, Cursor, Database, Statements, start_errors
+from zmqchat.store.dialects import dialect_from_url
+from zmqchat.store.dialects.base import Clock, Cursor, Database, Statements, as_start_error
 from zmqchat.store.erased_names import ErasedNames
 from zmqchat.store.events import Events
 from zmqchat.store.migrate import SchemaState
 
-Report = Callable[[str], None]  # receives the progress of a long operation
+ProgressCallback = Callable[[str], None]  # receives the progress of a long operation
 
 
 def ignore_progress(_: str) -> None:
@@ -26,7 +26,7 @@ def ignore_progress(_: str) -> None:
 class Transactions:
     """Begins write transactions on ``database``; ``names`` hashes its erased names.
 
-    ``reading`` is a connection for reads before a transaction, which block no writer. ``events``
+    ``reader`` is a connection for reads before a transaction, which block no writer. ``events``
     queues events for webhooks and e-mail; leave it out where no such events can occur.
     """
 
@@ -36,11 +36,11 @@ class Transactions:
         statements: Statements,
         clock: Clock,
         names: ErasedNames,
-        reading: Database | None = None,
+        reader: Database | None = None,
         events: Events | None = None,
     ) -> None:
         self.database = database
-        self.reading = database if reading is None else reading
+        self.reader = database if reader is None else reader
         self.node = ""  # the name of this node for the audit log, "" for a command
         self.names = names
         self.events = events or Events(statements)
@@ -77,7 +77,7 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
     With ``may_create``, the database is first created or migrated, as at node startup. Database
     errors, including those inside the block, are raised as a one-line `StartError`.
     """
-    dialect = dialect_of(url)
+    dialect = dialect_from_url(url)
     if may_create:
         migrate.migrate(dialect)
     elif not dialect.exists():
@@ -85,7 +85,7 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
     # Commands may scan the whole database, so they get no query timeout.
     database = dialect.database(for_writing=True, no_timeout=True)
     try:
-        with start_errors(dialect):
+        with as_start_error(dialect):
             with database.connection_context():
                 state = migrate.schema_state(database)
             if state is not SchemaState.CURRENT:

@@ -24,7 +24,7 @@ import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.batch import Batch, JobResult
-from zmqchat.store.dialects.base import MAX_WAIT_S, Clock, Dialect, ErrorKind, retry_delays_s
+from zmqchat.store.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.events import Events
 from zmqchat.store.ids import MessageIds
 from zmqchat.store.queue import Append, Job, JobQueue
@@ -91,7 +91,7 @@ class Writer:
         self.router: Router | None = None
         self._now_ms = 0
         self._queue = JobQueue(max_jobs, max_bytes)
-        self._waking = False  # a wake is scheduled
+        self._wake_scheduled = False  # a wake is scheduled
         self.counts = StoreCounts(self._queue)
         self._deadline: float | None = None  # a time.monotonic() timestamp, set by `close`
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
@@ -106,23 +106,23 @@ class Writer:
             raise RuntimeError("append before register: message ids need the node number")
         if not self._queue.put(job):
             return False
-        if not self._waking:
-            self._waking = True
+        if not self._wake_scheduled:
+            self._wake_scheduled = True
             self._loop.call_soon(self._wake)
         return True
 
     def _wake(self) -> None:
-        self._waking = False
+        self._wake_scheduled = False
         self._queue.wake()
 
     def close(self, deadline_s: float) -> None:
-        """Finish the queued writes, and refuse the remaining ones as busy at the deadline; blocks.
+        """Finish the queued writes, and refuse the rest as busy at the deadline. Blocking.
 
         Don't call this in the event loop's thread, which must receive the results.
         """
         self._deadline = time.monotonic() + deadline_s
         self._queue.close()
-        self._thread.join(deadline_s + MAX_WAIT_S + 2)
+        self._thread.join(deadline_s + MAX_BACKOFF_S + 2)
         if self._thread.is_alive():
             log.error(
                 "database %s is not responding, abandoned %d writes",
@@ -187,11 +187,11 @@ class Writer:
                 self.counts.write_error = f"writes are failing, retrying: {cause}"
             else:
                 if tries[ErrorKind.TRANSIENT]:
-                    lasted_s = time.monotonic() - started
+                    outage_s = time.monotonic() - started
                     log.info(
                         "database %s is accepting writes again after %.1f s",
                         self._dialect.where,
-                        lasted_s,
+                        outage_s,
                     )
                 self.counts.write_error = None
                 return results
@@ -202,25 +202,27 @@ class Writer:
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         batch = Batch(jobs, self._name_hash, self.events, self._assign_ids, self.router)
-        database, has_begun = self.database, False
+        database, in_transaction = self.database, False
         try:
             database.connect(reuse_if_open=True)
             database.begin()
-            has_begun = True
+            in_transaction = True
             cursor = database.cursor()
             self._now_ms = max(self._now_ms, self._clock(cursor))
             batch.write(cursor, self._dialect.statements, self._now_ms, is_retry=is_retry)
             database.commit()
         except BaseException as error:
-            self._roll_back(error, has_begun=has_begun)
+            self._roll_back(error, in_transaction=in_transaction)
             raise
         self.counts.stored += batch.stored
         self.counts.duplicates += batch.duplicates
         self.counts.refused += batch.refused
         return batch.results
 
-    def _roll_back(self, error: BaseException, *, has_begun: bool) -> None:
-        if not has_begun or (isinstance(error, Exception) and self._dialect.lost(error)):
+    def _roll_back(self, error: BaseException, *, in_transaction: bool) -> None:
+        if not in_transaction or (
+            isinstance(error, Exception) and self._dialect.is_disconnect(error)
+        ):
             self._disconnect()  # disconnecting also rolls back
             return
         try:

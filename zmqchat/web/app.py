@@ -6,9 +6,9 @@ from typing import Any
 
 from tornado.web import Application
 
-from zmqchat.web.bundle import FOLDER
+from zmqchat.web.bundle import PAGES_DIR
 from zmqchat.web.chat_socket import ChatSocketHandler
-from zmqchat.web.embedding import SiteHosts, SitePageHandler, WidgetHandler, WidgetLookHandler
+from zmqchat.web.embedding import SiteOrigins, SitePageHandler, WidgetHandler, WidgetLookHandler
 from zmqchat.web.html_pages import MovedHandler, NotFoundHandler, PageHandler, PreviewHandler
 from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.other_versions import OtherVersions
@@ -18,8 +18,8 @@ from zmqchat.web.server.http import count_refusals
 from zmqchat.web.services import Services
 from zmqchat.web.static import (
     IconHandler,
-    OtherVersion,
     OtherVersionHandler,
+    OtherVersionMatcher,
     PageFileHandler,
     PageScriptHandler,
 )
@@ -30,8 +30,8 @@ PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
 
 PAGE_SCRIPT = _PAGES + r"page-([a-z-]+\.js)"
 
-OPEN_PAGES = {"/desk": "desk.html", "/look": "look.html"}
-AUTH_PAGES = {
+OPEN_MODE_PAGES = {"/desk": "desk.html", "/look": "look.html"}
+ACCOUNTS_MODE_PAGES = {
     "/desk": "desk.html",
     "/sign-in": "sign-in.html",
     "/team": "team.html",
@@ -47,11 +47,11 @@ AUTH_PAGES = {
 
 def make_app(services: Services, sockets: OpenSockets) -> Application:
     has_accounts = services.access.sign_ins is not None
-    pages = AUTH_PAGES if has_accounts else OPEN_PAGES
+    pages = ACCOUNTS_MODE_PAGES if has_accounts else OPEN_MODE_PAGES
     versions = OtherVersions(services.cluster, services.config.tls)
     preview = ("/preview", PreviewHandler, {"services": services, "page": "preview.html"})
-    look = ("/look", MovedHandler, {"path": "/settings/website"})
-    with_accounts: list[Any] = [preview, look] if has_accounts else []
+    look_redirect = ("/look", MovedHandler, {"path": "/settings/website"})
+    account_routes: list[Any] = [preview, look_redirect] if has_accounts else []
     app = Application(
         [
             (
@@ -69,18 +69,18 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             (r"/chat", SitePageHandler, {"services": services, "page": "framed.html"}),
             (r"/widget\.js", WidgetHandler, {"services": services}),
             (r"/widget-look\.js", WidgetLookHandler, {"services": services}),
-            *with_accounts,
+            *account_routes,
             (r"/favicon\.ico", IconHandler),
-            (OtherVersion(), OtherVersionHandler, {"versions": versions}),
+            (OtherVersionMatcher(), OtherVersionHandler, {"versions": versions}),
             (PAGE_SCRIPT, PageScriptHandler),
-            (PAGE_FILE, PageFileHandler, {"path": str(FOLDER)}),
+            (PAGE_FILE, PageFileHandler, {"path": str(PAGES_DIR)}),
         ],
         default_handler_class=NotFoundHandler,
         default_handler_args={"services": services},
         limiter=services.limiter,
         origins=services.access.origins,
         versions=versions,
-        site_hosts=SiteHosts(services),
+        site_origins=SiteOrigins(services),
         log_function=count_refusals,  # instead of an access log
     )
     app.add_transform(Compression)

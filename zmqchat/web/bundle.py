@@ -21,10 +21,10 @@ from pathlib import Path
 import rcssmin
 import rjsmin
 
-FOLDER = Path(__file__).parent / "pages"
+PAGES_DIR = Path(__file__).parent / "pages"
 
 _MINIFY: dict[str, Callable[[str], str]] = {".js": rjsmin.jsmin, ".css": rcssmin.cssmin}
-KINDS = (*_MINIFY, ".svg")
+ASSET_SUFFIXES = (*_MINIFY, ".svg")
 
 _MODULE = r'"(?P<module>\.{1,2}/(?!i18n/)(?:[\w-]+/)?[\w-]+\.js)"'
 _IMPORT = re.compile(rf"import(?:\{{(?P<names>[^}}]*)\}}from)?{_MODULE};?")
@@ -39,7 +39,7 @@ _WIDGET = (
     "widget.js",
 )
 _BUNDLE = """\
-const $made={{}},$use=(name)=>$made[name]??=$modules[name]();
+const $cache={{}},$use=(name)=>$cache[name]??=$modules[name]();
 const $modules={{
 {modules}
 }};
@@ -47,13 +47,13 @@ await $use("{entry}");
 """
 
 
-def minified(path: Path) -> bytes:
+def read_minified(path: Path) -> bytes:
     """Return the current content of a file without comments and indentation."""
-    return _minified(path, path.stat().st_mtime_ns)
+    return _minify_cached(path, path.stat().st_mtime_ns)
 
 
 @functools.lru_cache(maxsize=256)
-def _minified(path: Path, _changed_ns: int) -> bytes:
+def _minify_cached(path: Path, _changed_ns: int) -> bytes:
     minify = _MINIFY.get(path.suffix)
     text = path.read_bytes()
     return text if minify is None else minify(text.decode()).encode()
@@ -61,25 +61,25 @@ def _minified(path: Path, _changed_ns: int) -> bytes:
 
 @functools.lru_cache(maxsize=128)  # large enough to cache every module
 def page_script(entry: str, _version: str) -> bytes:
-    return bundle(entry, lambda name: minified(FOLDER / name).decode()).encode()
+    return bundle(entry, lambda name: read_minified(PAGES_DIR / name).decode()).encode()
 
 
 @functools.lru_cache(maxsize=1)  # requested on every page of an embedding site
 def widget_script(_version: str) -> str:
     """Return the widget script for sites: not a module, but with its own scope."""
-    parts = "".join(f"{minified(FOLDER / part).decode()}\n" for part in _WIDGET)
-    style = minified(FOLDER / "styles/widget.css").decode()
+    parts = "".join(f"{read_minified(PAGES_DIR / part).decode()}\n" for part in _WIDGET)
+    style = read_minified(PAGES_DIR / "styles/widget.css").decode()
     return f"(()=>{{{parts}}})();".replace('"{{style}}"', json.dumps(style))
 
 
 def bundle(entry: str, read: Callable[[str], str]) -> str:
     """Return one script for a module and all its imports; ``read`` returns a minified module."""
     modules: dict[str, str] = {}
-    _add(entry, read, modules, ())
+    _add_module(entry, read, modules, ())
     return _BUNDLE.format(entry=entry, modules=",\n".join(modules.values()))
 
 
-def _add(
+def _add_module(
     name: str, read: Callable[[str], str], modules: dict[str, str], importers: tuple[str, ...]
 ) -> None:
     if name in importers:
@@ -89,11 +89,11 @@ def _add(
     text = read(name)
     for pattern in (_IMPORT, _DYNAMIC_IMPORT):
         for imported in pattern.finditer(text):
-            _add(_resolved(name, imported["module"]), read, modules, (*importers, name))
+            _add_module(_resolve(name, imported["module"]), read, modules, (*importers, name))
     modules[name] = f'"{name}":async()=>{{{_as_function(name, text)}}}'
 
 
-def _resolved(importer: str, module: str) -> str:
+def _resolve(importer: str, module: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(importer), module))
 
 
@@ -101,10 +101,10 @@ def _as_function(name: str, text: str) -> str:
     def use(match: re.Match[str]) -> str:
         names = match["names"]
         binding = "" if names is None else f"const{{{names.replace(' as ', ':')}}}="
-        return f'{binding}await $use("{_resolved(name, match["module"])}");'
+        return f'{binding}await $use("{_resolve(name, match["module"])}");'
 
     def use_dynamic(match: re.Match[str]) -> str:
-        return f'$use("{_resolved(name, match["module"])}")'
+        return f'$use("{_resolve(name, match["module"])}")'
 
     exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
     text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, text))

@@ -34,7 +34,7 @@ from zmqchat.web.open_sockets import OpenSockets
 from zmqchat.web.server.websocket import TextWebSocketHandler, WebSocketConnection
 from zmqchat.web.services import Services
 
-_reports = RateLimitedLog(logging.getLogger(__name__))
+_throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
 PAGE_PING_MS = 10_000  # how often a page is asked to send PING
 MAX_MISSED_PONGS = 2
@@ -52,7 +52,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._message_bytes = services.limiter.limits.message_bytes
         self._slot: Slot | None = None
         self._session: Session | None = None
-        self._refused: Session | None = None  # a rejected session that is still owed the reason
+        self._rejected_session: Session | None = (
+            None  # a rejected session that is still owed the reason
+        )
         self._allowance: Allowance | None = None
         self._writing = False
         self._received_data = True
@@ -117,7 +119,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             slot = self._slot = self._limiter.sockets.open_websocket(
                 self.request, user, agent=session.agent
             )
-            await self._services.chat.open(session, proof, functools.partial(self._greet, session))
+            await self._services.chat.open(
+                session, proof, functools.partial(self._send_welcome, session)
+            )
         except Limited as limited:
             return self._reject_limited(limited)
         except Refused as refused:
@@ -130,10 +134,10 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             if refused.code is ErrorCode.ERASED and session.v1:
                 session.outbox.take()  # discard events meant for an admitted client
                 session.push(erased_frame(user))
-                self._refused = session
+                self._rejected_session = session
             return True
         except StoreUnavailable as error:
-            _reports.warn("connection rejected, database unavailable", "clients", str(error))
+            _throttled_log.warn("connection rejected, database unavailable", "clients", str(error))
             return self._reject(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
         self._session = session
         self._allowance = self._limiter.events.start_session(user, agent=session.agent)
@@ -163,7 +167,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         offered = self.request.headers.get("Sec-WebSocket-Protocol", "").split(",")
         return self.select_subprotocol([name.strip() for name in offered]) == PROTOCOL_V1
 
-    def _greet(self, session: Session, continue_: str | None) -> None:
+    def _send_welcome(self, session: Session, continue_: str | None) -> None:
         """Send WELCOME to a v1 client, unless a newer login has already replaced it."""
         if session.v1 and self._end_code is None:
             session.push(self._welcome(session, continue_))
@@ -171,8 +175,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     async def open(self, user: str) -> None:
         session = self._session
         if session is None:
-            if self._refused is not None:
-                self._write_last(self._refused)
+            if self._rejected_session is not None:
+                self._flush_before_close(self._rejected_session)
             self.end(self._end_code or CloseCode.PROTOCOL, name_problem(user))
             return
         if self._end_code is not None:  # replaced by a newer login during the handshake
@@ -254,7 +258,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     # Sending.
 
     @property
-    def speaks_v1(self) -> bool:
+    def supports_v1(self) -> bool:
         return self._session is not None and self._session.v1
 
     def push(self, event: bytes) -> None:
@@ -280,7 +284,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         # The client reads more slowly than we write: further events wait in the outbox. Its size is
         # limited, and so is the number of slow clients per address.
-        slot = self._limiter.sockets.slow_socket(self.request)
+        slot = self._limiter.sockets.take_slow_socket_slot(self.request)
         if slot is None:
             self._end_code = CloseCode.TOO_SLOW
             connection.stream.close()  # a close frame would wait behind the unsent data
@@ -309,10 +313,10 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         self._release_session()
         if code is not CloseCode.TOO_SLOW:
-            self._write_last(session)
+            self._flush_before_close(session)
         self.end(code)
 
-    def _write_last(self, session: Session) -> None:
+    def _flush_before_close(self, session: Session) -> None:
         connection = self.ws_connection
         data = session.outbox.take()
         if not (data and isinstance(connection, WebSocketConnection)) or connection.is_closing():

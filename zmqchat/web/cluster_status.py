@@ -12,7 +12,7 @@ from zmqchat.config import Config
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
 from zmqchat.store.records import NodeRecord
-from zmqchat.web.node_client import TIMEOUT_S, NodeResponse, ask_all
+from zmqchat.web.node_client import TIMEOUT_S, NodeResponse, request_all
 from zmqchat.web.node_status import NodeStatus
 
 PATH = "/api/node"
@@ -28,11 +28,11 @@ class ProblemKind(enum.StrEnum):
 
     DATABASE = "database"
     VISIBILITY = "visibility"
-    SILENT = "silent"
+    SILENT = "silent"  # the node is not responding
     REFUSED = "refused"
     FORWARDER = "forwarder"
-    UNHEARD = "unheard"
-    TWICE = "twice"
+    UNHEARD = "unheard"  # heartbeats from a peer are missing
+    TWICE = "twice"  # two instances ran under one name
     RESTORE = "restore"
     RECEIVER = "receiver"
     CERTIFICATE = "certificate"
@@ -114,7 +114,7 @@ async def collect_status(
     Configured nodes that are missing from ``nodes`` are reported as not running. If
     ``restore_hold`` is true, the hold is listed even if no node reports it.
     """
-    responses = await ask_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
+    responses = await request_all(nodes, PATH, authorization, within_s=within_s, tls=config.tls)
     reports = sorted(map(_report, responses), key=lambda report: report.name)
     problems = [_request_problem(response) for response in responses if response.problem]
     missing = {node.name for node in config.nodes} - {report.name for report in reports}
@@ -184,11 +184,11 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
         ):
             if seconds is not None and seconds > threshold:
                 yield ClusterProblem.create(kind, name, f"{seconds:.1f} s")
-    yield from _lost_forwarders(nodes)
+    yield from _forwarder_problems(nodes)
     yield from _mismatches(nodes)
 
 
-def _lost_forwarders(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
+def _forwarder_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     lost = collections.defaultdict[str, list[str]](list)
     for name, status in sorted(nodes.items()):
         for forwarder, is_up in status.forwarders.items():

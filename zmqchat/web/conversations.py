@@ -16,7 +16,7 @@ from zmqchat.store.read_log import ReadKind
 from zmqchat.store.records import ConversationHead, FoundCustomer, Hit
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
-from zmqchat.web.operations import DisplayNames, Only, operation, up_to
+from zmqchat.web.operations import DisplayNames, Only, bounded_int, operation
 
 LIST_DEFAULT, LIST_MAX = 200, 1000
 SEARCH_DEFAULT, SEARCH_MAX = 20, 100
@@ -29,7 +29,7 @@ class OnlineHandler(ApiHandler):
         "/api/online",
         Right.AGENT,
         "List the customers who are online",
-        query={"after": str, "limit": up_to(LIST_MAX)},
+        query={"after": str, "limit": bounded_int(LIST_MAX)},
         response=list[str],
         extra={
             "unknown": list[str],
@@ -66,7 +66,11 @@ class ConversationsHandler(ApiHandler):
         "/api/conversations",
         Right.AGENT,
         "List conversations, most recently changed first",
-        query={"before": str, "limit": up_to(LIST_MAX), "list": Literal["all", "waiting", "mine"]},
+        query={
+            "before": str,
+            "limit": bounded_int(LIST_MAX),
+            "list": Literal["all", "waiting", "mine"],
+        },
         response=list[ConversationHead],
         extra={"hasMore": bool, "listVersion": int, "displayNames": DisplayNames},
     )
@@ -82,12 +86,12 @@ class ConversationsHandler(ApiHandler):
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         if list_name == "waiting":
             found = await store.read(
-                conversations.waiting, before=before, limit=limit + 1, viewer=self.viewer
+                conversations.list_waiting, before=before, limit=limit + 1, viewer=self.viewer
             )
         elif list_name in ("all", "mine"):
             assignee = self.caller.user if list_name == "mine" else None
             found = await store.read(
-                conversations.heads,
+                conversations.list_heads,
                 before=before,
                 limit=limit + 1,
                 assignee=assignee,
@@ -126,7 +130,7 @@ class WatermarksHandler(ApiHandler):
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
-        states = await self.services.store.read(conversations.states, [conversation])
+        states = await self.services.store.read(conversations.get_states, [conversation])
         self.respond(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
 
 
@@ -137,7 +141,7 @@ class SearchHandler(ApiHandler):
         "/api/search",
         Right.AGENT,
         "Search messages and customers",
-        query={"q": str, "before": str, "limit": up_to(SEARCH_MAX)},
+        query={"q": str, "before": str, "limit": bounded_int(SEARCH_MAX)},
         response=list[Hit],
         extra={
             "hasMore": bool,

@@ -28,7 +28,7 @@ class ProfileUpdate(msgspec.Struct):
 
     email: str | None = None  # entered by the customer, "" to remove it
     visit: Visit | None = None
-    said: RawFacts | None = None
+    said: RawFacts | None = None  # unverified details, supplied by the page
     token: str | None = None  # a site token that carries verified details
 
 
@@ -111,8 +111,8 @@ class CustomerHandler(ApiHandler):
             changes["said"], ignored = check_attributes(update.said)
         sign_ins = self.services.access.sign_ins
         if update.token is not None and sign_ins is not None:
-            site_facts = sign_ins.site_facts(update.token, name)
-            if site_facts is not None:
-                changes["proven"], problems = check_attributes(site_facts)
+            verified_details = sign_ins.verified_details(update.token, name)
+            if verified_details is not None:
+                changes["proven"], problems = check_attributes(verified_details)
                 ignored += [f"token: {problem}" for problem in problems]
         return changes, ignored

@@ -90,7 +90,7 @@ class CaseActsHandler(ApiHandler):
             self.caller, conversation, body.act, body.to, body.seen, body.seq, team=body.team
         )
         if body.act is Act.BLOCK:
-            self.services.chat.revocation.recheck.soon()  # other nodes see it within seconds
+            self.services.chat.revocation.recheck.run_soon()  # other nodes see it within seconds
         self.respond(CaseResult(*changed))
 
 
@@ -108,8 +108,8 @@ class CaseEntriesHandler(ApiHandler):
     async def get(self, user: str) -> None:
         after = self.number("after", 0, MAX_NUMBER) or 0
         conversation, store = await self.checked_conversation(user), self.services.store
-        states = await store.read(conversations.states, [conversation])
-        rows = await store.read(cases.entries, conversation, after)
+        states = await store.read(conversations.get_states, [conversation])
+        rows = await store.read(cases.list_entries, conversation, after)
         await self.log_read(ReadKind.OPENED, conversation)
         await self.respond_large(rows, case=states[0].case if states else None)
 
@@ -203,7 +203,7 @@ class RepliesHandler(ApiHandler):
             replies.save,
             parse_name(body.name),
             _reply_texts(body),
-            instead_of=body.instead_of,
+            replaces=body.instead_of,
             keep_other_languages=body.texts is None,
         )
         self.respond(reply)
@@ -230,7 +230,7 @@ class TeamHandler(ApiHandler):
 
     @operation("/api/team", Right.AGENT, "List all agents and bots", response=list[Colleague])
     async def get(self) -> None:
-        agents = await self.services.store.read(accounts.agents)
+        agents = await self.services.store.read(accounts.list_agents)
         get_presence = self.services.chat.availability.get_presence
         self.respond(
             [

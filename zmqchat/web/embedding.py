@@ -13,11 +13,11 @@ from zmqchat.web.auth.origins import NO_SITE
 from zmqchat.web.bundle import widget_script
 from zmqchat.web.html_pages import PageHandler, render_page, site_themes
 from zmqchat.web.services import Services
-from zmqchat.web.static import SCRIPT, FileHandler, version
+from zmqchat.web.static import SCRIPT_TYPE, FileHandler, version
 
 # The widget is loaded on every page view. Browsers cache it for an hour, and may then use the
 # stale copy for up to a week while they revalidate it.
-WIDGET_CACHING = "public, max-age=3600, stale-while-revalidate=604800"
+WIDGET_CACHE_CONTROL = "public, max-age=3600, stale-while-revalidate=604800"
 SIGHTING_INTERVAL_S = 60.0
 
 _DOMAIN = re.compile(r"(https?://)(www\.)?((?:[\w-]+\.)+[a-z][\w-]*(?::\d+)?)")
@@ -35,7 +35,7 @@ def www_alias(origin: str) -> str:
     return f"{scheme}{'' if www else 'www.'}{domain}"
 
 
-class SiteHosts:
+class SiteOrigins:
     """The origins that may embed each site's chat, and when they last did."""
 
     def __init__(self, services: Services) -> None:
@@ -80,10 +80,10 @@ class _SiteScriptHandler(FileHandler):
     def initialize(self, services: Services) -> None:
         self._services = services
 
-    def _send(self, script: str, caching: str) -> None:
+    def _send(self, script: str, cache_control: str) -> None:
         self.set_header("Cross-Origin-Resource-Policy", "cross-origin")
-        self.set_header("Content-Type", SCRIPT)
-        self.set_header("Cache-Control", caching)
+        self.set_header("Content-Type", SCRIPT_TYPE)
+        self.set_header("Cache-Control", cache_control)
         self.finish(script)
 
 
@@ -94,7 +94,7 @@ class WidgetHandler(_SiteScriptHandler):
         urls = json.dumps(sorted(self._services.cluster.peers.all_urls()))
         looks = json.dumps(site_themes(self._services.config))
         script = widget_script(version()).replace('["{{nodes}}"]', urls)
-        self._send(script.replace("LOOKS={}", f"LOOKS={looks}"), WIDGET_CACHING)
+        self._send(script.replace("LOOKS={}", f"LOOKS={looks}"), WIDGET_CACHE_CONTROL)
 
 
 class WidgetLookHandler(_SiteScriptHandler):
@@ -104,9 +104,9 @@ class WidgetLookHandler(_SiteScriptHandler):
         site = self.get_query_argument("site", NO_SITE)
         themes = site_themes(self._services.config)
         looks = {name: look for name, look in themes.items() if name.lower() == site.lower()}
-        site_hosts: SiteHosts = self.settings["site_hosts"]
+        site_origins: SiteOrigins = self.settings["site_origins"]
         for name in looks:
-            site_hosts.record_sighting(name, self.get_query_argument("host", ""))
+            site_origins.record_sighting(name, self.get_query_argument("host", ""))
         self._send(f"document.currentScript.looks={json.dumps(looks)}", "no-store")
 
 
@@ -118,14 +118,16 @@ class SitePageHandler(PageHandler):
     """
 
     async def get(self) -> None:
-        site_hosts: SiteHosts = self.settings["site_hosts"]
+        site_origins: SiteOrigins = self.settings["site_origins"]
         site = self.get_query_argument("site", NO_SITE)
         host = self.get_query_argument("host", None)
-        hosts = site_hosts.allowed(site)
-        if hosts is None or (host is not None and host not in hosts):
+        origins = site_origins.allowed(site)
+        if origins is None or (host is not None and host not in origins):
             self.set_status(404)
-            await render_page(self, "no-site.html", framed_by=["'self'" if host is None else "*"])
+            await render_page(
+                self, "no-site.html", frame_ancestors=["'self'" if host is None else "*"]
+            )
             return
         if host is not None:  # older widgets do not request the appearance
-            site_hosts.record_sighting(site, host)
-        await render_page(self, self._page, framed_by=["'self'", *hosts], hosts=hosts)
+            site_origins.record_sighting(site, host)
+        await render_page(self, self._page, frame_ancestors=["'self'", *origins], hosts=origins)

@@ -21,19 +21,19 @@ from zmqchat.store import files
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.records import Upload
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler, check_user_name
 from zmqchat.web.operations import Only, operation
-from zmqchat.web.server.http import UPLOADS, content_length
+from zmqchat.web.server.http import UPLOADS_PATH, content_length
 from zmqchat.web.uploads.incoming_file import IncomingFile, too_large
 
 NAME_HEADER = "X-File-Name"
-_LIMITS = {  # metric label for each refusal
+_LIMIT_LABELS = {  # metric label for each refusal
     ErrorCode.FILE_TOO_LARGE: "file_bytes",
     ErrorCode.NO_ROOM: "file_bytes_per_conversation",
     ErrorCode.DISK_FULL: "free_disk_bytes",
 }
 # A file opened outside of a page must not run scripts or load anything.
-POLICY = "default-src 'none'; frame-ancestors 'none'; sandbox"
+DOWNLOAD_CSP = "default-src 'none'; frame-ancestors 'none'; sandbox"
 
 
 @stream_request_body
@@ -69,7 +69,7 @@ class FileUploadHandler(ApiHandler):
         """Return the uploader's name, which in open mode is taken from the URL."""
         if self.services.access.sign_ins is not None:
             return self.caller.user
-        return checked_user(self.get_query_argument("user", conversation))
+        return check_user_name(self.get_query_argument("user", conversation))
 
     async def data_received(self, chunk: bytes) -> None:
         if self.request.method != "POST" or self._refusal is not None:
@@ -81,15 +81,15 @@ class FileUploadHandler(ApiHandler):
             self._refusal = refusal
 
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:
-        if code in _LIMITS:
-            self.services.limiter.counts[_LIMITS[code]] += 1
+        if code in _LIMIT_LABELS:
+            self.services.limiter.counts[_LIMIT_LABELS[code]] += 1
         super().refuse(code, text, data)
 
     async def _store_chunk(self, part: bytes) -> None:
         store = self.services.store
         upload = self._upload
         if upload is None:
-            upload = await store.write(files.begin, self.path_args[0], self._uploader)
+            upload = await store.write(files.begin_upload, self.path_args[0], self._uploader)
             self._upload = upload
         if self._disconnected:
             await self._drop()
@@ -98,7 +98,7 @@ class FileUploadHandler(ApiHandler):
             self._chunks += 1
 
     @operation(
-        UPLOADS + "{user}",
+        UPLOADS_PATH + "{user}",
         Right.SIGNED_IN,
         "Upload a file",
         only=Only.OWNER_OR_AGENT,
@@ -115,7 +115,7 @@ class FileUploadHandler(ApiHandler):
                 await self._store_chunk(part)
             file = self._file()
             if self._upload is not None:
-                await self.services.store.write(files.finish, self._upload, file)
+                await self.services.store.write(files.finish_upload, self._upload, file)
         except (Refused, StoreUnavailable):
             await self._drop()
             raise
@@ -143,7 +143,7 @@ class FileUploadHandler(ApiHandler):
         if upload is None:
             return
         with contextlib.suppress(StoreUnavailable):  # deleted later with other unattached uploads
-            await self.services.store.write(files.drop, upload)
+            await self.services.store.write(files.abort_upload, upload)
 
 
 def _is_picture(file: File) -> bool:
@@ -154,7 +154,7 @@ class FileDownloadHandler(ApiHandler):
     """Streams a file from the store."""
 
     @operation(
-        UPLOADS + "{user}/{id}",
+        UPLOADS_PATH + "{user}/{id}",
         Right.SIGNED_IN,
         "Download a file",
         only=Only.OWNER_OR_AGENT,
@@ -197,6 +197,6 @@ class FileDownloadHandler(ApiHandler):
             f'{"inline" if _is_picture(file) else "attachment"}; filename="{ascii_name}";'
             f" filename*=UTF-8''{quote(file.name, safe='')}",
         )
-        self.set_header("Content-Security-Policy", POLICY)
+        self.set_header("Content-Security-Policy", DOWNLOAD_CSP)
         self.set_header("Cache-Control", "private, no-cache")
         self.set_header("ETag", f'"{file.id}"')

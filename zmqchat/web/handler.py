@@ -37,7 +37,7 @@ from zmqchat.web.server.http import close_connection
 from zmqchat.web.services import Services
 
 log = logging.getLogger(__name__)
-_reports = RateLimitedLog(log)
+_throttled_log = RateLimitedLog(log)
 
 MAX_DIGITS = 19  # the length of the largest BIGINT
 
@@ -72,8 +72,8 @@ def set_asset_headers(handler: RequestHandler) -> None:
         handler.set_header(name, value)
 
 
-def page_policy(
-    connect_to: str, framed_by: str, images: Sequence[str] = (), asset_origin: str = ""
+def build_page_csp(
+    connect_to: str, frame_ancestors: str, images: Sequence[str] = (), asset_origin: str = ""
 ) -> str:
     """Return a page's CSP; ``asset_origin`` is an extra origin for scripts and styles."""
     files = f"'self' {asset_origin}".rstrip()
@@ -82,7 +82,7 @@ def page_policy(
         f"default-src 'none'; script-src {files}; style-src {files}; "
         f"img-src {pictures}; "
         f"frame-src 'self'; connect-src 'self' {connect_to}; base-uri 'none'; form-action 'self'; "
-        f"frame-ancestors {framed_by}"
+        f"frame-ancestors {frame_ancestors}"
     )
 
 
@@ -226,7 +226,7 @@ class ApiHandler(ReadHandler):
 
         An agent who is restricted to teams gets the same error for hidden and missing ones.
         """
-        name, viewer, store = checked_user(user), self.viewer, self.services.store
+        name, viewer, store = check_user_name(user), self.viewer, self.services.store
         check_may_read(name, self.caller)
         if viewer.restricted and not await store.read(conversations.is_visible, name, viewer):
             raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {name!r}")
@@ -248,7 +248,7 @@ class ApiHandler(ReadHandler):
         body = self.request.body
         try:
             if _SURROGATE.search(body):
-                body = _without_surrogates(body)
+                body = _replace_surrogates(body)
             return msgspec.json.decode(body, type=kind)
         except (msgspec.DecodeError, ValueError, RecursionError) as error:
             raise Refused(ErrorCode.BAD_JSON, f"request body: {error}") from None
@@ -274,7 +274,7 @@ class ApiHandler(ReadHandler):
         """Close the connection if an address has too many unread responses."""
         sent = super().flush(include_footers)
         if not sent.done():
-            slot = self.services.limiter.sockets.slow_request(self.request)
+            slot = self.services.limiter.sockets.take_slow_request_slot(self.request)
             if slot is None:
                 asyncio.get_running_loop().call_soon(close_connection, self)
             else:
@@ -314,7 +314,7 @@ class ApiHandler(ReadHandler):
     ) -> None:
         """Log server errors only; client errors are reported in the response."""
         if isinstance(value, StoreUnavailable):
-            _reports.warn("rejected, database unavailable", "requests", str(value))
+            _throttled_log.warn("rejected, database unavailable", "requests", str(value))
         elif not isinstance(value, Refused):
             super().log_exception(typ, value, tb)
 
@@ -339,14 +339,14 @@ class ApiHandler(ReadHandler):
         return default if limit is None else limit
 
 
-def _without_surrogates(body: bytes) -> bytes:
+def _replace_surrogates(body: bytes) -> bytes:
     r"""Replace lone surrogates, which JavaScript leaves when it truncates a string mid-emoji.
 
-    >>> _without_surrogates(rb'["\ud83d\ude00", "cut \ud83d"]').decode()
+    >>> _replace_surrogates(rb'["\ud83d\ude00", "cut \ud83d"]').decode()
     '["😀", "cut ?"]'
     """
     return json.dumps(json.loads(body), ensure_ascii=False).encode(errors="replace")
 
 
-def checked_user(name: str) -> str:
+def check_user_name(name: str) -> str:
     return check_name(name, "user name")

@@ -14,19 +14,19 @@ from tornado.template import Loader
 from zmqchat.config import Config, Look, Site
 from zmqchat.config.opening_hours import openings
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.web.auth.origins import NO_SITE, origin_of
-from zmqchat.web.bundle import FOLDER
-from zmqchat.web.handler import ApiHandler, page_policy, set_security_headers
+from zmqchat.web.auth.origins import NO_SITE, origin_from_url
+from zmqchat.web.bundle import PAGES_DIR
+from zmqchat.web.handler import ApiHandler, build_page_csp, set_security_headers
 from zmqchat.web.other_versions import OtherVersions
 from zmqchat.web.services import Services
 from zmqchat.web.static import LimitedHandler, version
 
-_LANGUAGES = frozenset(path.stem for path in (FOLDER / "i18n").glob("??.js"))
+_LANGUAGES = frozenset(path.stem for path in (PAGES_DIR / "i18n").glob("??.js"))
 _DEFAULT_LANGUAGE = "en"
 _MAX_LANGUAGES = 20  # maximum number of Accept-Language entries to parse
-_LOGO_EDITORS = ("settings.html", "welcome.html", "preview.html")  # these show unsaved logos
+_LOGO_PREVIEW_PAGES = ("settings.html", "welcome.html", "preview.html")  # these show unsaved logos
 
-_templates = Loader(str(FOLDER))
+_templates = Loader(str(PAGES_DIR))
 
 
 class PageHandler(LimitedHandler):
@@ -43,16 +43,16 @@ class PageHandler(LimitedHandler):
     async def get(self) -> None:
         if self._framed:
             sites = self.services.access.frame_ancestors.for_all_sites()
-            await render_page(self, self._page, framed_by=["'self'", *sites])
+            await render_page(self, self._page, frame_ancestors=["'self'", *sites])
         else:  # protects agents from clickjacking
-            await render_page(self, self._page, framed_by=["'none'"])
+            await render_page(self, self._page, frame_ancestors=["'none'"])
 
 
 class PreviewHandler(PageHandler):
     """``/preview``: the chat without a connection, which the settings pages show in a frame."""
 
     async def get(self) -> None:
-        await render_page(self, self._page, framed_by=["'self'"])
+        await render_page(self, self._page, frame_ancestors=["'self'"])
 
 
 class MovedHandler(LimitedHandler):
@@ -96,14 +96,14 @@ class NotFoundHandler(ApiHandler):
         await self.services.limiter.requests.check_page(self.request)
         self.set_status(404)
         self.set_header("Content-Type", "text/html; charset=utf-8")
-        await render_page(self, "not-found.html", framed_by=["'none'"])
+        await render_page(self, "not-found.html", frame_ancestors=["'none'"])
 
 
 async def render_page(
     handler: PageHandler | NotFoundHandler,
     page: str,
     *,
-    framed_by: Sequence[str],
+    frame_ancestors: Sequence[str],
     hosts: Sequence[str] = (),
 ) -> None:
     """Render a page; ``hosts`` are the origins that it may exchange messages with.
@@ -114,16 +114,16 @@ async def render_page(
     site = handler.get_query_argument("site", NO_SITE)
     look = site_themes(services.config).get(site, {})
     asset_origin = await _asset_origin(handler)
-    policy = page_policy(
+    policy = build_page_csp(
         connect_to=" ".join(services.access.origins.connect_sources()),
-        framed_by=" ".join(framed_by),
+        frame_ancestors=" ".join(frame_ancestors),
         images=[*hosts, *_logo_sources(page, look.get("logo", ""))],
         asset_origin=asset_origin,
     )
     handler.set_header("Content-Security-Policy", policy)
     text = _templates.load(page).generate(
         version=version(),
-        language=_language(handler.request.headers.get("Accept-Language", "")),
+        language=_choose_language(handler.request.headers.get("Accept-Language", "")),
         desk=services.config.support.account,
         nodes=" ".join(services.cluster.peers.all_urls()),
         auth="open" if services.access.sign_ins is None else "accounts",
@@ -147,9 +147,9 @@ async def render_page(
 
 def _logo_sources(page: str, logo: str) -> list[str]:
     """Return the ``img-src`` sources for a logo; an uploaded one needs none."""
-    if page in _LOGO_EDITORS:
+    if page in _LOGO_PREVIEW_PAGES:
         return ["https:", "http:"]
-    return [origin_of(logo)] if "://" in logo else []
+    return [origin_from_url(logo)] if "://" in logo else []
 
 
 def _site_settings(site: Site | None) -> str:
@@ -180,11 +180,11 @@ async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
     During an upgrade, a load balancer may route asset requests to a node running a different
     version. In that case, the page loads its assets directly from this node.
     """
-    own = origin_of(handler.services.cluster.peers.own.url)
-    if own.endswith(f"//{handler.request.host}".lower()):
+    node_origin = origin_from_url(handler.services.cluster.peers.own.url)
+    if node_origin.endswith(f"//{handler.request.host}".lower()):
         return ""
     versions: OtherVersions = handler.settings["versions"]
-    return own if await versions.differ_from(version()) else ""
+    return node_origin if await versions.differ_from(version()) else ""
 
 
 def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
@@ -198,19 +198,21 @@ def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
 
 def site_openings(config: Config, site: str) -> list[tuple[int, int]]:
     """Return the next opening hours of a site."""
-    common = config.support.hours
-    own = next((entry.hours for entry in config.auth.sites if entry.name == site), common)
-    hours = own if any(own.week) else common
-    closed = {*common.closed, *own.closed}
+    default_hours = config.support.hours
+    site_hours = next(
+        (entry.hours for entry in config.auth.sites if entry.name == site), default_hours
+    )
+    hours = site_hours if any(site_hours.week) else default_hours
+    closed = {*default_hours.closed, *site_hours.closed}
     return openings(hours.week, hours.time_zone, closed, datetime.datetime.now(datetime.UTC))
 
 
-def _language(accepted: str) -> str:
+def _choose_language(header: str) -> str:
     """Choose the language to preload; if the user has saved a different one, it is loaded later.
 
-    >>> _language("fr-CH, zh-CN;q=0.9, en;q=0.8")
+    >>> _choose_language("fr-CH, zh-CN;q=0.9, en;q=0.8")
     'zh'
     """
-    entries = accepted.split(",", _MAX_LANGUAGES)[:_MAX_LANGUAGES]
+    entries = header.split(",", _MAX_LANGUAGES)[:_MAX_LANGUAGES]
     tags = (re.split("[;-]", entry)[0].strip().lower() for entry in entries)
     return next((tag for tag in tags if tag in _LANGUAGES), _DEFAULT_LANGUAGE)

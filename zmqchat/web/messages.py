@@ -15,7 +15,7 @@ from zmqchat.protocol.names import check_name
 from zmqchat.store import scheduled
 from zmqchat.store.paging import first_page
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler, check_user_name
 from zmqchat.web.operations import operation
 
 MAX_DELAY_MS = 366 * 24 * 3600 * 1000
@@ -62,7 +62,7 @@ class SenderHandler(ApiHandler):
         """Return the sender; open mode trusts the name, as on a WebSocket. Raise `Limited`."""
         access, identity = self.services.access, self.caller
         if sender is not None and access.sign_ins is None:
-            identity = access.authenticator.admit(checked_user(sender), None)
+            identity = access.authenticator.admit(check_user_name(sender), None)
         size = len(self.request.body)
         self.services.limiter.events.check(identity.user, size, agent=identity.agent)
         return identity
@@ -136,7 +136,7 @@ class ScheduledMessagesHandler(SenderHandler):
         identity = self.sender_identity(self.get_query_argument("sender", None))
         after = self.get_query_argument("after", "")
         found = await self.services.store.read(
-            scheduled.by_author, identity.user, after, PAGE_ROWS + 1
+            scheduled.list_by_author, identity.user, after, PAGE_ROWS + 1
         )
         rows, has_more = first_page(found, PAGE_ROWS)
         await self.respond_large(rows, hasMore=has_more)

@@ -40,7 +40,7 @@ class _Body(msgspec.Struct):
 _decode = msgspec.json.Decoder(_Body).decode
 
 
-async def ask_all(
+async def request_all(
     nodes: Iterable[NodeRecord],
     path: str,
     authorization: str,
@@ -79,9 +79,9 @@ async def ask_all(
             except TimeoutError:
                 return NodeResponse(node, problem=f"timed out after {within_s:g} s", silent=True)
             except aiohttp.ClientConnectorCertificateError as error:
-                return NodeResponse(node, problem=_reason(error), bad_certificate=True)
+                return NodeResponse(node, problem=_describe_error(error), bad_certificate=True)
             except (aiohttp.ClientError, OSError) as error:
-                return NodeResponse(node, problem=_reason(error), silent=True)
+                return NodeResponse(node, problem=_describe_error(error), silent=True)
 
         return await asyncio.gather(*map(ask, nodes))
 
@@ -102,7 +102,7 @@ def _parse_response(node: NodeRecord, status: int, text: bytes) -> NodeResponse:
     return NodeResponse(node, body.data)
 
 
-def _reason(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     if isinstance(error, aiohttp.ClientConnectorCertificateError):
         return f"its certificate is not trusted: {_tls_reason(error.certificate_error)}"
     if isinstance(error, aiohttp.ClientConnectorSSLError):

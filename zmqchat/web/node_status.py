@@ -19,13 +19,13 @@ from zmqchat.config import Config, shared_hashes
 from zmqchat.errors import StoreUnavailable
 from zmqchat.mesh.bus import Bus
 from zmqchat.outbound.outbound import Outbound
-from zmqchat.process import file_limit, open_files
+from zmqchat.process import count_open_files, file_limit
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import nodes, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.maintenance import StoreClock
-from zmqchat.web.outages import ClockJumps, LostForwarders
+from zmqchat.web.outages import ClockJumpDetector, ForwarderMonitor
 from zmqchat.web.server.tls import Certificate
 
 TICK_S = 0.25
@@ -34,7 +34,7 @@ RATE_WINDOW_S = 5
 LATENCY_WINDOW_S = 60
 DATABASE_TIMEOUT_S = 1.0  # shorter than the timeout for status requests
 READY_TIMEOUT_S = 2.0
-REPORTED_AFTER_S = 60.0  # long enough to ignore a receiver restart
+FAILURE_GRACE_S = 60.0  # long enough to ignore a receiver restart
 
 
 class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
@@ -52,7 +52,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     delivery_p95: float | None
     messages_per_second: float
     writes_waiting: int
-    hears: dict[str, str]  # other nodes -> alive, suspect, down or unheard
+    hears: dict[str, str]  # peer health: alive, suspect, down or unheard (no heartbeat yet)
     forwarders: dict[str, bool]  # whether each is connected
     database: str | None  # the database error, if any
     clock_behind: float  # how far the system clock lags behind the database clock
@@ -95,8 +95,8 @@ class NodeMonitor:
     ) -> None:
         self.last_checks: dict[str, str | None] = {}  # the last result of `checks`
         self._outbound = outbound
-        self._lost_forwarders = LostForwarders()
-        self._clock_jumps = ClockJumps()
+        self._forwarder_monitor = ForwarderMonitor()
+        self._clock_jumps = ClockJumpDetector()
         self._certificate = certificate
         self._teams = teams
         self._store = store
@@ -119,9 +119,9 @@ class NodeMonitor:
             self._lags.append(max(0.0, time.monotonic() - due))
             if tick * TICK_S % 1 == 0:
                 self._samples.append(self._sample())
-                self._lost_forwarders.check(self.forwarders, time.monotonic())
+                self._forwarder_monitor.check(self.forwarders, time.monotonic())
                 if self._clock_jumps.check(time.time(), time.monotonic()):
-                    self._clock.measuring.soon()
+                    self._clock.sync_task.run_soon()
 
     @property
     def loop_lag(self) -> float:
@@ -158,7 +158,7 @@ class NodeMonitor:
         failing: dict[str, float] = {
             sender.label: round(sender.failing_s)
             for sender in (() if self._outbound is None else self._outbound.senders)
-            if sender.failing_s > REPORTED_AFTER_S
+            if sender.failing_s > FAILURE_GRACE_S
         }
         agents = len(chat.hub.agents)
         counts = self._store.counts
@@ -180,7 +180,7 @@ class NodeMonitor:
             # A node whose database disk is full can still read, so it stays ready.
             database=database or self._store.full_disk() or None,
             clock_behind=self.clock_behind_s,
-            open_files=await asyncio.to_thread(open_files),
+            open_files=await asyncio.to_thread(count_open_files),
             file_limit=file_limit(),
             runs_twice=runs_twice,
             failing=failing,
@@ -207,7 +207,7 @@ class NodeMonitor:
                 replaced = await self._store.read(nodes.last_replaced, own.name)
         except (TimeoutError, StoreUnavailable):  # reported as `database`
             return ""
-        if replaced is None or self._clock.now_ms() > replaced.at_ms + nodes.REPLACED_FOR_MS:
+        if replaced is None or self._clock.now_ms() > replaced.at_ms + nodes.REPLACED_TTL_MS:
             return ""
         if (replaced.http, replaced.host) == (own.http, socket.gethostname()):
             return ""  # this instance was replaced by the other, and has restarted
@@ -251,7 +251,7 @@ def _p95(histogram: Histogram, before: Sequence[float], now: Sequence[float]) ->
     return quantile(0.95, edges, [new - old for old, new in zip(before, now, strict=True)])
 
 
-def quantile(share: float, edges: Sequence[float], counts: Sequence[float]) -> float | None:
+def quantile(fraction: float, edges: Sequence[float], counts: Sequence[float]) -> float | None:
     """Estimate a quantile from cumulative histogram buckets, as Prometheus does.
 
     >>> quantile(0.5, [0.1, 0.2, 1.0], [0, 4, 4])
@@ -259,7 +259,7 @@ def quantile(share: float, edges: Sequence[float], counts: Sequence[float]) -> f
     >>> quantile(0.95, [0.1, 0.2, 1.0], [0, 0, 1])
     0.2
     """
-    rank = share * counts[-1]
+    rank = fraction * counts[-1]
     if not rank:
         return None
     low, below = 0.0, 0.0

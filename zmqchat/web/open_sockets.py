@@ -13,19 +13,19 @@ from typing import Protocol
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_frames import drain_frame
 from zmqchat.store.records import NodeRecord
-from zmqchat.tasks import Repeating, in_batches
+from zmqchat.tasks import PeriodicTask, run_in_batches
 
-RFC_PING_S = 30.0  # how often silent clients are pinged
-DRAINED_PER_S = 200  # rate at which clients are moved to other nodes
+PING_INTERVAL_S = 30.0  # how often silent clients are pinged
+DRAIN_RATE_PER_S = 200  # rate at which clients are moved to other nodes
 MIN_DRAIN_S, MAX_DRAIN_S = 0.2, 4.0
-CLOSING_S = 1.0  # time for clients to close their side when the node stops
+CLOSE_TIMEOUT_S = 1.0  # time for clients to close their side when the node stops
 
 
 class Socket(Protocol):
     """The interface of an open socket."""
 
     @property
-    def speaks_v1(self) -> bool:
+    def supports_v1(self) -> bool:
         """Whether the client understands DRAIN."""
 
     def push(self, event: bytes) -> None:
@@ -45,11 +45,11 @@ class OpenSockets:
     """All open sockets of a node; each is flushed once per event-loop iteration."""
 
     def __init__(self) -> None:
-        self.pinging = Repeating("ping clients", self._ping, lambda: RFC_PING_S)
+        self.ping_task = PeriodicTask("ping clients", self._ping, lambda: PING_INTERVAL_S)
         self._open: dict[int, Socket] = {}
         self._dirty: list[Socket] = []
         self.numbers = itertools.count(1)  # generates session numbers
-        self._emptied: asyncio.Event | None = None  # set during shutdown, once all are closed
+        self._all_closed: asyncio.Event | None = None  # set during shutdown, once all are closed
         self.closes: collections.Counter[str] = collections.Counter()  # close code -> count
 
     def add(self, number: int, socket: Socket) -> None:
@@ -57,13 +57,13 @@ class OpenSockets:
 
     def remove(self, number: int) -> None:
         self._open.pop(number, None)
-        if self._emptied is not None and not self._open:
-            self._emptied.set()
+        if self._all_closed is not None and not self._open:
+            self._all_closed.set()
 
     def closed(self, code: int) -> None:
         """Count a close by its code; unknown codes are counted as "other"."""
-        known = code in set(CloseCode) or 1000 <= code < 1016
-        self.closes[str(code) if known else "other"] += 1
+        is_known = code in set(CloseCode) or 1000 <= code < 1016
+        self.closes[str(code) if is_known else "other"] += 1
 
     def wake(self, socket: Socket) -> None:
         """Write a socket's outbox at the end of this event-loop iteration."""
@@ -81,37 +81,37 @@ class OpenSockets:
             if (socket := self._open.get(number)) is not None:  # it may have closed in the meantime
                 socket.check_alive()
 
-        await in_batches(self._open, ping)
+        await run_in_batches(self._open, ping)
 
     async def drain(self, pick_node: Callable[[], NodeRecord | None], rng: random.Random) -> None:
         """Ask v1 clients to move to other nodes, spread over time, and wait until they have left.
 
         Clients that do not leave in time, or do not support this, are left to `close_all`.
         """
-        moving = [socket for socket in self._open.values() if socket.speaks_v1]
-        window_s = min(max(len(moving) / DRAINED_PER_S, MIN_DRAIN_S), MAX_DRAIN_S)
+        v1_sockets = [socket for socket in self._open.values() if socket.supports_v1]
+        window_s = min(max(len(v1_sockets) / DRAIN_RATE_PER_S, MIN_DRAIN_S), MAX_DRAIN_S)
         notified = 0
-        for socket in moving:
+        for socket in v1_sockets:
             if (node := pick_node()) is not None:
                 notified += 1
                 after_ms = int(rng.uniform(0, window_s) * 1000)
                 socket.push(drain_frame(node.name, node.url, after_ms))
         if notified:
-            await self._wait_until_empty(window_s + CLOSING_S)
+            await self._wait_until_empty(window_s + CLOSE_TIMEOUT_S)
 
     async def _wait_until_empty(self, seconds: float) -> None:
         if self._open:
-            self._emptied = asyncio.Event()
+            self._all_closed = asyncio.Event()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(seconds):
-                    await self._emptied.wait()
+                    await self._all_closed.wait()
 
     async def close_all(self, code: CloseCode) -> None:
         """Write all queued events, close every socket, and wait briefly for the clients."""
         self._flush()
         for socket in list(self._open.values()):
             socket.end_when_written(code)
-        await self._wait_until_empty(CLOSING_S)
+        await self._wait_until_empty(CLOSE_TIMEOUT_S)
 
     def __len__(self) -> int:
         return len(self._open)

@@ -49,7 +49,7 @@ class Operation(NamedTuple):
     accounts_only: bool
 
 
-_declared: dict[Callable[..., Any], Operation] = {}
+_registry: dict[Callable[..., Any], Operation] = {}
 
 
 def operation(
@@ -81,7 +81,7 @@ def operation(
         class_name, name = method.__qualname__.split(".")[-2:]
         if name.upper() not in METHODS:
             raise TypeError(f"{method.__qualname__}: an operation must be named get or post")
-        _declared[method] = Operation(
+        _registry[method] = Operation(
             id=name + class_name.removesuffix("Handler"),
             method=name.upper(),
             path=path,
@@ -100,13 +100,13 @@ def operation(
     return declare
 
 
-def declaration(method: Callable[..., Any]) -> Operation:
+def get_operation(method: Callable[..., Any]) -> Operation:
     """Return the operation of a handler method; raise `TypeError` if it has none."""
-    if method not in _declared:
+    if method not in _registry:
         raise TypeError(f"{method.__qualname__} needs an @operation decorator")
-    return _declared[method]
+    return _registry[method]
 
 
-def up_to(maximum: int) -> Any:
+def bounded_int(maximum: int) -> Any:
     """Return the type of an integer from 1 to ``maximum``."""
     return Annotated[int, Meta(ge=1, le=maximum)]

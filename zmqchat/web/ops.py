@@ -12,14 +12,14 @@ from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import OPERATOR
 from zmqchat.web import cluster_status
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
-from zmqchat.web.node_client import NodeResponse, ask_all
+from zmqchat.web.handler import ApiHandler, check_user_name
+from zmqchat.web.node_client import NodeResponse, request_all
 from zmqchat.web.node_status import NodeStatus
 from zmqchat.web.operations import operation
 
 NODE_TIMEOUT_S = 1.5  # a page must show a dead node within 3 s
 MAX_SESSIONS = 1000
-SESSIONS, DRAIN = "/api/node/sessions", "/api/node/drain"
+SESSIONS_PATH, DRAIN_PATH = "/api/node/sessions", "/api/node/drain"
 
 
 class OpenSession(msgspec.Struct, frozen=True, rename="camel"):
@@ -80,7 +80,7 @@ class OpsHandler(ApiHandler):
         nodes = [record for record in self.live_nodes() if node in (None, record.name)]
         if not nodes:
             raise Refused(ErrorCode.NOT_FOUND, f"node {node!r} is not running")
-        return await ask_all(
+        return await request_all(
             nodes,
             path,
             self.token(),
@@ -127,7 +127,7 @@ class NodeSessionsHandler(OpsHandler):
     """Local sessions."""
 
     @operation(
-        SESSIONS,
+        SESSIONS_PATH,
         Right.COMMAND,
         "List the sessions on this node",
         query={"user": str},
@@ -149,7 +149,7 @@ class NodeSessionsHandler(OpsHandler):
         await self.respond_large(rows)
 
     @operation(
-        SESSIONS,
+        SESSIONS_PATH,
         Right.COMMAND,
         "Close a user's sessions on this node",
         request=Kick,
@@ -157,7 +157,7 @@ class NodeSessionsHandler(OpsHandler):
     )
     async def post(self) -> None:
         body = self.body(Kick)
-        count = self.services.chat.revocation.kick(checked_user(body.user), self.actor(body.by))
+        count = self.services.chat.revocation.kick(check_user_name(body.user), self.actor(body.by))
         self.respond(Kicked(count))
 
 
@@ -173,8 +173,8 @@ class ClusterSessionsHandler(OpsHandler):
     )
     async def get(self) -> None:
         """Return at most 1,000 sessions, those with the most unsent data first."""
-        responses = await self.forward(SESSIONS)
-        sessions = [row for response in responses for row in _rows(response)]
+        responses = await self.forward(SESSIONS_PATH)
+        sessions = [row for response in responses for row in _parse_sessions(response)]
         sessions.sort(
             key=lambda session: (
                 -session.waiting_bytes,
@@ -192,15 +192,17 @@ class ClusterSessionsHandler(OpsHandler):
         response=Kicked,
     )
     async def post(self) -> None:
-        user = checked_user(self.body(Kick).user)
-        self.respond(kicked(await self.forward(SESSIONS, Kick(user, self.actor()))))
+        user = check_user_name(self.body(Kick).user)
+        self.respond(
+            merge_kick_results(await self.forward(SESSIONS_PATH, Kick(user, self.actor())))
+        )
 
 
 class NodeDrainHandler(OpsHandler):
     """Graceful shutdown."""
 
     @operation(
-        DRAIN,
+        DRAIN_PATH,
         Right.COMMAND,
         "Move this node's clients to other nodes, then stop it",
         request=Stop,
@@ -225,19 +227,19 @@ class ClusterDrainHandler(OpsHandler):
     )
     async def post(self) -> None:
         (response,) = await self.forward(
-            DRAIN, Stop(self.actor()), node=self.body(DrainRequest).node
+            DRAIN_PATH, Stop(self.actor()), node=self.body(DrainRequest).node
         )
         if response.problem:
             raise Refused(ErrorCode.UNAVAILABLE, f"{response.node.name}: {response.problem}")
         self.respond(response.node.name)
 
 
-def _rows(response: NodeResponse) -> list[OpenSession]:
+def _parse_sessions(response: NodeResponse) -> list[OpenSession]:
     rows: Any = response.data or []
     return msgspec.convert(rows, list[OpenSession])
 
 
-def kicked(responses: list[NodeResponse]) -> Kicked:
+def merge_kick_results(responses: list[NodeResponse]) -> Kicked:
     """Add up the closed sessions of all nodes."""
     counts = [
         msgspec.convert(response.data, Kicked).sessions

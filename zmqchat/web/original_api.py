@@ -9,8 +9,8 @@ from zmqchat.protocol.client_events import MAX_NUMBER, Message, Number
 from zmqchat.store import conversations
 from zmqchat.store.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
-from zmqchat.web.operations import Only, operation, up_to
+from zmqchat.web.handler import ApiHandler, check_user_name
+from zmqchat.web.operations import Only, bounded_int, operation
 
 HISTORY_DEFAULT, HISTORY_MAX = 200, 500
 USERS_MAX = 10_000
@@ -29,7 +29,7 @@ class WebSocketAddressHandler(ApiHandler):
         response=str,
     )
     async def get(self, user: str) -> None:
-        name = checked_user(user)
+        name = check_user_name(user)
         services = self.services
         node = services.cluster.pick_less_loaded()
         query = services.access.authenticator.websocket_query(self.caller, name, node)
@@ -45,7 +45,7 @@ class HistoryHandler(ApiHandler):
         Right.SIGNED_IN,
         "List the messages of a conversation, oldest first",
         only=Only.OWNER_OR_AGENT,
-        query={"before": Number, "after": Number, "limit": up_to(HISTORY_MAX)},
+        query={"before": Number, "after": Number, "limit": bounded_int(HISTORY_MAX)},
         response=list[Message],
         extra={"hasMore": bool},
     )
@@ -57,7 +57,7 @@ class HistoryHandler(ApiHandler):
             raise Refused(ErrorCode.BAD_ARGUMENT, "before and after are mutually exclusive")
         conversation = await self.checked_conversation(user)
         page = await self.services.store.read(
-            conversations.page,
+            conversations.read_page,
             conversation,
             before=before,
             after=after,
@@ -81,5 +81,5 @@ class UserListHandler(ApiHandler):
     )
     async def get(self) -> None:
         """Return at most 10,000 names, newest first."""
-        names = await self.services.store.read(conversations.customers, USERS_MAX, self.viewer)
+        names = await self.services.store.read(conversations.list_customers, USERS_MAX, self.viewer)
         await self.respond_large(names)

@@ -26,7 +26,7 @@ from zmqchat.web.server.tls import client_ssl
 VERSION_TIMEOUT_S = 1.0  # short, since a page waits for it
 FILE_TIMEOUT_S = 5.0
 # Marks requests between nodes, which are served from local files only.
-FROM_NODE = "X-Zmqchat-Node"
+PEER_HEADER = "X-Zmqchat-Node"
 RETRY_AFTER_S = 60.0
 MAX_FILES = 500  # a version has about a hundred
 
@@ -60,9 +60,9 @@ class OtherVersions:
         self._files: dict[str, PageFile] = {}
         self._lock = asyncio.Lock()
 
-    async def differ_from(self, own: str) -> bool:
+    async def differ_from(self, own_version: str) -> bool:
         """Whether any live peer has a different version of the pages."""
-        return any(version != own for version, _ in await self._peer_versions())
+        return any(version != own_version for version, _ in await self._peer_versions())
 
     async def file(self, version: str, path: str) -> PageFile | None:
         """Get a file by its full path from a peer with this version; None if there is none."""
@@ -127,7 +127,7 @@ async def _get(node: NodeRecord, path: str, timeout_s: float, tls: Tls) -> _Peer
             session.get(
                 url,
                 allow_redirects=False,
-                headers={FROM_NODE: "1"},
+                headers={PEER_HEADER: "1"},
                 ssl=await client_ssl([url], tls),
             ) as response,
         ):

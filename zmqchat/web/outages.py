@@ -9,11 +9,11 @@ from collections.abc import Mapping
 log = logging.getLogger(__name__)
 
 LOST_AFTER_S = 5.0  # long enough to ignore a forwarder restart
-JUMP_S = 2.0
-JUMP_REPORTED_S = 600.0
+JUMP_THRESHOLD_S = 2.0
+JUMP_REPORT_WINDOW_S = 600.0
 
 
-class LostForwarders:
+class ForwarderMonitor:
     """Logs once when a forwarder is lost, and once when it is connected again."""
 
     def __init__(self) -> None:
@@ -32,16 +32,16 @@ class LostForwarders:
             is_lost = now - self._lost_at.setdefault(name, now) >= LOST_AFTER_S
             if is_lost and name not in self._reported:
                 self._reported.add(name)
-                log.warning("no connection to forwarder %s%s", name, _effect(forwarders))
+                log.warning("no connection to forwarder %s%s", name, _describe_impact(forwarders))
 
 
-def _effect(forwarders: Mapping[str, bool]) -> str:
+def _describe_impact(forwarders: Mapping[str, bool]) -> str:
     if any(forwarders.values()):
         return "; messages between nodes use the other forwarders"
     return ", and no other is connected: messages to users on other nodes are delayed until one is"
 
 
-class ClockJumps:
+class ClockJumpDetector:
     """Detects jumps of the system clock by comparing it with the monotonic clock."""
 
     def __init__(self) -> None:
@@ -52,7 +52,7 @@ class ClockJumps:
     def check(self, wall_s: float, now: float) -> bool:
         """Log a jump since the last call, and return whether there was one."""
         jumped_s, self._offset_s = wall_s - now - self._offset_s, wall_s - now
-        if abs(jumped_s) < JUMP_S:
+        if abs(jumped_s) < JUMP_THRESHOLD_S:
             return False
         self._jumped_s, self._jumped_at = jumped_s, now
         log.warning(
@@ -64,6 +64,6 @@ class ClockJumps:
 
     def latest(self, now: float) -> str:
         """Describe the most recent jump; return "" if there was none in the last ten minutes."""
-        if not self._jumped_s or now - self._jumped_at > JUMP_REPORTED_S:
+        if not self._jumped_s or now - self._jumped_at > JUMP_REPORT_WINDOW_S:
             return ""
         return f"it jumped by {self._jumped_s:+.0f} s, {(now - self._jumped_at) / 60:.0f} min ago"

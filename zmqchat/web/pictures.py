@@ -9,7 +9,7 @@ from zmqchat.protocol.file_types import FILE_TYPES, HEAD_BYTES, detect_format
 from zmqchat.store import pictures
 from zmqchat.store.records import PICTURE_PATH
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.files import POLICY
+from zmqchat.web.files import DOWNLOAD_CSP
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import operation
 from zmqchat.web.uploads.incoming_file import IncomingFile
@@ -68,7 +68,7 @@ class PictureHandler(ApiHandler):
             raise Refused(ErrorCode.NOT_FOUND, "no such picture")
         self.services.limiter.requests.charge_response(self.request, len(picture.data))
         self.set_header("Content-Type", picture.type)
-        self.set_header("Content-Security-Policy", POLICY)
+        self.set_header("Content-Security-Policy", DOWNLOAD_CSP)
         self.set_header("Cross-Origin-Resource-Policy", "cross-origin")
         self.set_header("Cache-Control", f"public, max-age={CACHE_S}, immutable")
         self.finish(picture.data)

@@ -6,8 +6,8 @@ from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.store import accounts, read_log
 from zmqchat.store.paging import first_page
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
-from zmqchat.web.operations import DisplayNames, operation, up_to
+from zmqchat.web.handler import ApiHandler, check_user_name
+from zmqchat.web.operations import DisplayNames, bounded_int, operation
 
 PAGE_DEFAULT, PAGE_MAX = 100, 500
 
@@ -19,7 +19,7 @@ class ReadLogHandler(ApiHandler):
         "/api/read-log",
         Right.AUDITOR,
         "List the read log, newest first",
-        query={"before": Number, "agent": str, "limit": up_to(PAGE_MAX)},
+        query={"before": Number, "agent": str, "limit": bounded_int(PAGE_MAX)},
         response=list[read_log.ReadLogEntry],
         extra={"hasMore": bool, "displayNames": DisplayNames, "enabled": bool, "days": int},
         accounts_only=True,
@@ -34,9 +34,9 @@ class ReadLogHandler(ApiHandler):
         agent = self.get_query_argument("agent", "")
         store, settings = self.services.store, self.services.config.read_log
         found = await store.read(
-            read_log.entries,
+            read_log.list_entries,
             before=self.number("before", 1, MAX_NUMBER),
-            agent=checked_user(agent) if agent else None,
+            agent=check_user_name(agent) if agent else None,
             limit=limit + 1,
         )
         rows, has_more = first_page(found, limit)

@@ -27,7 +27,7 @@ from zmqchat.web.auth import api as auth
 from zmqchat.web.auth import password_reset, visitor_cookie
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
-from zmqchat.web.operations import Operation, declaration
+from zmqchat.web.operations import Operation, get_operation
 from zmqchat.web.settings import cards, outbound, sites, status
 
 # The modules with REST handlers, by their heading in docs/rest.md.
@@ -72,7 +72,7 @@ class RestRoute(NamedTuple):
 def make_route(handler: type[ApiHandler]) -> RestRoute | None:
     """Return a handler's route, None for a base class; raise `TypeError` if it is misdeclared."""
     operations = [
-        declaration(getattr(handler, name))
+        get_operation(getattr(handler, name))
         for name in map(str.lower, handler.SUPPORTED_METHODS)
         if getattr(handler, name) is not getattr(ApiHandler, name)
     ]

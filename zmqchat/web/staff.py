@@ -14,7 +14,7 @@ from zmqchat.protocol.names import parse_name
 from zmqchat.store import accounts, profiles
 from zmqchat.store.records import AccountRecord
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler, check_user_name
 from zmqchat.web.operations import operation
 
 MINUTE_MS = 60_000
@@ -66,7 +66,7 @@ class StaffHandler(ApiHandler):
     """Reads and changes accounts on behalf of an admin."""
 
     async def colleague(self, user: str) -> AccountRecord:
-        account = await self.services.store.read(accounts.get, checked_user(user))
+        account = await self.services.store.read(accounts.get, check_user_name(user))
         if not account.role.is_agent:
             raise Refused(ErrorCode.NOT_FOUND, f"{user!r} is not a team member")
         return account
@@ -102,7 +102,7 @@ class AccountsHandler(StaffHandler):
     )
     async def get(self) -> None:
         """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
-        team = await self.services.store.read(accounts.agents, disabled=True)
+        team = await self.services.store.read(accounts.list_agents, disabled=True)
         await self.respond_large([self.as_row(account) for account in team])
 
     @operation(

@@ -23,10 +23,10 @@ from tornado.web import HTTPError, StaticFileHandler
 import zmqchat.web.bundle
 from zmqchat.errors import Limited
 from zmqchat.web.auth.origins import Origins
-from zmqchat.web.bundle import FOLDER, KINDS, minified, page_script
+from zmqchat.web.bundle import ASSET_SUFFIXES, PAGES_DIR, page_script, read_minified
 from zmqchat.web.handler import ReadHandler, set_asset_headers, set_security_headers
 from zmqchat.web.limits.limiter import Limiter
-from zmqchat.web.other_versions import FROM_NODE, OtherVersions
+from zmqchat.web.other_versions import PEER_HEADER, OtherVersions
 
 IMMUTABLE = "max-age=31536000, immutable"
 
@@ -36,7 +36,7 @@ const [navigation] = performance.getEntriesByType("navigation");
 setTimeout(() => location.reload(), navigation?.type === "reload" ? 1000 : 0);
 """
 
-SCRIPT = "text/javascript; charset=utf-8"  # explicit, as the embedding page may declare none
+SCRIPT_TYPE = "text/javascript; charset=utf-8"  # explicit, as the embedding page may declare none
 
 
 class LimitedHandler(ReadHandler):
@@ -83,7 +83,7 @@ class _AssetHandler(FileHandler):
             self.set_header("Access-Control-Allow-Origin", origin)
 
 
-class OtherVersion(PathMatches):
+class OtherVersionMatcher(PathMatches):
     """Matches page files of a version other than this node's."""
 
     def __init__(self) -> None:
@@ -102,14 +102,14 @@ class OtherVersionHandler(_AssetHandler):
 
     async def get(self, requested_version: str, name: str) -> None:
         file = None
-        if FROM_NODE not in self.request.headers:  # prevents forwarding loops
+        if PEER_HEADER not in self.request.headers:  # prevents forwarding loops
             file = await self._versions.file(requested_version, self.request.path)
         if file is not None:
             self.set_header("Content-Type", file.content_type)
             self.set_header("Cache-Control", IMMUTABLE)
             self.finish(file.body)
         elif name.startswith("page-"):
-            self.set_header("Content-Type", SCRIPT)
+            self.set_header("Content-Type", SCRIPT_TYPE)
             self.set_header("Cache-Control", "no-store")
             self.finish(_RELOAD)
         else:
@@ -121,12 +121,12 @@ class PageFileHandler(_AssetHandler, StaticFileHandler):
     """Serves a script, style or picture of the pages."""
 
     def set_extra_headers(self, path: str) -> None:  # noqa: ARG002 - Tornado's signature
-        self.set_header("Cache-Control", _caching(self.request.path))
+        self.set_header("Cache-Control", _cache_control(self.request.path))
         for name in ("Last-Modified", "Accept-Ranges"):
             self.clear_header(name)
 
     def compute_etag(self) -> str | None:
-        return None if _caching(self.request.path) is IMMUTABLE else super().compute_etag()
+        return None if _cache_control(self.request.path) is IMMUTABLE else super().compute_etag()
 
     def flush(self, include_footers: bool = False) -> Future[None]:
         """Send the file in one part, for better compression and a Content-Length."""
@@ -140,28 +140,28 @@ class PageFileHandler(_AssetHandler, StaticFileHandler):
     def get_content(
         cls, abspath: str, start: int | None = None, end: int | None = None
     ) -> Generator[bytes, None, None]:
-        yield minified(Path(abspath))[start:end]
+        yield read_minified(Path(abspath))[start:end]
 
     def get_content_size(self) -> int:
-        return len(minified(Path(self.absolute_path or "")))  # already set by Tornado
+        return len(read_minified(Path(self.absolute_path or "")))  # already set by Tornado
 
     @classmethod
     def get_content_version(cls, abspath: str) -> str:
-        return hashlib.sha256(minified(Path(abspath))).hexdigest()[:16]
+        return hashlib.sha256(read_minified(Path(abspath))).hexdigest()[:16]
 
 
 class PageScriptHandler(_AssetHandler):
     """Serves all modules of a page as one script, named after its entry module."""
 
     async def get(self, entry: str) -> None:
-        if not (FOLDER / entry).is_file():
+        if not (PAGES_DIR / entry).is_file():
             raise HTTPError(404)
-        self.set_header("Content-Type", SCRIPT)
-        self.set_header("Cache-Control", _caching(self.request.path))
+        self.set_header("Content-Type", SCRIPT_TYPE)
+        self.set_header("Cache-Control", _cache_control(self.request.path))
         self.finish(page_script(entry, version()))
 
 
-def _caching(path: str) -> str:
+def _cache_control(path: str) -> str:
     """Return the Cache-Control of a path: only URLs with this node's version are immutable.
 
     Behind a load balancer, other URLs may be served by a node that has not been upgraded yet.
@@ -181,10 +181,10 @@ def _version_at(_second: int) -> str:
 
 @functools.lru_cache(maxsize=1)
 def _version(_changed_ns: tuple[int, ...]) -> str:
-    return "v" + hashlib.sha256(b"".join(map(minified, _files()))).hexdigest()[:12]
+    return "v" + hashlib.sha256(b"".join(map(read_minified, _files()))).hexdigest()[:12]
 
 
 @functools.cache
 def _files() -> tuple[Path, ...]:
-    served = (path for path in FOLDER.rglob("*") if path.suffix in KINDS)
+    served = (path for path in PAGES_DIR.rglob("*") if path.suffix in ASSET_SUFFIXES)
     return (Path(zmqchat.web.bundle.__file__), *sorted(served))

@@ -9,7 +9,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import teams
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import ApiHandler, checked_user
+from zmqchat.web.handler import ApiHandler, check_user_name
 from zmqchat.web.operations import operation
 
 
@@ -75,7 +75,7 @@ class TeamMembersHandler(ApiHandler):
     async def post(self, team: str) -> None:
         """Leads can change only their own teams, and only admins can appoint or remove a lead."""
         body, services = self.body(MembershipChange), self.services
-        user = checked_user(body.user)
+        user = check_user_name(body.user)
         await services.settings.reload()
         if team not in services.teams.by_id:
             raise Refused(ErrorCode.NOT_FOUND, "no such team")

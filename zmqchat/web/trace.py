@@ -12,7 +12,7 @@ from zmqchat.chat.trace import Step, StepRecord
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.handler import MAX_DIGITS, ApiHandler, checked_user
+from zmqchat.web.handler import MAX_DIGITS, ApiHandler, check_user_name
 from zmqchat.web.operations import operation
 
 
@@ -52,7 +52,7 @@ class TraceHandler(ApiHandler):
         response=MessageTrace,
     )
     async def get(self, user: str, digits: str) -> None:
-        conversation = checked_user(user)
+        conversation = check_user_name(user)
         if len(digits) > MAX_DIGITS or not 1 <= int(digits) <= MAX_NUMBER:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"seq: expected a number from 1 to {MAX_NUMBER}")
         services = self.services

@@ -43,7 +43,7 @@ class Staff:
 
     def link(self, name: str) -> str:
         with self._opened() as transactions:
-            return accounts.make_link(transactions, name)
+            return accounts.create_link(transactions, name)
 
     def desk(
         self, windows: Windows, name: str, *, node: int = 0, prepare: Prepare | None = None

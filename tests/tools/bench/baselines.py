@@ -17,7 +17,7 @@ import tornado.web
 import tornado.websocket
 import uvloop
 
-from zmqchat.process import end_with_parent
+from zmqchat.process import exit_with_parent
 
 _PING_INTERVAL_S = 10
 
@@ -74,7 +74,7 @@ async def serve(kind: str) -> None:
 @click.option("--parent", type=int, help="Do not outlive this process.")
 def main(kind: str, parent: int | None) -> None:
     """Run a bare Tornado server until SIGTERM."""
-    end_with_parent(parent)
+    exit_with_parent(parent)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(serve(kind))
 

@@ -8,8 +8,8 @@ import time
 from pathlib import Path
 
 from zmqchat.store import migrate
-from zmqchat.store.bigrams import tokens_of
-from zmqchat.store.dialects import dialect_of
+from zmqchat.store.bigrams import tokenize
+from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.ids import MessageIds
 
 TEXT = "is my order on its way?"
@@ -42,7 +42,7 @@ def fill(path: Path, messages: int, conversations: int, *, random_ids: bool = Fa
     They are 1 ms apart, end now, and rotate through the customers ``old1``, ``old2`` and so on.
     ``messages`` is rounded down to a multiple of ``conversations``.
     """
-    migrate.migrate(dialect_of(f"sqlite:///{path}"))
+    migrate.migrate(dialect_from_url(f"sqlite:///{path}"))
     each = messages // conversations
     start_ms = time.time_ns() // 1_000_000 - messages
     values = {
@@ -52,7 +52,7 @@ def fill(path: Path, messages: int, conversations: int, *, random_ids: bool = Fa
         "start": start_ms,
         "first": MessageIds(1).take(start_ms, 1)[0],
         "text": TEXT,
-        "tokens": tokens_of(TEXT),
+        "tokens": tokenize(TEXT),
     }
     client_id = _RANDOM if random_ids else _GROWING
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:

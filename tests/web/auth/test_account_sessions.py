@@ -105,7 +105,7 @@ async def test_invalid_links_delay_only_their_address(tmp_path: Path) -> None:
     """An account named "link" is not affected."""
     async with world(tmp_path, {"trusted_proxies": ["127.0.0.1"]}) as here:
         with open_database(here.database) as transactions:
-            link = accounts.make_link(transactions, DESK)
+            link = accounts.create_link(transactions, DESK)
             accounts.add_user(transactions, "link", role=Role.AGENT, password=PASSWORD)
         sign, stranger = f"{here.url}/api/sign-in", Person("x", {FORWARDED_FOR: "192.0.2.1"})
         for _ in range(6):
@@ -149,7 +149,7 @@ async def test_device_cookie_is_bound_to_enabled_account_and_password(
 
         assert await signs_in("anna", "anna") == 200
         with monkeypatch.context() as crowded:  # simulate a full queue
-            crowded.setattr(signing_in, "MAX_WAITING", 0)
+            crowded.setattr(signing_in, "MAX_QUEUED", 0)
             assert await signs_in("root", "root") == 200
         for who, name in (("nobody", "anna"), ("root", "anna"), ("anna", "root")):
             assert await signs_in(who, name) == 429
@@ -181,7 +181,7 @@ async def test_link_signs_in_once(tmp_path: Path) -> None:
 
         def make() -> str:
             with open_database(here.database) as transactions:
-                return accounts.make_link(transactions, DESK)
+                return accounts.create_link(transactions, DESK)
 
         link = {"link": await asyncio.to_thread(make)}
         first = await ask(f"{here.url}/api/sign-in", body=link)
@@ -195,7 +195,7 @@ async def test_first_password_is_set_once_and_revokes_earlier_sign_ins(tmp_path:
 
         def make() -> str:
             with open_database(here.database) as transactions:
-                return accounts.make_link(transactions, DESK)
+                return accounts.create_link(transactions, DESK)
 
         def entered(response: HTTPResponse) -> Person:
             me = data_of(response)
@@ -327,7 +327,7 @@ async def test_sign_out_revokes_copied_cookies_and_renewal_tokens(tmp_path: Path
         late = await connected_at(ticket, again)
         for client in (thief, moved):  # an agent has one session
             await client.ended()
-        here.node.services.chat.revocation.recheck.soon()
+        here.node.services.chat.revocation.recheck.run_soon()
         await late.ended()
         assert late.close_code == 4500
         assert data_of(await ask(me, other))["user"] == "anna"

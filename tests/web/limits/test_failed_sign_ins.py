@@ -8,7 +8,7 @@ from zmqchat.web.limits import failed_sign_ins
 from zmqchat.web.limits.failed_sign_ins import (
     ACCOUNT_THRESHOLD,
     ADDRESS_THRESHOLD,
-    FORGET_S,
+    FAILURE_TTL_S,
     FailedSignIns,
 )
 
@@ -58,7 +58,7 @@ def test_failures_expire_after_15_minutes() -> None:
     tries = FailedSignIns()
     fail(tries, ACCOUNT_THRESHOLD - 1, "ann", "a")
     fail(tries, 50, "bob", "b")
-    later = FORGET_S + 1
+    later = FAILURE_TTL_S + 1
     tries.failed("ann", "a", None, later)
     tries.failed("bob", "b", None, later)
     assert tries.wait_s("ann", "a", None, later) == 0

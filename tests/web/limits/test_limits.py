@@ -311,7 +311,7 @@ async def test_accept_pauses_without_file_descriptors(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The node logs it, does not spin, and serves the waiting clients afterwards."""
-    monkeypatch.setattr(http, "PAUSE_S", 0.2)
+    monkeypatch.setattr(http, "ACCEPT_BACKOFF_S", 0.2)
     async with one_node(tmp_path) as node:
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         async with raw_connection(node) as (reader, writer):

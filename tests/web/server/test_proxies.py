@@ -61,13 +61,13 @@ def request(peer: str, protocol: str = "http", **headers: str) -> HTTPServerRequ
 def test_client_address(peer: str, told: str | None, address: str) -> None:
     """The header is read from the right, past trusted proxies; untrusted or bad entries are not."""
     headers = {} if told is None else {"X_Forwarded_For": told}
-    assert PROXIES.address_of(request(peer, **headers)) == address
+    assert PROXIES.client_address(request(peer, **headers)) == address
 
 
 def test_proxy_headers_are_ignored_without_trusted_proxies() -> None:
     """That is the default."""
     asked = request(PROXY, X_Forwarded_For="198.51.100.1", X_Forwarded_Proto="https")
-    assert Proxies([]).address_of(asked) == PROXY
+    assert Proxies([]).client_address(asked) == PROXY
     assert not Proxies([]).is_secure(asked)
 
 

@@ -224,8 +224,8 @@ def test_an_expired_certificate_replaces_no_valid_one(
         assert " expired on " in expired.problem()
 
         async def watch() -> None:
-            watching = asyncio.create_task(expired.watching.run())
-            expired.watching.soon()
+            watching = asyncio.create_task(expired.expiry_check_task.run())
+            expired.expiry_check_task.run_soon()
             await until("a warning", lambda: "renew it" in caplog.text, lambda: caplog.text)
             watching.cancel()
 

@@ -23,7 +23,7 @@ from zmqchat.protocol.file_types import (
     safe_file_name,
 )
 from zmqchat.web.uploads import incoming_file
-from zmqchat.web.uploads.exif import orientation_of
+from zmqchat.web.uploads.exif import read_orientation
 from zmqchat.web.uploads.incoming_file import IncomingFile
 from zmqchat.web.uploads.jpeg import JpegFilter
 
@@ -95,7 +95,7 @@ def test_picture_keeps_only_its_image_data(size: int) -> None:
     for part in (b"JFIF", b"ICC_PROFILE", b"Adobe\0d", TABLES, SCAN, segment(0xC4, b"next")):
         assert part in kept
     assert kept.endswith(b"rest\xff\xd9")
-    assert orientation_of(kept[kept.index(b"Exif\0\0") + 6 :]) == 6
+    assert read_orientation(kept[kept.index(b"Exif\0\0") + 6 :]) == 6
     assert filtered(kept) == kept
 
 
@@ -106,14 +106,14 @@ def test_orientation_is_preserved(order: str) -> None:
         kept = filtered(b"\xff\xd8" + exif(orientation, order) + TABLES + SCAN + b"\xff\xd9")
         assert (b"Exif" in kept) == (orientation in (3, 8))
         if orientation in (3, 8):
-            assert orientation_of(kept[kept.index(b"Exif\0\0") + 6 :]) == orientation
+            assert read_orientation(kept[kept.index(b"Exif\0\0") + 6 :]) == orientation
 
 
 @given(st.binary())
 def test_orientation_parser_accepts_any_bytes(tiff: bytes) -> None:
     """The result is always a number from 1 to 8."""
-    assert 1 <= orientation_of(tiff) <= 8
-    assert 1 <= orientation_of(b"MM\0*" + tiff) <= 8
+    assert 1 <= read_orientation(tiff) <= 8
+    assert 1 <= read_orientation(b"MM\0*" + tiff) <= 8
 
 
 @given(st.binary(max_size=300), st.integers(1, 50), st.integers(0, len(JPEG)))

@@ -14,7 +14,7 @@ from zmqchat.store.dialects.base import Dialect
 PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # nosec B105 # noqa: S105 - a variable name, not a password
 
 
-def dialect_of(url: str) -> Dialect:
+def dialect_from_url(url: str) -> Dialect:
     """Return the dialect of a database URL such as ``sqlite:////var/lib/zmqchat/zmqchat.db``.
 
     A server's password is read from the environment, which keeps it out of the configuration file.

@@ -30,16 +30,16 @@ class ErrorKind(enum.Enum):
     PERMANENT = "permanent: something in the batch can never be stored"
 
 
-FIRST_WAIT_S = 0.005
-MAX_WAIT_S = 0.5
+INITIAL_BACKOFF_S = 0.005
+MAX_BACKOFF_S = 0.5
 
 
 def retry_delays_s() -> Iterator[float]:
     """Yield exponentially increasing retry delays."""
-    wait_s = FIRST_WAIT_S
+    wait_s = INITIAL_BACKOFF_S
     while True:
         yield wait_s
-        wait_s = min(wait_s * 2, MAX_WAIT_S)
+        wait_s = min(wait_s * 2, MAX_BACKOFF_S)
 
 
 # The deduplication key for resent messages: conversation, author, client id.
@@ -55,16 +55,16 @@ _NEW_ROW = (
 )
 
 
-def insert_message(placeholder: str) -> str:
-    """Build the message INSERT template for `for_rows`, using the driver's ``placeholder``."""
+def message_insert_sql(placeholder: str) -> str:
+    """Build the message INSERT template for `expand_rows`, using the driver's ``placeholder``."""
     values = ",".join([placeholder] * len(_NEW_ROW.split(",")))
     return f"INTO message ({_NEW_ROW}, audience) VALUES [({values},{Audience.ALL:d})]"
 
 
-def for_rows(sql: str, rows: int, separator: str = ",") -> str:
+def expand_rows(sql: str, rows: int, separator: str = ",") -> str:
     """Build a statement for a number of rows: the part in brackets is repeated for each.
 
-    >>> for_rows("DELETE FROM file WHERE id IN ([?])", 3)
+    >>> expand_rows("DELETE FROM file WHERE id IN ([?])", 3)
     'DELETE FROM file WHERE id IN (?,?,?)'
     """
     before, _, rest = sql.partition("[")
@@ -163,14 +163,14 @@ class NewLogin(NamedTuple):
     incarnation: int
 
 
-def insert_waits(placeholder: str) -> str:
-    """Build the INSERT template for ended waits; see `insert_message`."""
+def wait_insert_sql(placeholder: str) -> str:
+    """Build the INSERT template for ended waits; see `message_insert_sql`."""
     values = ",".join([placeholder] * len(NewWait._fields))
     return f"INTO ended_wait ({', '.join(NewWait._fields)}) VALUES [({values})]"
 
 
-def insert_events(placeholder: str) -> str:
-    """Build the INSERT template for events; see `insert_message`."""
+def event_insert_sql(placeholder: str) -> str:
+    """Build the INSERT template for events; see `message_insert_sql`."""
     values = ",".join([placeholder] * len(NewEvent._fields))
     return f"INTO event ({', '.join(NewEvent._fields)}, tries) VALUES [({values},0)]"
 
@@ -235,7 +235,7 @@ class Statements(Protocol):
     def set_marks(self, cursor: Cursor, marks: Sequence[Marks]) -> None:
         """Set read marks."""
 
-    def end_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
+    def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
         """Store finished waits."""
 
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
@@ -251,8 +251,8 @@ class Statements(Protocol):
 class SearchStatements(Protocol):
     """The SQL for searching and indexing."""
 
-    share: float  # the fraction of time that a node may spend indexing
-    scans_first: int  # the number of newest messages that are scanned without the index
+    duty_cycle: float  # the fraction of time that a node may spend indexing
+    initial_scan_rows: int  # the number of newest messages that are scanned without the index
     id_column: str  # the message id in the `candidates` query
 
     def candidates(
@@ -264,7 +264,7 @@ class SearchStatements(Protocol):
         additional SQL filter; the caller passes its values before the returned ones.
         """
 
-    def locking(self, query: Any, *, shared: bool) -> Any:
+    def with_row_lock(self, query: Any, *, shared: bool) -> Any:
         """Add an exclusive or ``shared`` row lock to a peewee query."""
 
 
@@ -321,18 +321,18 @@ class Dialect(Protocol):
     def error_kind(self, error: Exception) -> ErrorKind:
         """Classify an error raised while writing a batch."""
 
-    def lost(self, error: Exception) -> bool:
+    def is_disconnect(self, error: Exception) -> bool:
         """Whether an error means that the connection is lost, and a new one may work."""
 
-    def timed_out(self, error: Exception) -> bool:
+    def is_timeout(self, error: Exception) -> bool:
         """Whether a statement timed out; the server may still be running it.
 
-        If the connection is not `lost`, the server has cancelled the statement.
+        If the connection is not `is_disconnect`, the server has cancelled the statement.
         """
 
 
 @contextlib.contextmanager
-def start_errors(dialect: Dialect) -> Iterator[None]:
+def as_start_error(dialect: Dialect) -> Iterator[None]:
     """Convert database errors to a one-line `StartError` that names the database."""
     errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
     try:

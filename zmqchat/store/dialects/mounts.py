@@ -7,7 +7,7 @@ from pathlib import Path
 
 MOUNTS = Path("/proc/self/mountinfo")  # Linux only; elsewhere the check is skipped
 
-_NETWORK = re.compile(
+_NETWORK_FS_TYPES = re.compile(
     r"9p|acfs|afs|beegfs|ceph|cifs|coda|davfs|gfs2|glusterfs|gpfs|lustre|ncpfs|nfs4?|ocfs2"
     r"|orangefs|panfs|prl_fs|pvfs2|smb[23]|smbfs|vboxsf|vmhgfs"
     # Most FUSE file systems are remote, so only those known to be local are exempt.
@@ -27,13 +27,13 @@ def network_file_system(path: Path, mounts: str) -> str | None:
         words = mount.split(" ")
         if not found or len(words) < 5:
             continue
-        point = Path(_unescaped(words[4]))
+        point = Path(_unescape(words[4]))
         if path.is_relative_to(point) and len(point.parts) >= longest:
             longest, kind = len(point.parts), end.split(" ")[0]
-    return kind if _NETWORK.fullmatch(kind) else None
+    return kind if _NETWORK_FS_TYPES.fullmatch(kind) else None
 
 
-def _unescaped(point: str) -> str:
+def _unescape(point: str) -> str:
     r"""Decode a path in which the kernel has escaped spaces and the like as ``\040``."""
     for code in (" ", "\t", "\n", "\\"):
         point = point.replace(f"\\{ord(code):03o}", code)

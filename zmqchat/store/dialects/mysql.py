@@ -41,7 +41,7 @@ MIN_VERSIONS = {"MariaDB": (10, 4), "MySQL": (8, 0)}
 # A batch has at most 1 MiB plus one message; escaping and encoding may triple that.
 MIN_PACKET_BYTES = 4 * 1024 * 1024
 
-_LOST = frozenset(
+_DISCONNECT_CODES = frozenset(
     {
         0,  # raised by the driver when the connection is already closed
         1047,  # this cluster member is not ready, but another one may be
@@ -65,10 +65,10 @@ _LOST = frozenset(
         4031,  # idle for too long
     }
 )
-_TIMED_OUT = frozenset({1969, 3024})  # query timeout in MariaDB and MySQL, respectively
-_TRANSIENT = (
-    _LOST
-    | _TIMED_OUT
+_TIMEOUT_CODES = frozenset({1969, 3024})  # query timeout in MariaDB and MySQL, respectively
+_TRANSIENT_CODES = (
+    _DISCONNECT_CODES
+    | _TIMEOUT_CODES
     | {
         3,  # error when writing a file, usually because the disk is full
         20,  # disk full
@@ -197,11 +197,11 @@ class MysqlDialect:
 
     def _other_connections(self, database: Database) -> list[str]:
         """List the other connections to the database that this user is allowed to see."""
-        (own,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
+        (own_id,) = database.execute_sql("SELECT CONNECTION_ID()").fetchone()
         others = {
             f"{user} from {host.partition(':')[0]}"
             for number, user, host, name, *_ in database.execute_sql("SHOW PROCESSLIST")
-            if name == self._url.name and number != own
+            if name == self._url.name and number != own_id
         }
         return sorted(others)
 
@@ -212,7 +212,7 @@ class MysqlDialect:
             with database.connection_context():
                 yield database
         except _ERRORS as error:
-            kind = DatabaseDown if self.lost(error) else StartError
+            kind = DatabaseDown if self.is_disconnect(error) else StartError
             raise kind(f"database {self.where}: {self.explain(error)}") from error
 
     def check(self, database: Database) -> None:
@@ -232,7 +232,7 @@ class MysqlDialect:
 
     def explain(self, error: Exception) -> str:
         text = error_text(error)
-        if _code(error) != _ACCESS_DENIED:
+        if _error_code(error) != _ACCESS_DENIED:
             return text
         hint = "wrong user or password; check" if self._password else "no password was given; set"
         return f"{text}; {hint} ZMQCHAT_DB_PASSWORD"
@@ -247,28 +247,28 @@ class MysqlDialect:
         )
 
     def error_kind(self, error: Exception) -> ErrorKind:
-        code = _code(error)
+        code = _error_code(error)
         if code in _DUPLICATE_KEY:
             return ErrorKind.DUPLICATE_KEY
-        return ErrorKind.TRANSIENT if code in _TRANSIENT else ErrorKind.PERMANENT
+        return ErrorKind.TRANSIENT if code in _TRANSIENT_CODES else ErrorKind.PERMANENT
 
-    def lost(self, error: Exception) -> bool:
-        return _code(error) in _LOST
+    def is_disconnect(self, error: Exception) -> bool:
+        return _error_code(error) in _DISCONNECT_CODES
 
-    def timed_out(self, error: Exception) -> bool:
+    def is_timeout(self, error: Exception) -> bool:
         # The driver has no error code for a timeout while reading.
         read_timed_out = isinstance(getattr(error, "orig", error).__context__, TimeoutError)
-        return read_timed_out or _code(error) in _TIMED_OUT
+        return read_timed_out or _error_code(error) in _TIMEOUT_CODES
 
 
 def _unsafe_settings(variables: Mapping[str, str]) -> Iterator[str]:
     """Yield warnings about unsafe server variables. Not every server defines all of them."""
-    synced = ["innodb_flush_log_at_trx_commit"]
+    sync_settings = ["innodb_flush_log_at_trx_commit"]
     if (
         variables["log_bin"] == "ON"
     ):  # crash recovery rolls back commits missing from the binary log
-        synced.append("sync_binlog")
-    for name in synced:
+        sync_settings.append("sync_binlog")
+    for name in sync_settings:
         if variables[name] != "1":
             yield (
                 f"{name} is {variables[name]}; set it to 1, or a power failure may lose"
@@ -288,7 +288,7 @@ def _unsafe_settings(variables: Mapping[str, str]) -> Iterator[str]:
         )
 
 
-def _code(error: Exception) -> int | None:
+def _error_code(error: Exception) -> int | None:
     original = getattr(error, "orig", error)
     if isinstance(original, pymysql.Error) and original.args and isinstance(original.args[0], int):
         return original.args[0]

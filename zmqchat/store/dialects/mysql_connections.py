@@ -60,7 +60,7 @@ class ServerDatabase(peewee.MySQLDatabase):
                     cursor.execute(statement)
                 if self._query_timeout_s is not None:
                     cursor.execute(
-                        _query_limit(connection.get_server_info(), self._query_timeout_s)
+                        _query_timeout_sql(connection.get_server_info(), self._query_timeout_s)
                     )
             if self._no_timeout:
                 self._watchdogs[connection] = ConnectionWatchdog(connection, super()._connect)  # type: ignore[misc]
@@ -75,7 +75,7 @@ class ServerDatabase(peewee.MySQLDatabase):
         super()._close(connection)  # type: ignore[misc]
 
 
-def _query_limit(version: str, query_timeout_s: float) -> str:
+def _query_timeout_sql(version: str, query_timeout_s: float) -> str:
     if "mariadb" in version.lower():
         return f"SET SESSION max_statement_time = {query_timeout_s}"
     return f"SET SESSION max_execution_time = {query_timeout_s * 1000:.0f}"

@@ -1,4 +1,4 @@
-# ruff: noqa: S608 - nothing but placeholders is put into the SQL; this also covers each B608
+# ruff: noqa: S608 - only placeholders are interpolated; this also covers each B608
 """Batch and search SQL for MySQL and MariaDB.
 
 Each statement handles all rows at once. Every table has an index hint: for a small table, or with
@@ -16,7 +16,7 @@ import itertools
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of
+from zmqchat.store.bigrams import SearchQuery, encode_bigrams, encode_char
 from zmqchat.store.dialects.base import (
     HEAD_COLUMNS,
     Cursor,
@@ -29,11 +29,11 @@ from zmqchat.store.dialects.base import (
     NewLogin,
     NewMessageRow,
     NewWait,
-    for_rows,
-    insert_events,
-    insert_message,
-    insert_waits,
+    event_insert_sql,
+    expand_rows,
+    message_insert_sql,
     one_column,
+    wait_insert_sql,
 )
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
@@ -68,7 +68,7 @@ class MysqlStatements:
             " WHERE name_hash IN ([%s]) AND erased_at > 0"
         )
         queries = ((disabled, names), (erased, hashes))
-        parts = [for_rows(sql, len(texts)) for sql, texts in queries if texts]
+        parts = [expand_rows(sql, len(texts)) for sql, texts in queries if texts]
         if not parts:
             return set()
         cursor.execute(" UNION ALL ".join(parts), (*names, *hashes))
@@ -88,7 +88,7 @@ class MysqlStatements:
         This takes two steps, because the index needs all parts of a key in one table.
         """
         customers = {head.customer: head.id for head in self.heads(cursor, [k[0] for k in keys])}
-        known = [
+        index_keys = [
             (client_id, customers[customer], author)
             for customer, author, client_id in keys
             if customer in customers
@@ -99,7 +99,7 @@ class MysqlStatements:
             " STRAIGHT_JOIN conversation c ON c.id = m.conversation_id"
             " WHERE (m.client_id, m.conversation_id, m.author) IN ([(%s,%s,%s)])"
         )
-        return [MessageRow._make(row) for row in _execute(cursor, sql, known)]
+        return [MessageRow._make(row) for row in _execute(cursor, sql, index_keys)]
 
     def lock_conversations(self, cursor: Cursor, customers: Sequence[str]) -> None:
         """Lock the existing rows; the index returns them in name order."""
@@ -147,7 +147,7 @@ class MysqlStatements:
         _execute(cursor, "DELETE FROM conversation WHERE id IN ([%s])", one_column(conversations))
 
     def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
-        _execute(cursor, f"INSERT {insert_message('%s')}", rows)
+        _execute(cursor, f"INSERT {message_insert_sql('%s')}", rows)
 
     def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         sql = (
@@ -173,11 +173,11 @@ class MysqlStatements:
         )
         _execute(cursor, sql, marks, " UNION ALL ")
 
-    def end_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
-        _execute(cursor, f"INSERT {insert_waits('%s')}", waits)
+    def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
+        _execute(cursor, f"INSERT {wait_insert_sql('%s')}", waits)
 
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
-        _execute(cursor, f"INSERT {insert_events('%s')}", events)
+        _execute(cursor, f"INSERT {event_insert_sql('%s')}", events)
 
     def logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
         sql = (
@@ -206,11 +206,11 @@ _HEADS = (
 def _execute(
     cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]], separator: str = ","
 ) -> list[tuple[Any, ...]]:
-    """Run a statement over all rows, if there are any; see `for_rows`."""
+    """Run a statement over all rows, if there are any; see `expand_rows`."""
     if not rows:
         return []
     values = tuple(itertools.chain.from_iterable(rows))
-    cursor.execute(for_rows(sql, len(rows), separator), values)
+    cursor.execute(expand_rows(sql, len(rows), separator), values)
     return list(cursor.fetchall())
 
 
@@ -220,8 +220,8 @@ MAX_TOKENS = 4  # tokens used per search term; more would cost time but barely n
 class MysqlSearch:
     """See `zmqchat.store.dialects.base.SearchStatements`."""
 
-    share = 0.25  # writers don't block each other
-    scans_first = 1000
+    duty_cycle = 0.25  # writers don't block each other
+    initial_scan_rows = 1000
     id_column = "search_text.message"
 
     def candidates(
@@ -235,12 +235,12 @@ class MysqlSearch:
         )
         return sql, (expression, before, limit)
 
-    def locking(self, query: Any, *, shared: bool) -> Any:
+    def with_row_lock(self, query: Any, *, shared: bool) -> Any:
         return query.for_update("LOCK IN SHARE MODE" if shared else True)
 
 
 def _tokens(run: str) -> list[str]:
     if len(run) > 1:
-        return [f"+{token}" for token in dict.fromkeys(bigrams_of(run)[:MAX_TOKENS])]
-    code = code_of(run)
+        return [f"+{token}" for token in dict.fromkeys(encode_bigrams(run)[:MAX_TOKENS])]
+    code = encode_char(run)
     return [f"+({code} {code}u*)"]

@@ -23,14 +23,14 @@ from typing import Any
 import peewee
 
 from zmqchat.errors import StartError
-from zmqchat.file_access import reason, write_problem
+from zmqchat.file_access import describe_os_error, write_problem
 from zmqchat.store.dialects.base import (
     Database,
     ErrorKind,
     SearchStatements,
     Statements,
+    as_start_error,
     error_text,
-    start_errors,
 )
 from zmqchat.store.dialects.mounts import network_file_system, read_mounts
 from zmqchat.store.dialects.sqlite_sql import SqliteSearch, SqliteStatements
@@ -49,7 +49,7 @@ _PRAGMAS = {
 }
 # Data that a command deletes is overwritten, so that it cannot be recovered from unused pages.
 _COMMAND_PRAGMAS = {"secure_delete": "ON"}
-_TRANSIENT = frozenset(
+_TRANSIENT_CODES = frozenset(
     {
         sqlite3.SQLITE_BUSY,
         sqlite3.SQLITE_LOCKED,
@@ -100,7 +100,7 @@ class FairDatabase(peewee.SqliteDatabase):
                 super().begin("IMMEDIATE")
             except peewee.OperationalError as error:
                 # Also match extended codes, such as SQLITE_BUSY_RECOVERY.
-                busy = (_code(error) or 0) & 0xFF == sqlite3.SQLITE_BUSY
+                busy = (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_BUSY
                 if not busy or time.monotonic() > deadline:
                     raise
             else:
@@ -133,7 +133,7 @@ class SqliteDialect:
         except (FileNotFoundError, NotADirectoryError):
             return False
         except OSError as error:
-            raise StartError(f"database {self.where}: {reason(error)}") from error
+            raise StartError(f"database {self.where}: {describe_os_error(error)}") from error
         return True
 
     def database(self, *, for_writing: bool, no_timeout: bool = False) -> Database:
@@ -157,12 +157,12 @@ class SqliteDialect:
         except FileExistsError:  # don't open it: closing it would release this process's locks
             pass
         except OSError as error:
-            raise StartError(f"database {self.where}: {reason(error)}") from error
+            raise StartError(f"database {self.where}: {describe_os_error(error)}") from error
         # SQLite silently opens unwritable files read-only, and only fails on the first write.
         if problem := self._access_problem():
             raise StartError(f"database {self.where}: {problem}")
         database = FairDatabase(str(self.path), no_timeout=True, pragmas=_PRAGMAS)
-        with start_errors(self), database.connection_context():
+        with as_start_error(self), database.connection_context():
             database.pragma("journal_mode", "WAL")
             with database.atomic():
                 pass
@@ -175,7 +175,9 @@ class SqliteDialect:
         try:
             lock = path.open("a")
         except OSError as error:
-            raise StartError(f"database {self.where}: {path}: {reason(error)}") from error
+            raise StartError(
+                f"database {self.where}: {path}: {describe_os_error(error)}"
+            ) from error
         with lock:
             _acquire_file_lock(lock.fileno(), path)
             yield
@@ -205,9 +207,9 @@ class SqliteDialect:
 
     def check(self, database: Database) -> None:
         rows = database.execute_sql("PRAGMA foreign_key_check")
-        broken = rows.fetchone()
-        if broken is not None:
-            table, row, other, _ = broken
+        violation = rows.fetchone()
+        if violation is not None:
+            table, row, other, _ = violation
             raise StartError(
                 f"database {self.where}: row {row} of {table} refers to a row of {other} that "
                 "does not exist"
@@ -240,8 +242,8 @@ class SqliteDialect:
         log, index = (database.with_name(database.name + end) for end in ("-wal", "-shm"))
         # If there is no write-ahead log yet, SQLite needs to create one in the directory.
         needed = [database, log, index] if os.path.exists(log) else [database.parent, database]  # noqa: PTH110
-        found = (write_problem(path) for path in needed if os.path.lexists(path))
-        return next(filter(None, found), "")
+        problems = (write_problem(path) for path in needed if os.path.lexists(path))
+        return next(filter(None, problems), "")
 
     def unused_bytes(self, database: Database) -> int:
         pages = "SELECT freelist_count * page_size FROM pragma_freelist_count, pragma_page_size"
@@ -255,7 +257,7 @@ class SqliteDialect:
         size = self.path.stat().st_size
         # SQLite would make its copy in /tmp, which is often small.
         os.environ.setdefault("SQLITE_TMPDIR", str(self.path.resolve().parent))
-        with self.exclusive(), start_errors(self):
+        with self.exclusive(), as_start_error(self):
             database: Database = peewee.SqliteDatabase(str(self.path), timeout=0)
             with database.connection_context():
                 needed = 2 * (size - self.unused_bytes(database))
@@ -269,18 +271,18 @@ class SqliteDialect:
         return size - self.path.stat().st_size
 
     def error_kind(self, error: Exception) -> ErrorKind:
-        code = _code(error)
+        code = _error_code(error)
         if code in _DUPLICATE_KEY:
             return ErrorKind.DUPLICATE_KEY
-        if code is not None and code & 0xFF in _TRANSIENT:
+        if code is not None and code & 0xFF in _TRANSIENT_CODES:
             return ErrorKind.TRANSIENT
         return ErrorKind.PERMANENT
 
-    def lost(self, error: Exception) -> bool:
+    def is_disconnect(self, error: Exception) -> bool:
         """Whether the file was opened read-only: after reconnecting it may be writable."""
-        return (_code(error) or 0) & 0xFF == sqlite3.SQLITE_READONLY
+        return (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_READONLY
 
-    def timed_out(self, error: Exception) -> bool:  # noqa: ARG002 - the protocol's signature
+    def is_timeout(self, error: Exception) -> bool:  # noqa: ARG002 - the protocol's signature
         """Return False: SQLite has no query timeout."""
         return False
 
@@ -288,13 +290,13 @@ class SqliteDialect:
 def copy_file(source: Path, target: Path) -> None:
     """Copy a consistent snapshot of a database while it is in use."""
     with (
-        contextlib.closing(sqlite3.connect(source)) as reading,
-        contextlib.closing(sqlite3.connect(target)) as writing,
+        contextlib.closing(sqlite3.connect(source)) as source_db,
+        contextlib.closing(sqlite3.connect(target)) as target_db,
     ):
-        reading.backup(writing)
+        source_db.backup(target_db)
 
 
-def _code(error: Exception) -> int | None:
+def _error_code(error: Exception) -> int | None:
     return getattr(getattr(error, "orig", error), "sqlite_errorcode", None)
 
 

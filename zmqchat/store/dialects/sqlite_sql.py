@@ -1,4 +1,4 @@
-# ruff: noqa: S608 - nothing but question marks is put into the SQL; this also covers each B608
+# ruff: noqa: S608 - only placeholders are interpolated; this also covers each B608
 """Batch and search SQL for SQLite.
 
 Python releases the GIL at every step of a statement, and then competes with the event loop to get
@@ -20,7 +20,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.store.bigrams import SearchQuery, bigrams_of, code_of
+from zmqchat.store.bigrams import SearchQuery, encode_bigrams, encode_char
 from zmqchat.store.dialects.base import (
     HEAD_COLUMNS,
     Cursor,
@@ -33,18 +33,18 @@ from zmqchat.store.dialects.base import (
     NewLogin,
     NewMessageRow,
     NewWait,
-    for_rows,
-    insert_events,
-    insert_message,
-    insert_waits,
+    event_insert_sql,
+    expand_rows,
+    message_insert_sql,
     one_column,
+    wait_insert_sql,
 )
 from zmqchat.store.records import Login
 from zmqchat.store.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, MessageRow
 
 _MAX_ROWS = 256  # rows per statement: 3,072 of the 32,766 values that SQLite allows
 
-_cached_sql = functools.cache(for_rows)
+_cached_sql = functools.cache(expand_rows)
 _encode = msgspec.json.Encoder().encode
 _decode_heads = msgspec.json.Decoder(
     list[
@@ -142,8 +142,8 @@ class SqliteStatements:
             f"SELECT json_group_array(json_array({HEAD_COLUMNS}))"  # nosec B608
             " FROM conversation WHERE customer IN ([?])"
         )
-        found = _execute(cursor, sql, one_column(customers))
-        return [HeadRow._make(row) for (text,) in found for row in _decode_heads(text)]
+        results = _execute(cursor, sql, one_column(customers))
+        return [HeadRow._make(row) for (text,) in results for row in _decode_heads(text)]
 
     def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
         sql = (
@@ -162,7 +162,7 @@ class SqliteStatements:
     def insert(self, cursor: Cursor, rows: Sequence[NewMessageRow]) -> None:
         # OR FAIL avoids the statement journal that SQLite keeps to undo a failed statement. The
         # whole batch is rolled back on failure anyway.
-        _execute(cursor, f"INSERT OR FAIL {insert_message('?')}", rows)
+        _execute(cursor, f"INSERT OR FAIL {message_insert_sql('?')}", rows)
 
     def files(self, cursor: Cursor, keys: Sequence[str]) -> list[FileRow]:
         sql = f"SELECT {FILE_COLUMNS} FROM file WHERE key IN ([?])"  # nosec B608
@@ -183,19 +183,19 @@ class SqliteStatements:
         )
         _execute(cursor, sql, marks)
 
-    def end_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
-        _execute(cursor, f"INSERT {insert_waits('?')}", waits)
+    def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
+        _execute(cursor, f"INSERT {wait_insert_sql('?')}", waits)
 
     def add_events(self, cursor: Cursor, events: Sequence[NewEvent]) -> None:
-        _execute(cursor, f"INSERT {insert_events('?')}", events)
+        _execute(cursor, f"INSERT {event_insert_sql('?')}", events)
 
     def logins(self, cursor: Cursor, users: Sequence[str]) -> list[Login]:
         sql = (
             "SELECT json_group_array(json_array(user, login_epoch, session, node))"
             " FROM login WHERE user IN ([?])"
         )
-        found = _execute(cursor, sql, one_column(users))
-        return [Login(*row) for (text,) in found for row in _decode_logins(text)]
+        results = _execute(cursor, sql, one_column(users))
+        return [Login(*row) for (text,) in results for row in _decode_logins(text)]
 
     def log_in(self, cursor: Cursor, rows: Sequence[NewLogin]) -> None:
         sql = (
@@ -209,22 +209,22 @@ class SqliteStatements:
 
 def _execute(cursor: Cursor, sql: str, rows: Sequence[Iterable[Any]]) -> list[tuple[Any, ...]]:
     """Run a statement over all rows, in parts whose size is a power of two."""
-    found: list[tuple[Any, ...]] = []
+    results: list[tuple[Any, ...]] = []
     start = 0
     while start < len(rows):
         size = min(_MAX_ROWS, 1 << (len(rows) - start).bit_length() - 1)
         values = list(itertools.chain.from_iterable(rows[start : start + size]))
         cursor.execute(_cached_sql(sql, size), values)
-        found += cursor.fetchall()
+        results += cursor.fetchall()
         start += size
-    return found
+    return results
 
 
 class SqliteSearch:
     """See `zmqchat.store.dialects.base.SearchStatements`."""
 
-    share = 0.01  # indexing locks the whole file
-    scans_first = 0  # the index is fast even for very common text
+    duty_cycle = 0.01  # indexing locks the whole file
+    initial_scan_rows = 0  # the index is fast even for very common text
     id_column = "search_index.rowid"
 
     def candidates(
@@ -237,13 +237,13 @@ class SqliteSearch:
         )
         return sql, (expression, before, limit)
 
-    def locking(self, query: Any, *, shared: bool) -> Any:  # noqa: ARG002 - the protocol's signature
+    def with_row_lock(self, query: Any, *, shared: bool) -> Any:  # noqa: ARG002 - the protocol's signature
         """Do nothing: a write transaction locks the whole file."""
         return query
 
 
 def _phrase(run: str) -> str:
     if len(run) > 1:
-        return f'"{" ".join(bigrams_of(run))}"'
-    code = code_of(run)
+        return f'"{" ".join(encode_bigrams(run))}"'
+    code = encode_char(run)
     return f'("{code}" OR {code}u*)'

@@ -45,7 +45,7 @@ class CustomerDetailsTable(Table):
 
     id = peewee.BigAutoField()
     customer = peewee.CharField(64, unique=True)
-    told = peewee.TextField()
+    told = peewee.TextField()  # the JSON-encoded details
     changed_at = peewee.BigIntegerField(index=True)
 
 

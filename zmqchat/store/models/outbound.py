@@ -17,7 +17,7 @@ class EventTable(Table):
     receiver = peewee.CharField(32)
     conversation = peewee.ForeignKeyField(ConversationTable, index=False)
     kind = peewee.CharField(16)
-    about = peewee.BigIntegerField(null=True)  # a message, or the entry of a rating
+    about = peewee.BigIntegerField(null=True)  # id of the message or rating entry
     at = peewee.BigIntegerField()
     due_at = peewee.BigIntegerField()  # when to deliver it
     tries = peewee.BigIntegerField()  # failed attempts

@@ -14,7 +14,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import LINK_MINUTES
-from zmqchat.web.auth.authentication import COOKIE_S, DEVICE_S
+from zmqchat.web.auth.authentication import COOKIE_TTL_S, DEVICE_TTL_S
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import cookie_name
@@ -79,7 +79,7 @@ class AuthHandler(ApiHandler):
         assert sign_ins is not None  # nosec B101 # noqa: S101 - in open mode there are no such routes
         return sign_ins
 
-    def put_cookie(self, purpose: Purpose, value: str, lifetime_s: int) -> None:
+    def set_auth_cookie(self, purpose: Purpose, value: str, lifetime_s: int) -> None:
         name, attributes = self._cookie(purpose)
         self.set_cookie(name, value, max_age=lifetime_s, **attributes)
 
@@ -95,8 +95,8 @@ class AuthHandler(ApiHandler):
     def complete_sign_in(self, identity: Identity) -> None:
         authenticator = self.sign_ins.authenticator
         cookie, xsrf = authenticator.cookie(identity)
-        self.put_cookie(Purpose.COOKIE, cookie, COOKIE_S)
-        self.put_cookie(Purpose.DEVICE, authenticator.device_cookie(identity), DEVICE_S)
+        self.set_auth_cookie(Purpose.COOKIE, cookie, COOKIE_TTL_S)
+        self.set_auth_cookie(Purpose.DEVICE, authenticator.device_cookie(identity), DEVICE_TTL_S)
         self.respond_with_account(identity, xsrf)
 
     def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
@@ -158,8 +158,8 @@ class MeHandler(AuthHandler):
         authenticator, identity = self.sign_ins.authenticator, self.caller
         cookie = authenticator.read_sign_in_cookie(self.request)
         if cookie is not None and authenticator.needs_renewal(cookie):
-            renewed, _ = authenticator.cookie(identity, instead_of=cookie)
-            self.put_cookie(Purpose.COOKIE, renewed, COOKIE_S)
+            renewed, _ = authenticator.cookie(identity, replaces=cookie)
+            self.set_auth_cookie(Purpose.COOKIE, renewed, COOKIE_TTL_S)
         self.respond_with_account(identity, None if cookie is None else authenticator.xsrf(cookie))
 
     @operation(
@@ -206,25 +206,25 @@ class IdentitiesHandler(AuthHandler):
         """
         body = self.body(IdentityRequest)
         if body.token is not None:
-            granted = await self.sign_ins.by_site_token(body.token, self.request)
+            grant = await self.sign_ins.by_site_token(body.token, self.request)
         elif body.mail is not None:
-            granted = await self.sign_ins.by_mail(body.mail, self.request)
+            grant = await self.sign_ins.by_mail(body.mail, self.request)
         elif self.identity is not None:
-            granted = await self.sign_ins.renew(self.identity, body.display_name)
+            grant = await self.sign_ins.renew(self.identity, body.display_name)
             if body.display_name is not None:
-                renamed = granted.identity
+                renamed = grant.identity
                 self.services.chat.typing.notify_customer_changed(
                     renamed.user, renamed.display_name
                 )
         elif body.display_name is not None:
             if body.site is not None:
                 self._check_site(body.site)
-            granted = await self.sign_ins.new_visitor(body.display_name, self.request, body.site)
+            grant = await self.sign_ins.new_visitor(body.display_name, self.request, body.site)
         else:
             raise Refused(ErrorCode.BAD_ARGUMENT, "expected displayName or token, got neither")
-        customer = granted.identity
+        customer = grant.identity
         self.respond(
-            NewIdentity(granted.token, customer.user, customer.display_name, granted.expires_at_ms)
+            NewIdentity(grant.token, customer.user, customer.display_name, grant.expires_at_ms)
         )
 
     def _check_site(self, name: str) -> None:
@@ -263,5 +263,5 @@ class MailStopHandler(AuthHandler):
     )
     async def post(self) -> None:
         """The body may have any type, and is ignored."""
-        await self.sign_ins.stop_mail(self.get_query_argument("token", ""), self.request)
+        await self.sign_ins.unsubscribe(self.get_query_argument("token", ""), self.request)
         self.respond(None)

@@ -41,7 +41,7 @@ class AuditTrail:
         self._proxies = proxies
         self._tasks = tasks
         self._now = now
-        self._reports = RateLimitedLog(log)
+        self._throttled_log = RateLimitedLog(log)
         self._buckets = Buckets(ENTRIES_PER_MIN / 60, ENTRIES_PER_MIN)
 
     def note(self, action: str, actor: str, request: HTTPServerRequest) -> None:
@@ -51,13 +51,13 @@ class AuditTrail:
     def refused(
         self, action: str, request: HTTPServerRequest, reason: str, *, user: str = UNKNOWN
     ) -> None:
-        if self._reports.warn(action, self._proxies.address_of(request), reason):
+        if self._throttled_log.warn(action, self._proxies.client_address(request), reason):
             self._spawn(action, user or UNKNOWN, request, reason)
 
     def _spawn(
         self, action: str, actor: str, request: HTTPServerRequest, detail: str | None
     ) -> None:
-        address = self._proxies.address_of(request)
+        address = self._proxies.client_address(request)
         self._tasks.spawn(self._write(AuditEntry(action, actor, address=address, detail=detail)))
 
     async def _write(self, entry: AuditEntry) -> None:

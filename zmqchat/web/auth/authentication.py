@@ -16,9 +16,9 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.records import NodeRecord
 
 # Lifetimes of renewal tokens, sign-in cookies and device cookies.
-RENEWAL_S = 12 * 3600
-COOKIE_S = 12 * 3600
-DEVICE_S = 365 * 24 * 3600
+RENEWAL_TTL_S = 12 * 3600
+COOKIE_TTL_S = 12 * 3600
+DEVICE_TTL_S = 365 * 24 * 3600
 
 
 class AccountRefused(Refused):

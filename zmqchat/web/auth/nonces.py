@@ -15,7 +15,7 @@ class Nonces:
     def __len__(self) -> int:
         return len(self._used)
 
-    def use(self, nonce: str, ends_ms: int, now_ms: int) -> bool:
+    def use(self, nonce: str, expires_at_ms: int, now_ms: int) -> bool:
         """Return False if a nonce was used before."""
         # Ordered by use, which is nearly the order of expiry: a nonce that expires before an
         # earlier one is only stored a little longer.
@@ -24,5 +24,5 @@ class Nonces:
         if nonce in self._used:
             return False
         self._used.add(nonce)
-        self._expiries.append((ends_ms, nonce))
+        self._expiries.append((expires_at_ms, nonce))
         return True

@@ -40,15 +40,15 @@ class FrameAncestors:
 LOOPBACK_NAMES = ("127.0.0.1", "localhost", "[::1]")
 
 
-def origin_of(url: str) -> str:
+def origin_from_url(url: str) -> str:
     """Return scheme, host and port of a URL, as browsers write an origin."""
     parts = urlsplit(url)
     return f"{parts.scheme}://{parts.netloc}".lower()
 
 
-def aliases_of(url: str) -> list[str]:
+def origin_aliases(url: str) -> list[str]:
     """Return the origins of a node's URL: one for each loopback name if it is on loopback."""
-    origin = origin_of(url)
+    origin = origin_from_url(url)
     scheme, _, host = origin.partition("://")
     name, colon, port = host.rpartition(":")
     if not colon or name not in LOOPBACK_NAMES:
@@ -70,13 +70,13 @@ class Origins:
         origin = origin.lower()
         if origin in self._allowed:
             return True
-        return any(origin in aliases_of(url) for url in self._node_urls())
+        return any(origin in origin_aliases(url) for url in self._node_urls())
 
     def connect_sources(self) -> list[str]:
         """Return the sources for ``connect-src``: every node, by HTTP and WebSocket.
 
         IPv6 addresses are left out: browsers reject each of them with a warning.
         """
-        origins = [origin for url in self._node_urls() for origin in aliases_of(url)]
+        origins = [origin for url in self._node_urls() for origin in origin_aliases(url)]
         http = [origin for origin in origins if "[" not in origin]
         return [*http, *(origin.replace("http", "ws", 1) for origin in http)]

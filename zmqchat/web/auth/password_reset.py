@@ -87,7 +87,7 @@ class PasswordResetHandler(AuthHandler):
         """
         body = self.body(ResetRequest)
         self.services.limiter.sign_ins.check_reset_request(self.request)
-        address = self.services.access.proxies.address_of(self.request)
+        address = self.services.access.proxies.client_address(self.request)
         self.respond(None)
         self.services.tasks.spawn(self._send_links(body, address))
 
@@ -100,7 +100,7 @@ class PasswordResetHandler(AuthHandler):
         try:
             if not await self._is_available():
                 return
-            for account in await store.read(profiles.find_to_reset, name):
+            for account in await store.read(profiles.find_for_reset, name):
                 entry = AuditEntry("password_reset_requested", UNKNOWN, account.name, address)
                 if await store.write(profiles.record_reset_request, entry):
                     self._send_link(account, body.language)
@@ -109,7 +109,9 @@ class PasswordResetHandler(AuthHandler):
 
     def _send_link(self, account: AccountRecord, language: str) -> None:
         now_s = self.services.clock.now_ms() // 1000
-        token = UserToken(account.name, "", "", now_s, now_s + RESET_MINUTES * 60, *_state(account))
+        token = UserToken(
+            account.name, "", "", now_s, now_s + RESET_MINUTES * 60, *_state_claims(account)
+        )
         self.services.outbound.send_password_reset(
             to=account.email,
             user=account.name,
@@ -130,7 +132,7 @@ class ResetLinkHandler(AuthHandler):
             reason = str(error)
         else:
             account = await self.services.store.read(accounts.find, token.sub)
-            if account is not None and _state(account) == (token.pv, token.jti):
+            if account is not None and _state_claims(account) == (token.pv, token.jti):
                 return account
             reason = "the account has changed since the link was sent"
         self.sign_ins.audit_trail.refused("password_reset_failed", self.request, reason)
@@ -173,6 +175,6 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
         self.complete_sign_in(identity)
 
 
-def _state(account: AccountRecord) -> tuple[int, str]:
+def _state_claims(account: AccountRecord) -> tuple[int, str]:
     """Return the claims ``pv`` and ``jti``, which tie a link to the account's current state."""
     return account.password_version, str(account.changed_at_ms)

@@ -37,10 +37,10 @@ from zmqchat.web.auth.authentication import CustomerPolicy
 from zmqchat.web.auth.token_authentication import TokenAuthenticator
 from zmqchat.web.limits.limiter import Limiter
 
-VISITOR_BYTES = 8
-VISITOR_S = 365 * 24 * 3600
-SITE_USER_S = 12 * 3600  # after this, the site must confirm the user again
-MAX_WAITING = 20  # maximum queued sign-ins; passwords are checked one at a time
+VISITOR_ID_BYTES = 8
+VISITOR_TTL_S = 365 * 24 * 3600
+SITE_USER_TTL_S = 12 * 3600  # after this, the site must confirm the user again
+MAX_QUEUED = 20  # maximum queued sign-ins; passwords are checked one at a time
 
 
 class IdentityGrant(NamedTuple):
@@ -72,7 +72,7 @@ class SignIns:
         self._sites = sites
         self._limiter = limiter
         self._now_ms = now_ms
-        self._checking = asyncio.Semaphore(1)  # checking a password takes 20 MiB by design
+        self._hash_semaphore = asyncio.Semaphore(1)  # checking a password takes 20 MiB by design
         self._waiting = 0
 
     # Accounts.
@@ -89,7 +89,7 @@ class SignIns:
         account_key = None if name_problem(name) else name_key(name)[:MAX_NAME_CHARS]
         account = None
         if account_key is not None:
-            account = await self._store.read(accounts.find_to_sign_in, name)
+            account = await self._store.read(accounts.find_for_sign_in, name)
         device = self.authenticator.known_device(request, account)
         self._limiter.sign_ins.check(account_key, request, device)
         async with self._hashing_slot(device):
@@ -103,7 +103,7 @@ class SignIns:
 
     async def by_link(self, link: str, request: HTTPServerRequest) -> Identity:
         self._limiter.sign_ins.check(None, request)
-        account = await self._store.write(accounts.use_link, link)
+        account = await self._store.write(accounts.redeem_link, link)
         if account is None:
             self._limiter.sign_ins.record_failure(None, request)
             self._audit_failure(request, UNKNOWN, "invalid or expired link")
@@ -121,7 +121,7 @@ class SignIns:
         """Set the password of an agent who signed in with a link."""
         if not identity.agent:
             raise Refused(ErrorCode.FORBIDDEN, "only agents have a password")
-        new_name = _checked_display_name(display_name)
+        new_name = _parse_display_name(display_name)
         email = check_email(email)
         password_hash = await self._hash_new_password(password, identity.user)
         account = await self._store.write(
@@ -158,16 +158,16 @@ class SignIns:
             self._audit_failure(request, account.name, ErrorCode.DISABLED.text)
             raise Refused(ErrorCode.DISABLED)
         self.audit_trail.note(action, account.name, request)
-        return self.authenticator.identity_of(account)
+        return self.authenticator.make_identity(account)
 
     @contextlib.asynccontextmanager
     async def _hashing_slot(self, device: str | None) -> AsyncIterator[None]:
         """Wait for other password checks; unknown devices are refused if the queue is full."""
-        if device is None and self._waiting >= MAX_WAITING:
+        if device is None and self._waiting >= MAX_QUEUED:
             raise Refused(ErrorCode.RATE_LIMITED, "too many sign-ins in progress")
         self._waiting += 1
         try:
-            async with self._checking:
+            async with self._hash_semaphore:
                 yield
         finally:
             self._waiting -= 1
@@ -184,10 +184,10 @@ class SignIns:
         """Create an identity; the account name ends with the visitor's ``site``."""
         self._customers.check_visitors()
         self._limiter.requests.check_new_identity(request)
-        name = VISITOR_PREFIX + secrets.token_hex(VISITOR_BYTES)
+        name = VISITOR_PREFIX + secrets.token_hex(VISITOR_ID_BYTES)
         if site is not None and name_problem(f"{name}@{site}") is None:
             name = f"{name}@{site}"
-        return await self._grant(name, self._check_visitor_name(display_name), VISITOR_S)
+        return await self._grant(name, self._check_visitor_name(display_name), VISITOR_TTL_S)
 
     async def renew(self, identity: Identity, display_name: str | None) -> IdentityGrant:
         """Renew a visitor's identity for a year, optionally with a new display name."""
@@ -195,7 +195,7 @@ class SignIns:
             raise Refused(ErrorCode.FORBIDDEN, "only visitors can renew their identity")
         self._limiter.requests.check_renewal(identity.user)
         new_name = identity.display_name if display_name is None else display_name
-        return await self._grant(identity.user, self._check_visitor_name(new_name), VISITOR_S)
+        return await self._grant(identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S)
 
     async def by_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange a site's token for an identity; raise `Refused`."""
@@ -207,7 +207,7 @@ class SignIns:
         name = check_name(claims.user, "the account name, made of the claims iss and sub,")
         self._customers.check(name)
         self._limiter.requests.check_new_identity(request)
-        return await self._grant(name, clean_name(str(claims.name or "")) or name, SITE_USER_S)
+        return await self._grant(name, clean_name(str(claims.name or "")) or name, SITE_USER_TTL_S)
 
     async def by_mail(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
         """Exchange the link in an e-mail to a customer for an identity; raise `Refused`."""
@@ -216,13 +216,14 @@ class SignIns:
             self._read_mail_token(Purpose.MAIL, link, request)
         )
         self.audit_trail.note("opened_by_mail", identity.user, request)
-        lifetime_s = VISITOR_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_S
+        lifetime_s = VISITOR_TTL_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_TTL_S
         return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
 
-    async def stop_mail(self, link: str, request: HTTPServerRequest) -> None:
+    async def unsubscribe(self, link: str, request: HTTPServerRequest) -> None:
         """Unsubscribe an address from e-mails; raise `Refused`."""
         await self._store.write(
-            customer_profile.stop_mail, self._read_mail_token(Purpose.MAIL_STOP, link, request).jti
+            customer_profile.unsubscribe,
+            self._read_mail_token(Purpose.MAIL_STOP, link, request).jti,
         )
 
     def _read_mail_token(
@@ -234,8 +235,8 @@ class SignIns:
             self.audit_trail.refused("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
 
-    def site_facts(self, token: str, user: str) -> RawFacts | None:
-        """Return the facts about a user in a site's token; None if it is invalid or expired."""
+    def verified_details(self, token: str, user: str) -> RawFacts | None:
+        """Return a user's details from a site token; None if it is invalid or expired."""
         try:
             claims = self._sites.read(token, self._now_ms())
         except BadToken:
@@ -244,16 +245,16 @@ class SignIns:
 
     def _check_visitor_name(self, text: str) -> str:
         """Check a visitor's display name: it must not be the desk's."""
-        display_name = _checked_display_name(text)
+        display_name = _parse_display_name(text)
         if name_key(display_name) == name_key(self.authenticator.desk):
             raise Refused(ErrorCode.NAME_OF_THE_DESK)
         return display_name
 
     async def _grant(self, name: str, display_name: str, lifetime_s: int) -> IdentityGrant:
         account = await self._store.write(accounts.save_customer, name, display_name)
-        identity = self.authenticator.identity_of(account)
+        identity = self.authenticator.make_identity(account)
         return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
 
 
-def _checked_display_name(text: str) -> str:
+def _parse_display_name(text: str) -> str:
     return parse_name(text, "displayName")

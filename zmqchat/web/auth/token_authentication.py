@@ -34,9 +34,9 @@ from zmqchat.store import access_checks
 from zmqchat.store.database import Store
 from zmqchat.store.records import AccountRecord, NodeRecord
 from zmqchat.web.auth.authentication import (
-    COOKIE_S,
-    DEVICE_S,
-    RENEWAL_S,
+    COOKIE_TTL_S,
+    DEVICE_TTL_S,
+    RENEWAL_TTL_S,
     AccountRefused,
     BadTicket,
     CustomerPolicy,
@@ -96,7 +96,7 @@ class TokenAuthenticator:
         except BadToken as error:
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
         if trust_customers and _is_passwordless_customer(token):
-            return self._customer(token)
+            return self._customer_identity(token)
         return await self.verify_account(token)
 
     def read_sign_in_cookie(self, request: HTTPServerRequest) -> UserToken | None:
@@ -124,8 +124,8 @@ class TokenAuthenticator:
             return None
         if device is None or account is None or account.disabled:
             return None
-        is_proven = (device.sub, device.pv) == (account.name, account.password_version)
-        return device.jti if is_proven else None
+        is_valid = (device.sub, device.pv) == (account.name, account.password_version)
+        return device.jti if is_valid else None
 
     def _bearer(self, authorization: str) -> UserToken:
         if not authorization.lower().startswith(_BEARER):
@@ -162,10 +162,12 @@ class TokenAuthenticator:
     async def verify_account(self, token: UserToken) -> Identity:
         """Check a token against the current state of its account."""
         name_hash = self._store.name_hash(token.sub)
-        status = await self._store.read(access_checks.token_status, token.sub, name_hash, token.jti)
+        status = await self._store.read(
+            access_checks.read_token_status, token.sub, name_hash, token.jti
+        )
         account = status.account
         if account is None:
-            return self._without_account(token, is_erased=status.is_erased)
+            return self._verify_missing_account(token, is_erased=status.is_erased)
         if account.disabled:
             raise AccountRefused(ErrorCode.DISABLED, account.name)
         if account.password_version != token.pv:
@@ -178,21 +180,21 @@ class TokenAuthenticator:
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, account.name, text)
         if account.role.is_agent:
             await self._settings.catch_up(account)
-        return self.identity_of(account)._replace(sign_in=token.jti)
+        return self.make_identity(account)._replace(sign_in=token.jti)
 
-    def _without_account(self, token: UserToken, *, is_erased: bool) -> Identity:
+    def _verify_missing_account(self, token: UserToken, *, is_erased: bool) -> Identity:
         """Accept a customer whose row was purged as unused, but not one who was erased."""
         if is_erased:
             raise AccountRefused(ErrorCode.ERASED, token.sub)
         if token.role != Role.CUSTOMER or token.pv:
             raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, "no such account")
-        return self._customer(token)
+        return self._customer_identity(token)
 
-    def _customer(self, token: UserToken) -> Identity:
+    def _customer_identity(self, token: UserToken) -> Identity:
         self._customers.check(token.sub)
         return Identity(token.sub, Role.CUSTOMER, self.desk, token.name)
 
-    def identity_of(self, account: AccountRecord) -> Identity:
+    def make_identity(self, account: AccountRecord) -> Identity:
         viewer = self._settings.teams.viewer_for(account.name, account.role)
         return Identity(
             account.name,
@@ -225,20 +227,20 @@ class TokenAuthenticator:
         token = self._claims(identity, lifetime_s)
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
 
-    def cookie(self, identity: Identity, *, instead_of: UserToken | None = None) -> tuple[str, str]:
+    def cookie(self, identity: Identity, *, replaces: UserToken | None = None) -> tuple[str, str]:
         """Return a cookie and its XSRF token; renewing a cookie does not change the latter."""
-        jti = secrets.token_hex(NONCE_BYTES) if instead_of is None else instead_of.jti
-        claims = self._claims(identity, COOKIE_S, jti)
-        if instead_of is not None:
-            claims = msgspec.structs.replace(claims, iat=instead_of.iat)
+        jti = secrets.token_hex(NONCE_BYTES) if replaces is None else replaces.jti
+        claims = self._claims(identity, COOKIE_TTL_S, jti)
+        if replaces is not None:
+            claims = msgspec.structs.replace(claims, iat=replaces.iat)
         return self._tokens.make(Purpose.COOKIE, claims), self._tokens.xsrf(jti)
 
     def device_cookie(self, identity: Identity) -> str:
-        device = self._claims(identity, DEVICE_S, secrets.token_hex(NONCE_BYTES))
+        device = self._claims(identity, DEVICE_TTL_S, secrets.token_hex(NONCE_BYTES))
         return self._tokens.make(Purpose.DEVICE, device)
 
     def needs_renewal(self, cookie: UserToken) -> bool:
-        return (cookie.exp - COOKIE_S // 2) * 1000 < self._now_ms()
+        return (cookie.exp - COOKIE_TTL_S // 2) * 1000 < self._now_ms()
 
     def is_fresh(self, cookie: UserToken, within_s: int) -> bool:
         """Whether the last sign-in was within this time; renewing a cookie does not count."""
@@ -250,7 +252,7 @@ class TokenAuthenticator:
     def renewal(self, identity: Identity) -> str | None:
         if not identity.agent:
             return None
-        token = self._claims(identity, RENEWAL_S, identity.sign_in)
+        token = self._claims(identity, RENEWAL_TTL_S, identity.sign_in)
         return self._tokens.make(Purpose.RENEWAL, token)
 
     # WebSockets.

@@ -14,7 +14,7 @@ from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.web.auth.api import AuthHandler, NewIdentity
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.auth.sign_in import VISITOR_S
+from zmqchat.web.auth.sign_in import VISITOR_TTL_S
 from zmqchat.web.operations import operation
 
 
@@ -57,22 +57,20 @@ class VisitorCookieHandler(AuthHandler):
         if identity is None:
             raise Refused(ErrorCode.UNAUTHENTICATED, "requires an identity")
         if identity.user.startswith(VISITOR_PREFIX):  # others return through their site or a link
-            token, _ = authenticator.customer_token(identity, VISITOR_S)
-            self.put_cookie(Purpose.IDENTITY, token, VISITOR_S)
+            token, _ = authenticator.customer_token(identity, VISITOR_TTL_S)
+            self.set_auth_cookie(Purpose.IDENTITY, token, VISITOR_TTL_S)
 
     async def _load_identity(self) -> NewIdentity | None:
         token = self.sign_ins.authenticator.read_visitor_cookie(self.request)
         if token is None:
             return None
         try:
-            granted = await self.sign_ins.renew(
+            grant = await self.sign_ins.renew(
                 await self.sign_ins.authenticator.verify_account(token), None
             )
         except Limited:
             raise
         except Refused:  # the account has since been erased or disabled
             return None
-        customer = granted.identity
-        return NewIdentity(
-            granted.token, customer.user, customer.display_name, granted.expires_at_ms
-        )
+        customer = grant.identity
+        return NewIdentity(grant.token, customer.user, customer.display_name, grant.expires_at_ms)

@@ -100,11 +100,11 @@ class ConnectionLimiter:
         If there are too many, another one is closed: if the newest were refused instead, an
         attacker could fill all slots and lock out everyone else.
         """
-        closed = self._half_open.add(limit_key(peer), connection, self._context.now())
-        if closed is not None:
+        evicted = self._half_open.add(limit_key(peer), connection, self._context.now())
+        if evicted is not None:
             text = f"more than {self._limits.half_open} connections without a first request"
             self._context.record_refusal("half_open", text, "all addresses")
-            closed.close()
+            evicted.close()
 
     def remove_half_open(self, connection: IOStream) -> None:
         self._half_open.remove(connection)
@@ -126,25 +126,25 @@ class ConnectionLimiter:
         slot, maximum = Slot(), self._context.role_limits(agent=agent).connections_per_user
         if not slot.take(self._users, user, maximum):
             text = f"this user has reached the limit of {maximum} connections"
-            self._too_many("connections_per_user", text)
+            self._raise_too_many("connections_per_user", text)
         key = self._context.address_key(request)
         if key is not None and self._context.proxies.trusts(str(request.remote_ip)):
             maximum = self._limits.connections_per_address
             if not slot.take(self._addresses, key, maximum):
                 slot.release()
                 text = f"this address has reached the limit of {maximum} connections"
-                self._too_many("connections_per_address", text)
+                self._raise_too_many("connections_per_address", text)
         return slot
 
-    def slow_socket(self, request: HTTPServerRequest) -> Slot | None:
+    def take_slow_socket_slot(self, request: HTTPServerRequest) -> Slot | None:
         """Take a slot for a WebSocket whose client reads too slowly.
 
         Return None if there are too many: the socket must be closed immediately.
         """
         return self._take_slow_slot(self._slow_sockets, request, MAX_SLOW_SOCKETS)
 
-    def slow_request(self, request: HTTPServerRequest) -> Slot | None:
-        """Take a slot for a request whose client reads too slowly; see `slow_socket`."""
+    def take_slow_request_slot(self, request: HTTPServerRequest) -> Slot | None:
+        """Take a slot for a request whose client reads too slowly; see `take_slow_socket_slot`."""
         return self._take_slow_slot(self._slow_requests, request, MAX_SLOW_REQUESTS)
 
     def _take_slow_slot(
@@ -158,6 +158,6 @@ class ConnectionLimiter:
         )
         return None
 
-    def _too_many(self, limit: str, text: str) -> NoReturn:
+    def _raise_too_many(self, limit: str, text: str) -> NoReturn:
         self._context.counts[limit] += 1
         raise Limited(ErrorCode.TOO_MANY_CONNECTIONS, text, RETRY_AFTER_S)

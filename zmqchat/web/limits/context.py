@@ -42,7 +42,7 @@ class LimitContext:
         self.now = now
         self.counts = collections.Counter(dict.fromkeys(LIMITS, 0))  # refusals, by limit
         self.proxies = proxies
-        self._reports = RateLimitedLog(log)
+        self._throttled_log = RateLimitedLog(log)
 
     def role_limits(self, *, agent: bool) -> AgentLimits | CustomerLimits:
         return self.limits.agent if agent else self.limits.customer
@@ -53,7 +53,7 @@ class LimitContext:
         Return None if a trusted proxy did not forward the address, since all its clients would
         otherwise share one limit.
         """
-        address = self.proxies.address_of(request)
+        address = self.proxies.client_address(request)
         return None if self.proxies.trusts(address) else limit_key(address)
 
     def take_for_address(
@@ -64,7 +64,7 @@ class LimitContext:
             try:
                 self.take(key, buckets, limit, text)
             except Limited:
-                self._reports.warn(text, key)
+                self._throttled_log.warn(text, key)
                 raise
 
     def take(self, key: str, buckets: Buckets, limit: str, text: str) -> None:
@@ -74,4 +74,4 @@ class LimitContext:
 
     def record_refusal(self, limit: str, text: str, address: str) -> None:
         self.counts[limit] += 1
-        self._reports.warn(text, address)
+        self._throttled_log.warn(text, address)

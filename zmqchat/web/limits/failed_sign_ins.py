@@ -21,9 +21,9 @@ from collections import OrderedDict
 
 ACCOUNT_THRESHOLD = 5
 ADDRESS_THRESHOLD = 20
-FIRST_WAIT_S = 1.0
-MAX_WAIT_S = 60.0
-FORGET_S = 15 * 60.0
+INITIAL_DELAY_S = 1.0
+MAX_DELAY_S = 60.0
+FAILURE_TTL_S = 15 * 60.0
 MAX_KEYS = 10_000
 
 MAX_DOUBLINGS = 10  # enough to reach the longest wait
@@ -53,7 +53,7 @@ class FailedSignIns:
 
 @dataclasses.dataclass(slots=True)
 class _FailureCount:
-    failures: int = 0  # reset after `FORGET_S` without a failure
+    failures: int = 0  # reset after `FAILURE_TTL_S` without a failure
     at: float = 0.0  # time of the last failure
 
 
@@ -68,14 +68,14 @@ class _Failures:
 
     def wait_s(self, key: str, now: float) -> float:
         count = self._over_threshold.get(key)
-        if count is None or now - count.at > FORGET_S:
+        if count is None or now - count.at > FAILURE_TTL_S:
             return 0.0
         doublings = min(count.failures - self._threshold, MAX_DOUBLINGS)
-        return max(0.0, count.at + min(FIRST_WAIT_S * 2.0**doublings, MAX_WAIT_S) - now)
+        return max(0.0, count.at + min(INITIAL_DELAY_S * 2.0**doublings, MAX_DELAY_S) - now)
 
     def add(self, key: str, now: float) -> None:
         count = self._below_threshold.pop(key, None) or self._over_threshold.pop(key, None)
-        if count is None or now - count.at > FORGET_S:
+        if count is None or now - count.at > FAILURE_TTL_S:
             count = _FailureCount()
         count.failures += 1
         count.at = now

@@ -38,17 +38,17 @@ class HalfOpenConnections(Generic[T]):
 
     def add(self, address: str, connection: T, now: float) -> T | None:
         """Add a connection; return the one that must be closed to make room, if any."""
-        closed = None
+        evicted = None
         if len(self._open) >= self._limit:
             busiest, count = self._busiest_address()
-            closed = next(
+            evicted = next(
                 candidate
                 for candidate, (peer, _) in self._open.items()
                 if count <= BROWSER_CONNECTIONS or peer == busiest
             )
-            del self._open[closed]
+            del self._open[evicted]
         self._open[connection] = address, now
-        return closed
+        return evicted
 
     def remove(self, connection: T) -> None:
         self._open.pop(connection, None)

@@ -18,36 +18,36 @@ EVENT_BYTES = 8 * 1024  # an event costs one extra token per this many bytes
 class Bucket:
     """A token bucket that holds ``burst`` tokens and refills at ``rate_per_s``."""
 
-    __slots__ = ("_burst", "_left", "_rate_per_s", "_updated_at")
+    __slots__ = ("_burst", "_rate_per_s", "_tokens", "_updated_at")
 
     def __init__(self, rate_per_s: float, burst: float, now: float) -> None:
         self._rate_per_s = rate_per_s
         self._burst = burst
-        self._left = burst
+        self._tokens = burst
         self._updated_at = now
 
     def take(self, now: float) -> bool:
-        self._left = min(self._burst, self._left + (now - self._updated_at) * self._rate_per_s)
+        self._tokens = min(self._burst, self._tokens + (now - self._updated_at) * self._rate_per_s)
         self._updated_at = now
-        if self._left < 1.0:
+        if self._tokens < 1.0:
             return False
-        self._left -= 1.0
+        self._tokens -= 1.0
         return True
 
     def charge(self, cost: float) -> None:
         """Deduct extra tokens after a `take` that turned out to be expensive."""
-        self._left = max(0.0, self._left - cost)
+        self._tokens = max(0.0, self._tokens - cost)
 
     def wait_s(self) -> float:
         """Return the time from the last `take` until the next one can succeed."""
-        return max(0.0, (1.0 - self._left) / self._rate_per_s)
+        return max(0.0, (1.0 - self._tokens) / self._rate_per_s)
 
     def delay_s(self) -> float:
         """Return how long to delay the request behind the last `take`.
 
         One second's worth of requests passes immediately; the rest are paced at the refill rate.
         """
-        ahead = self._burst - self._left - max(1.0, self._rate_per_s)
+        ahead = self._burst - self._tokens - max(1.0, self._rate_per_s)
         return min(MAX_DELAY_S, max(0.0, ahead / self._rate_per_s))
 
 
@@ -90,10 +90,10 @@ class Allowance:
 
     __slots__ = (
         "_burst",
-        "_left",
         "_rate_per_s",
         "_required",
-        "_resumes_at",
+        "_resume_threshold",
+        "_tokens",
         "_updated_at",
         "refused",
     )
@@ -101,62 +101,62 @@ class Allowance:
     def __init__(self, rate_per_s: float, burst: float, now: float) -> None:
         self._rate_per_s = rate_per_s
         self._burst = burst
-        self._left = burst
+        self._tokens = burst
         self._required = 1.0  # tokens needed for the next event
-        self._resumes_at = max(1.0, min(burst, rate_per_s * PAUSE_S))
+        self._resume_threshold = max(1.0, min(burst, rate_per_s * PAUSE_S))
         self._updated_at = now
         self.refused = 0  # events refused since the bucket was last full
 
     def refill(self, now: float) -> None:
         """Add tokens for the time since the last call; call this before `take`."""
-        left = self._left + (now - self._updated_at) * self._rate_per_s
+        tokens = self._tokens + (now - self._updated_at) * self._rate_per_s
         self._updated_at = now
-        if left >= self._burst:
-            left = self._burst
+        if tokens >= self._burst:
+            tokens = self._burst
             self.refused = 0
-        if left >= self._required:
+        if tokens >= self._required:
             self._required = 1.0
-        self._left = left
+        self._tokens = tokens
 
     def take(self, size: int = 0) -> bool:
         """Return False for an event over the limit, and count it as refused."""
         cost = min(1 + size // EVENT_BYTES, self._burst)
-        if self._left < self._required or self._left < cost:
-            self._required = max(self._required, self._resumes_at, cost)
+        if self._tokens < self._required or self._tokens < cost:
+            self._required = max(self._required, self._resume_threshold, cost)
             self.refused += 1
             return False
-        self._left -= cost
+        self._tokens -= cost
         return True
 
     @property
     def is_full(self) -> bool:
-        return self._left >= self._burst
+        return self._tokens >= self._burst
 
 
 class Allowances:
     """Keeps a user's allowance between sessions, so that reconnecting does not reset it."""
 
     def __init__(self) -> None:
-        self._left: OrderedDict[str, Allowance] = OrderedDict()
+        self._by_user: OrderedDict[str, Allowance] = OrderedDict()
 
     def __len__(self) -> int:
-        return len(self._left)
+        return len(self._by_user)
 
     def begin(self, user: str, rate_per_s: float, burst: float, now: float) -> Allowance:
-        left = self._left.pop(user, None)
-        if left is None:
+        allowance = self._by_user.pop(user, None)
+        if allowance is None:
             return Allowance(rate_per_s, burst, now)
-        left.refill(now)
-        return left
+        allowance.refill(now)
+        return allowance
 
     def end(self, user: str, allowance: Allowance, now: float) -> None:
         allowance.refill(now)
         if allowance.is_full:
             return
-        self._left[user] = allowance
-        self._left.move_to_end(user)
-        if len(self._left) > MAX_KEYS:
-            self._left.popitem(last=False)
+        self._by_user[user] = allowance
+        self._by_user.move_to_end(user)
+        if len(self._by_user) > MAX_KEYS:
+            self._by_user.popitem(last=False)
 
 
 def per_second(rate: float, burst_s: float) -> Buckets:

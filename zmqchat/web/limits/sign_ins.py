@@ -43,12 +43,12 @@ class SignInLimiter:
 
     def check_reset_request(self, request: HTTPServerRequest) -> None:
         """Count a request by its address, whatever the account; raise `Limited`."""
-        address = limit_key(self._context.proxies.address_of(request))
+        address = limit_key(self._context.proxies.client_address(request))
         self._context.take(address, self._resets, "sign_in", "too many password reset requests")
 
     def _keys(
         self, account: str | None, request: HTTPServerRequest, device: str | None
     ) -> tuple[str, str, str | None]:
         """Return the account, address and device keys; a missing account gets a placeholder."""
-        address = limit_key(self._context.proxies.address_of(request))
+        address = limit_key(self._context.proxies.client_address(request))
         return (f" at {address}" if account is None else account), address, device

@@ -33,14 +33,14 @@ class Compression(GZipContentEncoding):
         self._gzipping &= finishing
         kind = headers.get("Content-Type", "").partition(";")[0]
         if self._gzipping and kind in PAGE_TYPES and len(chunk) >= self.MIN_LENGTH:
-            chunk = compressed(chunk)
+            chunk = compress_cached(chunk)
             headers["Content-Encoding"] = "gzip"
             headers["Content-Length"] = str(len(chunk))
         return super().transform_first_chunk(status_code, headers, chunk, finishing)
 
 
 @functools.lru_cache(maxsize=256)  # enough for all static assets and rendered pages
-def compressed(text: bytes) -> bytes:
+def compress_cached(text: bytes) -> bytes:
     return gzip.compress(text, mtime=0)
 
 

@@ -50,15 +50,15 @@ from zmqchat.web.server.stream import CallbackStream, CallbackTlsStream
 from zmqchat.web.server.tls import Certificate
 
 log = logging.getLogger(__name__)
-_reports = RateLimitedLog(log)
+_throttled_log = RateLimitedLog(log)
 
 ACCEPT_BATCH_SIZE = 8  # one batch takes about 1 ms without TLS
-PAUSE_S = 1.0  # back-off after accept() fails
+ACCEPT_BACKOFF_S = 1.0  # back-off after accept() fails
 HALF_OPEN_PAUSE_S = 0.01  # back-off while all half-open slots are in use
 MAX_BODY_BYTES = 64 * 1024
-MESSAGES = "/api/messages"  # accepts full-size messages, even if JSON-escaped as \u6587
+MESSAGES_PATH = "/api/messages"  # accepts full-size messages, even if JSON-escaped as \u6587
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
-UPLOADS = "/api/files/"  # bodies are streamed, with their own size limit
+UPLOADS_PATH = "/api/files/"  # bodies are streamed, with their own size limit
 MAX_HEADER_BYTES = 16 * 1024
 MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 10 ms
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
@@ -107,14 +107,14 @@ class ClientStream(CallbackStream):
         if limit != IDLE:
             self.limiter.counts[limit] += 1
         if limit in ("body_timeout_s", "upload_timeout_s"):
-            self._send_last("408 Request Timeout")
+            self._send_final_response("408 Request Timeout")
         self.close()
 
     def close(self, exc_info: Any = False) -> None:
         """Close the stream, first responding with 431 if the headers exceeded a limit."""
         if isinstance(exc_info, UnsatisfiableReadError) and not self.closed():
             self.limiter.counts["header_bytes"] += 1
-            self._send_last("431 Request Header Fields Too Large")
+            self._send_final_response("431 Request Header Fields Too Large")
         super().close(exc_info)
 
     def close_fd(self) -> None:
@@ -127,7 +127,7 @@ class ClientStream(CallbackStream):
         self.half_open_slot.release()
         self.limiter.sockets.remove_half_open(self)
 
-    def _send_last(self, status: str) -> None:
+    def _send_final_response(self, status: str) -> None:
         """Write a response without waiting; unsent bytes are lost."""
         with contextlib.suppress(OSError):
             self.socket.send(_FINAL_RESPONSE.format(status).encode())
@@ -184,10 +184,11 @@ class Server(HTTPServer):
             except ConnectionAbortedError:
                 continue
             except OSError as error:  # such as too many open files, which may be temporary
-                _reports.warn(
-                    f"cannot accept connections, will retry in {PAUSE_S:g} s", str(error.strerror)
+                _throttled_log.warn(
+                    f"cannot accept connections, will retry in {ACCEPT_BACKOFF_S:g} s",
+                    str(error.strerror),
                 )
-                self._pause(listener, PAUSE_S)
+                self._pause(listener, ACCEPT_BACKOFF_S)
                 return
             self._admit(connection, str(address[0]), address)
 
@@ -208,7 +209,7 @@ class Server(HTTPServer):
             connection.setblocking(False)
             stream = self._make_stream(connection)
         except OSError as error:  # the client has already disconnected
-            _reports.warn(f"connection failed: {error.strerror}", peer)
+            _throttled_log.warn(f"connection failed: {error.strerror}", peer)
             connection.close()
             for slot in slots:
                 slot.release()
@@ -260,11 +261,13 @@ class _Request(HTTPMessageDelegate):
         self._stream.end_half_open()
         if self._stream.refusals >= MAX_REFUSALS:
             return self._refuse(ErrorCode.RATE_LIMITED, "too many requests were refused")
-        if _is_post(start_line, UPLOADS):
+        if _is_post(start_line, UPLOADS_PATH):
             self._set_timeout("upload_timeout_s", self._limiter.limits.upload_timeout_s)
         else:
             self._set_timeout("body_timeout_s", self._limiter.limits.body_timeout_s)
-            max_bytes = MAX_MESSAGE_BODY_BYTES if _is_post(start_line, MESSAGES) else MAX_BODY_BYTES
+            max_bytes = (
+                MAX_MESSAGE_BODY_BYTES if _is_post(start_line, MESSAGES_PATH) else MAX_BODY_BYTES
+            )
             self._connection.set_max_body_size(max_bytes)
             if content_length(headers) > max_bytes:
                 self._limiter.counts["body_bytes"] += 1
@@ -342,11 +345,11 @@ def _should_log(record: logging.LogRecord) -> bool:
         case str(message), _ if message.startswith("Unsatisfiable read"):
             return False
         case str(message), (context, error) if message.startswith("Malformed HTTP message"):
-            _reports.warn("invalid HTTP request", str(context), str(error))
+            _throttled_log.warn("invalid HTTP request", str(context), str(error))
             return False
         case str(message), (*_, peer, error) if message.startswith("SSL Error on"):
             reason = error.reason if isinstance(error, ssl.SSLError) else error
             address = peer[0] if isinstance(peer, tuple) else peer
-            _reports.warn(f"TLS handshake failed: {reason}", str(address))
+            _throttled_log.warn(f"TLS handshake failed: {reason}", str(address))
             return False
     return True

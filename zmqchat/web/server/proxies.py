@@ -61,7 +61,7 @@ class Proxies:
     def trusts(self, address: str) -> bool:
         return address in self._trusted
 
-    def address_of(self, request: HTTPServerRequest) -> str:
+    def client_address(self, request: HTTPServerRequest) -> str:
         """Return the verified client address, falling back to the address of the direct peer."""
         return self.verified_address(request) or _normalize(peer_address(request))
 

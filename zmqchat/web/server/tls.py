@@ -19,8 +19,8 @@ from typing import NamedTuple
 
 from zmqchat.config import Tls
 from zmqchat.errors import ConfigError
-from zmqchat.file_access import reason
-from zmqchat.tasks import Repeating
+from zmqchat.file_access import describe_os_error
+from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
@@ -33,9 +33,9 @@ _VALIDITY = re.compile(rb"0." + _TIME + _TIME, re.DOTALL)
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
 
-CHECK_EVERY_S = 3600.0
+CHECK_INTERVAL_S = 3600.0
 # Maximum expiry warning period; renewal is normally earlier.
-MAX_NOTICE = datetime.timedelta(days=14)
+MAX_WARNING_PERIOD = datetime.timedelta(days=14)
 
 
 class Validity(NamedTuple):
@@ -47,11 +47,11 @@ class Validity(NamedTuple):
     def problem(self, now: datetime.datetime) -> str:
         """Return a warning if the certificate has expired or expires soon, otherwise "".
 
-        The warning period is a third of the certificate's lifetime, capped at `MAX_NOTICE`.
+        The warning period is a third of the certificate's lifetime, capped at `MAX_WARNING_PERIOD`.
         """
         if now > self.until:
             return f"expired on {self.until:%Y-%m-%d at %H:%M} UTC"
-        if self.until - now < min(MAX_NOTICE, (self.until - self.since) / 3):
+        if self.until - now < min(MAX_WARNING_PERIOD, (self.until - self.since) / 3):
             return f"expires on {self.until:%Y-%m-%d at %H:%M} UTC"
         return ""
 
@@ -60,7 +60,7 @@ class Certificate:
     """The node's certificate; ``context`` is for new connections."""
 
     def __init__(self, cert: str, key: str) -> None:
-        self.watching = Repeating("check the certificate", self._check, self._pause_s)
+        self.expiry_check_task = PeriodicTask("check the certificate", self._check, self._pause_s)
         self._cert = cert
         self._key = key
         self._logged = ("", datetime.date.min)
@@ -83,16 +83,16 @@ class Certificate:
 
     def _pause_s(self) -> float:
         if self.expires_at is None or (left_s := (self.expires_at - _now()).total_seconds()) < 0:
-            return CHECK_EVERY_S
-        return min(CHECK_EVERY_S, left_s + 1)
+            return CHECK_INTERVAL_S
+        return min(CHECK_INTERVAL_S, left_s + 1)
 
     def _read(self) -> tuple[ssl.SSLContext, Validity | None]:
-        context = _read(self._cert, self._key)
+        context = _load_server_context(self._cert, self._key)
         return context, parse_validity(Path(self._cert).read_text(errors="replace"))
 
     def reload(self) -> None:
         """Reload the files, unless that would replace a valid certificate with an expired one."""
-        self.watching.soon()
+        self.expiry_check_task.run_soon()
         try:
             context, validity = self._read()
         except ConfigError as error:
@@ -121,10 +121,10 @@ def parse_validity(pem: str) -> Validity | None:
         return None
     if (match := _VALIDITY.search(ssl.PEM_cert_to_DER_cert(first[0]))) is None:
         return None
-    return Validity(_time(*match.groups()[:2]), _time(*match.groups()[2:]))
+    return Validity(_parse_time(*match.groups()[:2]), _parse_time(*match.groups()[2:]))
 
 
-def _time(short: bytes | None, long: bytes | None) -> datetime.datetime:
+def _parse_time(short: bytes | None, long: bytes | None) -> datetime.datetime:
     if short is not None:  # two-digit years from 50 to 99 mean 1950 to 1999
         long = (b"19" if short >= b"50" else b"20") + short
     text = (long or b"").decode()
@@ -174,19 +174,21 @@ def _make_context(
         except ssl.SSLError:
             raise ConfigError(f"tls.ca: {ca}: expected a PEM file with certificates") from None
         except OSError as error:
-            raise ConfigError(f"tls.ca: {ca}: cannot be read: {reason(error)}") from None
+            raise ConfigError(f"tls.ca: {ca}: cannot be read: {describe_os_error(error)}") from None
     if cert is not None:
         with contextlib.suppress(OSError):  # includes SSLError; the node itself reports the problem
             context.load_verify_locations(cert)
     return context
 
 
-def _read(cert: str, key: str) -> ssl.SSLContext:
+def _load_server_context(cert: str, key: str) -> ssl.SSLContext:
     for name, path in (("tls.cert", cert), ("tls.key", key)):
         try:
             Path(path).read_bytes()
         except OSError as error:
-            raise ConfigError(f"{name}: {path}: cannot be read: {reason(error)}") from error
+            raise ConfigError(
+                f"{name}: {path}: cannot be read: {describe_os_error(error)}"
+            ) from error
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.options |= ssl.OP_NO_RENEGOTIATION

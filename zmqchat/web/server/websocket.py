@@ -115,9 +115,9 @@ class WebSocketConnection(WebSocketProtocol13):
 
     def _dispatch(self, data: bytes) -> Violation | None:
         handler = self.handler
-        arrived = self._reader.feed(data)
+        messages = self._reader.feed(data)
         handler.on_data()
-        for received in arrived:
+        for received in messages:
             if self.is_closing() and not _is_close(received):
                 continue  # after a close frame only the reply to it matters
             if isinstance(received, bytes):

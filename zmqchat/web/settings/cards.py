@@ -62,7 +62,7 @@ class CardsHandler(ApiHandler):
 
     @property
     def editor(self) -> editing.Editor:
-        address = self.services.access.proxies.address_of(self.request)
+        address = self.services.access.proxies.client_address(self.request)
         return editing.Editor(self.services.settings.sources, self.caller.user, address)
 
     async def describe(self, *cards: Card) -> list[SettingsCard]:

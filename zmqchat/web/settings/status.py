@@ -55,7 +55,7 @@ class FinishSetupHandler(ApiHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        await self.services.store.write(setup.finish_first_start)
+        await self.services.store.write(setup.mark_finished)
         self.respond(await _status(self))
 
 

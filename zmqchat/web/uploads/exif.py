@@ -8,7 +8,7 @@ UPRIGHT = 1
 _ORIENTATION, _SHORT = 0x0112, 3
 
 
-def orientation_of(tiff: bytes) -> int:
+def read_orientation(tiff: bytes) -> int:
     """Return the orientation, 1 to 8; 1 if it is missing or invalid."""
     order = {b"II*\0": "<", b"MM\0*": ">"}.get(tiff[:4])
     if order is None:
@@ -26,7 +26,7 @@ def orientation_of(tiff: bytes) -> int:
     return UPRIGHT
 
 
-def exif_with(orientation: int) -> bytes:
+def build_exif(orientation: int) -> bytes:
     """Return Exif data with only the orientation."""
     entry = struct.pack(">HHIHH", _ORIENTATION, _SHORT, 1, orientation, 0)
     return b"MM\0*" + struct.pack(">IH", 8, 1) + entry + bytes(4)

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from zmqchat.protocol.file_types import FileFormat
-from zmqchat.web.uploads.exif import UPRIGHT, exif_with
+from zmqchat.web.uploads.exif import UPRIGHT, build_exif
 from zmqchat.web.uploads.picture import PictureFilter
 
 _KEPT_ITEMS = frozenset(
@@ -23,7 +23,7 @@ _KEPT_ITEMS = frozenset(
 _MAX_META_BYTES = 2**20
 _MAX_EXTENTS = 4096
 _HEADER_BYTES = 8
-_NO_EXIF = bytes(4) + exif_with(UPRIGHT)  # the first bytes are the offset of the TIFF header
+_NO_EXIF = bytes(4) + build_exif(UPRIGHT)  # the first bytes are the offset of the TIFF header
 
 
 class _Extent(NamedTuple):
@@ -48,7 +48,7 @@ class HeifFilter(PictureFilter):
     def finish(self) -> bytes:
         """Accept a truncated image, since part of it can still be displayed."""
         if self._kept is None:
-            raise self._damaged()
+            raise self._corrupt_error()
         return b""
 
     def _next(self) -> bytes | None:
@@ -66,7 +66,7 @@ class HeifFilter(PictureFilter):
         elif size == 0:
             size = 2**63  # up to the end of the file
         if size < header_bytes or (self._offset == 0) != (kind == b"ftyp"):
-            raise self._damaged()
+            raise self._corrupt_error()
         if kind in {b"ftyp", b"meta"}:
             return self._read_box(size, kind)
         self._count_part()
@@ -77,7 +77,7 @@ class HeifFilter(PictureFilter):
 
     def _read_box(self, size: int, kind: bytes) -> bytes | None:
         if size > _MAX_META_BYTES or (kind == b"meta" and self._kept is not None):
-            raise self._damaged()
+            raise self._corrupt_error()
         if len(self._buffer) < size:
             return None
         box = self._take(size)
@@ -92,31 +92,33 @@ class HeifFilter(PictureFilter):
             kinds = _item_kinds(box, *parts[b"iinf"])
             extents = list(itertools.islice(_extents(box, *parts[b"iloc"]), _MAX_EXTENTS + 1))
         except (KeyError, IndexError, struct.error):
-            raise self._damaged() from None
+            raise self._corrupt_error() from None
         if len(extents) > _MAX_EXTENTS:
-            raise self._damaged()
+            raise self._corrupt_error()
         kept = [extent for extent in extents if kinds.get(extent.item) in _KEPT_ITEMS]
         exif = [
             extent
             for extent in extents
             if kinds.get(extent.item) == b"Exif" and not extent.is_in_meta
         ]
-        self._kept = _merged((extent.start, extent.end) for extent in kept if not extent.is_in_meta)
+        self._kept = _merge_ranges(
+            (extent.start, extent.end) for extent in kept if not extent.is_in_meta
+        )
         self._exif = (exif[0].start, exif[0].end) if exif else (0, 0)
         start, end = parts.get(b"idat", (0, 0))
-        inner = _merged(
+        inner = _merge_ranges(
             (start + extent.start, start + extent.end) for extent in kept if extent.is_in_meta
         )
-        return box[:start] + _masked(box[start:end], start, inner) + box[end:]
+        return box[:start] + _mask(box[start:end], start, inner) + box[end:]
 
     def _part(self) -> bytes:
         if self._kept is None and self._is_data:  # data before meta cannot be filtered
-            raise self._damaged()
+            raise self._corrupt_error()
         at = self._offset
         part = self._take(min(self._remaining, len(self._buffer)))
         self._remaining -= len(part)
         # Any box before meta is non-image data, such as a uuid box with C2PA provenance.
-        return _with_empty_exif(_masked(part, at, self._kept or []), at, *self._exif)
+        return _blank_exif(_mask(part, at, self._kept or []), at, *self._exif)
 
 
 class AvifFilter(HeifFilter):
@@ -171,7 +173,7 @@ def _extents(data: bytes, start: int, end: int) -> Iterator[_Extent]:
             yield _Extent(item, method == 1, first, first + number(length_size))
 
 
-def _merged(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
+def _merge_ranges(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
     """Sort ranges and merge those that overlap."""
     merged: list[tuple[int, int]] = []
     for start, end in sorted(parts):
@@ -182,7 +184,7 @@ def _merged(parts: Iterator[tuple[int, int]]) -> list[tuple[int, int]]:
     return merged
 
 
-def _masked(part: bytes, at: int, kept: list[tuple[int, int]]) -> bytes:
+def _mask(part: bytes, at: int, kept: list[tuple[int, int]]) -> bytes:
     """Zero all bytes outside the ``kept`` ranges; ``at`` is the file offset of ``part``."""
     masked = bytearray(len(part))
     first = max(bisect.bisect(kept, (at, 0)) - 1, 0)
@@ -194,7 +196,7 @@ def _masked(part: bytes, at: int, kept: list[tuple[int, int]]) -> bytes:
     return bytes(masked)
 
 
-def _with_empty_exif(part: bytes, at: int, start: int, end: int) -> bytes:
+def _blank_exif(part: bytes, at: int, start: int, end: int) -> bytes:
     """Write an empty Exif block, because some programs reject images with invalid Exif."""
     if end - start < len(_NO_EXIF) or not at - len(_NO_EXIF) < start < at + len(part):
         return part

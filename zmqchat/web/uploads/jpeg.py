@@ -13,13 +13,17 @@ import enum
 import re
 
 from zmqchat.protocol.file_types import FileFormat
-from zmqchat.web.uploads.exif import UPRIGHT, exif_with, orientation_of
+from zmqchat.web.uploads.exif import UPRIGHT, build_exif, read_orientation
 from zmqchat.web.uploads.picture import PictureFilter
 
 _SOI, _EOI, _SOS = 0xD8, 0xD9, 0xDA
 _APP0, _APP1, _APP2, _APP14, _APP15, _COM = 0xE0, 0xE1, 0xE2, 0xEE, 0xEF, 0xFE
 _STANDALONE = frozenset({0x01, *range(0xD0, 0xD8)})  # markers without a length
-_KEPT = {_APP0: b"JF", _APP2: b"ICC_PROFILE\0", _APP14: b"Adobe"}  # marker -> content prefix
+_ALLOWED_SEGMENTS = {
+    _APP0: b"JF",
+    _APP2: b"ICC_PROFILE\0",
+    _APP14: b"Adobe",
+}  # marker -> content prefix
 _EXIF = b"Exif\0\0"
 # In a scan 0xff is followed by 0 or by a restart marker, or it starts a segment.
 _END_OF_SCAN = re.compile(b"\xff[^\x00\xd0-\xd7\xff]")
@@ -47,7 +51,7 @@ class JpegFilter(PictureFilter):
         if self._state is _JpegState.END:
             return b""
         if self._state is not _JpegState.SCAN:
-            raise self._damaged()
+            raise self._corrupt_error()
         return bytes(self._buffer)
 
     def _next(self) -> bytes | None:
@@ -66,18 +70,18 @@ class JpegFilter(PictureFilter):
         if len(self._buffer) < 2:
             return None
         if self._buffer[:2] != bytes((0xFF, _SOI)):
-            raise self._damaged()
+            raise self._corrupt_error()
         self._state = _JpegState.SEGMENT
         return self._take(2)
 
     def _segment(self) -> bytes | None:
-        if (filling := _FILL_BYTES.match(self._buffer)) is not None and filling.end() > 1:
-            del self._buffer[: filling.end() - 1]
+        if (padding := _FILL_BYTES.match(self._buffer)) is not None and padding.end() > 1:
+            del self._buffer[: padding.end() - 1]
         if len(self._buffer) < 2:
             return None
         first, marker = self._buffer[:2]
         if first != 0xFF or marker in (0, _SOI):
-            raise self._damaged()
+            raise self._corrupt_error()
         if marker == _EOI:
             self._state = _JpegState.END
             return self._take(2)
@@ -87,7 +91,7 @@ class JpegFilter(PictureFilter):
             return None
         length = int.from_bytes(self._buffer[2:4], "big")
         if length < 2:
-            raise self._damaged()
+            raise self._corrupt_error()
         if len(self._buffer) < 2 + length:
             return None
         segment = self._take(2 + length)
@@ -107,10 +111,10 @@ class JpegFilter(PictureFilter):
 def _filter_segment(marker: int, segment: bytes) -> bytes:
     content = segment[4:]
     if marker == _APP1 and content.startswith(_EXIF):
-        orientation = orientation_of(content[len(_EXIF) :])
-        return b"" if orientation == UPRIGHT else _segment(_APP1, _EXIF + exif_with(orientation))
+        orientation = read_orientation(content[len(_EXIF) :])
+        return b"" if orientation == UPRIGHT else _segment(_APP1, _EXIF + build_exif(orientation))
     if marker == _COM or _APP0 <= marker <= _APP15:
-        prefix = _KEPT.get(marker)
+        prefix = _ALLOWED_SEGMENTS.get(marker)
         return segment if prefix is not None and content.startswith(prefix) else b""
     return segment
 

@@ -10,7 +10,7 @@ from zmqchat.protocol.file_types import FileFormat
 
 _HEADER_BYTES = 8
 # Parts allowed regardless of size; one more is allowed per KiB, to bound CPU time.
-_FREE_PARTS = 300
+_BASE_PART_LIMIT = 300
 
 
 def keep_all(part: bytes) -> bytes:
@@ -58,10 +58,10 @@ class PictureFilter(Filter, abc.ABC):
     def _count_part(self) -> None:
         """Count a part, and reject the image if it has implausibly many."""
         self._parts += 1
-        if self._parts > _FREE_PARTS + self._offset // 1024:
-            raise self._damaged()
+        if self._parts > _BASE_PART_LIMIT + self._offset // 1024:
+            raise self._corrupt_error()
 
-    def _damaged(self) -> Refused:
+    def _corrupt_error(self) -> Refused:
         text = f"damaged {self.file_format.name} picture"
         return Refused(ErrorCode.FILE_TYPE, text)
 
@@ -82,7 +82,7 @@ class ChunkFilter(PictureFilter):
     def finish(self) -> bytes:
         """Accept a truncated picture: it can still be shown."""
         if not (self._is_last and not self._remaining) and not self._has_picture():
-            raise self._damaged()
+            raise self._corrupt_error()
         return b""
 
     @abc.abstractmethod

@@ -11,15 +11,15 @@ import struct
 import zlib
 
 from zmqchat.protocol.file_types import FileFormat
-from zmqchat.web.uploads.exif import UPRIGHT, exif_with, orientation_of
+from zmqchat.web.uploads.exif import UPRIGHT, build_exif, read_orientation
 from zmqchat.web.uploads.picture import ChunkFilter, drop_all, keep_all
 
 _SIGNATURE = b"\x89PNG\r\n\x1a\n"
 _FIRST, _LAST, _EXIF = b"IHDR", b"IEND", b"eXIf"
-_PICTURE = frozenset({b"IDAT", b"fdAT"})
+_IMAGE_CHUNKS = frozenset({b"IDAT", b"fdAT"})
 _COLOURS = frozenset({b"tRNS", b"gAMA", b"cHRM", b"sRGB", b"iCCP", b"cICP", b"mDCV", b"cLLI"})
 _RENDERING = frozenset({b"PLTE", b"sBIT", b"bKGD", b"pHYs", b"acTL", b"fcTL"})
-_KEPT = _PICTURE | _COLOURS | _RENDERING | {_FIRST, _LAST}
+_ALLOWED_CHUNKS = _IMAGE_CHUNKS | _COLOURS | _RENDERING | {_FIRST, _LAST}
 _CRC_BYTES = 4  # size of the checksum after each chunk body
 _MAX_BYTES = 2**31 - 1  # maximum chunk body size
 _MAX_EXIF_BYTES = 64 * 1024  # parse at most this much Exif data, the same limit as in JPEG
@@ -37,14 +37,14 @@ class PngFilter(ChunkFilter):
 
     def _on_start(self, start: bytes) -> bytes:
         if start != _SIGNATURE:
-            raise self._damaged()
+            raise self._corrupt_error()
         return start
 
     def _on_header(self, header: bytes) -> bytes:
         length, kind = struct.unpack(">I4s", header)
         is_first = not self._kind
         if length > _MAX_BYTES or not kind.isalpha() or is_first != (kind == _FIRST):
-            raise self._damaged()
+            raise self._corrupt_error()
         self._kind = kind
         self._remaining = length + _CRC_BYTES
         self._is_last = kind == _LAST
@@ -52,18 +52,18 @@ class PngFilter(ChunkFilter):
             self._exif = b""
             self._transform = self._read_exif
             return b""
-        self._transform = keep_all if kind in _KEPT else drop_all
-        return header if kind in _KEPT else b""
+        self._transform = keep_all if kind in _ALLOWED_CHUNKS else drop_all
+        return header if kind in _ALLOWED_CHUNKS else b""
 
     def _has_picture(self) -> bool:
-        return self._kind in _PICTURE
+        return self._kind in _IMAGE_CHUNKS
 
     def _read_exif(self, part: bytes) -> bytes:
         self._exif += part[: _MAX_EXIF_BYTES - len(self._exif)]
         if self._remaining:
             return b""
-        orientation = orientation_of(self._exif)
-        return b"" if orientation == UPRIGHT else _chunk(_EXIF, exif_with(orientation))
+        orientation = read_orientation(self._exif)
+        return b"" if orientation == UPRIGHT else _chunk(_EXIF, build_exif(orientation))
 
 
 def _chunk(kind: bytes, body: bytes) -> bytes:

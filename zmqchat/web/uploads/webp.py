@@ -16,8 +16,8 @@ _START_BYTES, _HEADER_BYTES = 12, 8
 _EXTENDED = b"VP8X"  # the first chunk in the extended file format
 _EXTENDED_BYTES = 10
 _EXIF_FLAG, _XMP_FLAG = 0x08, 0x04
-_PICTURE = frozenset({b"VP8 ", b"VP8L", b"ANMF"})
-_KEPT = _PICTURE | {_EXTENDED, b"ALPH", b"ANIM", b"ICCP"}
+_IMAGE_CHUNKS = frozenset({b"VP8 ", b"VP8L", b"ANMF"})
+_ALLOWED_CHUNKS = _IMAGE_CHUNKS | {_EXTENDED, b"ALPH", b"ANIM", b"ICCP"}
 _PADDING = b"JUNK"  # RIFF's padding chunk
 
 
@@ -29,37 +29,37 @@ class WebpFilter(ChunkFilter):
     def __init__(self) -> None:
         super().__init__(_START_BYTES)
         self._kind = b""  # type of the current chunk
-        self._room = 0  # bytes left for further chunks, according to the file header
+        self._file_remaining = 0  # bytes left for further chunks, according to the file header
 
     def _on_start(self, start: bytes) -> bytes:
         riff, size, webp = struct.unpack("<4sI4s", start)
         if (riff, webp) != (b"RIFF", b"WEBP"):
-            raise self._damaged()
-        self._room = _even(size) - len(webp)
+            raise self._corrupt_error()
+        self._file_remaining = _pad_to_even(size) - len(webp)
         return start
 
     def _on_header(self, header: bytes) -> bytes:
         kind, length = struct.unpack("<4sI", header)
         is_first = not self._kind
         self._kind = kind
-        self._remaining = _even(length)
-        self._room -= _HEADER_BYTES + self._remaining
-        self._is_last = self._room == 0
-        is_misplaced = is_first and kind not in _PICTURE | {_EXTENDED}
-        if is_misplaced or 0 != self._room < _HEADER_BYTES:
-            raise self._damaged()
+        self._remaining = _pad_to_even(length)
+        self._file_remaining -= _HEADER_BYTES + self._remaining
+        self._is_last = self._file_remaining == 0
+        is_misplaced = is_first and kind not in _IMAGE_CHUNKS | {_EXTENDED}
+        if is_misplaced or 0 != self._file_remaining < _HEADER_BYTES:
+            raise self._corrupt_error()
         if kind == _EXTENDED:
             if length < _EXTENDED_BYTES:
-                raise self._damaged()
-            self._transform = self._without_flags
+                raise self._corrupt_error()
+            self._transform = self._clear_flags
             return header
-        self._transform = keep_all if kind in _KEPT else _zeros
-        return header if kind in _KEPT else _PADDING + header[4:]
+        self._transform = keep_all if kind in _ALLOWED_CHUNKS else _zeros
+        return header if kind in _ALLOWED_CHUNKS else _PADDING + header[4:]
 
     def _has_picture(self) -> bool:
-        return self._kind in _PICTURE
+        return self._kind in _IMAGE_CHUNKS
 
-    def _without_flags(self, part: bytes) -> bytes:
+    def _clear_flags(self, part: bytes) -> bytes:
         """Clear the flags for Exif and XMP, in the first byte of the body."""
         self._transform = keep_all
         return bytes((part[0] & ~(_EXIF_FLAG | _XMP_FLAG),)) + part[1:]
@@ -69,5 +69,5 @@ def _zeros(part: bytes) -> bytes:
     return bytes(len(part))
 
 
-def _even(size: int) -> int:
+def _pad_to_even(size: int) -> int:
     return size + size % 2
