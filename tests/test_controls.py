@@ -51,8 +51,8 @@ def without_hold_back(_here: Node, there: Node) -> None:
         """Treats every higher seq as the next one."""
 
         def offer(self, conversation: str, seq: int, item: bytes, now: float) -> Sequence[bytes]:
-            track = self._tracks[conversation]
-            track.next = max(track.next, seq)
+            buffer = self._buffers[conversation]
+            buffer.next = max(buffer.next, seq)
             return super().offer(conversation, seq, item, now)
 
     there.feeds._buffers = Eager(REORDER_WINDOW_S)

@@ -347,7 +347,7 @@ async def test_slow_query_is_cancelled_and_not_retried(
             await store.read(slow)
         with pytest.raises(QueryTimeout):
             await store.write(lambda transactions: slow(transactions.reader))
-        monkeypatch.setattr(store._search, "page", lambda *_: slow(store._database))
+        monkeypatch.setattr(type(store._search), "page", lambda *_: slow(store._database))
         with pytest.raises(Refused) as caught:
             await store.search("the", None, 30)
         assert caught.value.code is ErrorCode.TOO_COMMON

@@ -78,7 +78,7 @@ class Link:
         self.lost = 0  # frames dropped on request
         self.carried: collections.Counter[bytes] = collections.Counter()  # others, by topic
         self._network = network
-        self._to_lose: list[bytes] = []  # prefixes of the frames to drop
+        self._to_lose: list[tuple[bytes, bytes]] = []  # the arguments of `lose`
         to_host, _, to_port = target.rpartition(":")
         self._target = (to_host, int(to_port))
         self._server: asyncio.Server | None = None
@@ -97,9 +97,9 @@ class Link:
         """Stall one direction; its data is delayed, not lost."""
         self._network.wait(self._set_held(way))
 
-    def lose(self, beginning: bytes) -> None:
-        """Drop the next ZeroMQ frame with this prefix."""
-        self._to_lose.append(beginning)
+    def lose(self, beginning: bytes, containing: bytes = b"") -> None:
+        """Drop the next ZeroMQ frame with this prefix and content."""
+        self._to_lose.append((beginning, containing))
 
     def heal(self) -> None:
         """Listen again after a cut, and forward the delayed data."""
@@ -127,9 +127,9 @@ class Link:
 
     def loses(self, frame: bytes) -> bool:
         """Whether a frame is lost; in the links' thread."""
-        for beginning in self._to_lose:
-            if frame.startswith(beginning):
-                self._to_lose.remove(beginning)
+        for beginning, containing in self._to_lose:
+            if frame.startswith(beginning) and containing in frame:
+                self._to_lose.remove((beginning, containing))
                 self.lost += 1
                 return True
         self.carried[frame[:TOPIC_BYTES]] += 1

@@ -100,7 +100,7 @@ async def _lose(site: Site, customer: Timed, text: str) -> float:
     links = site.links(["n2"], ends=[INWARD])
     before = [link.lost for link in links]
     for link in links:
-        link.lose(CHAT)
+        link.lose(CHAT, text.encode())
     acked_at = await customer.write(text)
     await until(
         "both copies lost",
