@@ -153,6 +153,13 @@ def pytest_configure(config: pytest.Config) -> None:
             raise pytest.UsageError(str(error)) from None
 
 
+def pytest_itemcollected(item: pytest.Function) -> None:
+    """Mark tests that start a browser, nodes or a database server as long, except smoke tests."""
+    is_slow = "browser" in item.fixturenames or item.get_closest_marker("cluster")
+    if (is_slow or _needs_server(item)) and not item.get_closest_marker("smoke"):
+        item.add_marker(pytest.mark.long)
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Select the tests, and order the shuffled files so that both cores stay busy.

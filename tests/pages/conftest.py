@@ -20,12 +20,6 @@ from tests.support.browser.staff import Staff, staffed
 from tests.support.processes import ClusterProcesses
 
 
-def pytest_itemcollected(item: pytest.Function) -> None:
-    """Mark browser tests as long, except the smoke tests: each one takes seconds of CPU time."""
-    if "browser" in item.fixturenames and item.get_closest_marker("smoke") is None:
-        item.add_marker(pytest.mark.long)
-
-
 @pytest.fixture(scope="package")
 def browser() -> Iterator[Browser]:
     """Start the system's Chromium."""

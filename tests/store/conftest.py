@@ -11,16 +11,6 @@ from tests.store.stores import ReusedMysql, TempDatabase, TempMysql, TempSqlite
 from tests.store.templates import copy_template
 from tests.support.databases import Server
 
-# These files always run on a server too; the others only with --long.
-SERVER_CORE = {"test_writes", "test_reads", "test_logins", "test_models"}
-
-
-def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark server tests outside `SERVER_CORE` as long."""
-    params = item.callspec.params if hasattr(item, "callspec") else {}
-    if params.get("make_db") == "server" and item.path.stem not in SERVER_CORE:
-        item.add_marker(pytest.mark.long)
-
 
 @pytest.fixture(scope="session", params=["server", "sqlite"])
 def make_db(request: pytest.FixtureRequest) -> Callable[[Path], TempDatabase]:

@@ -24,7 +24,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts
 from zmqchat.store.transactions import open_database
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.smoke]
 
 SIGN_IN_AGAIN = 4500
 ROUNDS = 40

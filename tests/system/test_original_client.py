@@ -9,7 +9,7 @@ import pytest
 from tests.support.client import DESK, OriginalClient, answer, until
 from tests.support.processes import ClusterProcesses
 
-pytestmark = pytest.mark.cluster
+pytestmark = [pytest.mark.cluster, pytest.mark.smoke]
 
 
 async def _selected(desk: OriginalClient, user: str) -> None:

@@ -249,6 +249,7 @@ async def reading_slowly(node: RunningNode, last_seq: int) -> AsyncIterator[None
         await reading
 
 
+@pytest.mark.long
 async def test_a_slow_reader_resumes_without_being_closed(tmp_path: Path) -> None:
     """A client reading 500 kB/s gets 100 messages of 60 KiB, and live ones in order."""
     async with one_node(tmp_path) as node:

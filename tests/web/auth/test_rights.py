@@ -12,6 +12,7 @@ from typing import Any
 from unittest import mock
 
 import jwt
+import pytest
 from argon2 import PasswordHasher
 
 from tests.support.accounts import (
@@ -402,6 +403,7 @@ async def test_framing_and_cors_policy(tmp_path: Path) -> None:
             assert "frame-ancestors 'none'" in await policy(path)
 
 
+@pytest.mark.long
 async def test_tokens_of_another_cluster_change_nothing(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         asyncio.get_running_loop().set_debug(False)  # too slow for this many requests
