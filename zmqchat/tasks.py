@@ -117,6 +117,6 @@ class PeriodicTask:
                 self.failing = True
             else:
                 if self.failing:
-                    log.info("database is available, resumed task: %s", self._description)
+                    log.info("task resumed: %s", self._description)
                 self.failing = False
             await asyncio.sleep(self._min_s)

@@ -25,7 +25,7 @@ TOLD = 3  # how often a login is published
 async def single_sessions(
     folder: Path, *, customer: str = "many"
 ) -> AsyncIterator[tuple[Node, Node, MemoryNetwork]]:
-    """Two nodes that allow one session per agent, and check for newer logins."""
+    """Two nodes that allow one session per agent, and check for duplicate logins."""
     rules = SessionRules(agent="one", customer="one" if customer == "one" else "many")
     async with two_nodes(folder, Config(nodes=[], sessions=rules)) as (here, there, network):
         for node in (here, there):

@@ -95,7 +95,7 @@ def test_up_reports_that_other_commands_use_service_config(services: Path) -> No
     ]
     (file := services / "nodes.yaml").touch()
     assert lines("http://127.0.0.1:1") == [
-        f"other commands use {file}; for a configuration here, run: zmqchat init"
+        f"other commands use {file}; to create a configuration, run: zmqchat init"
     ]
 
 

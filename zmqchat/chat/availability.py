@@ -32,7 +32,7 @@ class AgentAvailability:
 
     def __init__(self, store: Store, hub: Hub, teams: TeamDirectory, rng: random.Random) -> None:
         self.recheck = PeriodicTask(
-            "read which agents are away",
+            "load agent availability",
             self._load_away_status,
             lambda: AWAY_RECHECK_S * rng.uniform(0.8, 1.2),
         )

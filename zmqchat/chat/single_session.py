@@ -78,7 +78,7 @@ class SingleSession:
         self, store: Store, bus: Bus, cluster: Cluster, rules: SessionRules, secret: bytes
     ) -> None:
         self.recheck = PeriodicTask(
-            "check for newer logins", self._recheck, lambda: LOGIN_RECHECK_S
+            "check for duplicate logins", self._recheck, lambda: LOGIN_RECHECK_S
         )
         self._store = store
         self._bus = bus

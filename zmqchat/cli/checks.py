@@ -82,7 +82,7 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
         text = f"{path} is accessible to all accounts on this machine"
         yield report("secrets", text, f"chmod o= {path}")
     if modes and not exposed:
-        yield ok_finding("secrets", f"{len(modes)} files are not accessible to other accounts")
+        yield ok_finding("secrets", f"{len(modes)} files have safe permissions")
 
 
 def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:

@@ -104,7 +104,7 @@ _HANG_ADVICE = (
     " run: zmqchat node --name {}"
 )
 _ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or webhook
-    "database": "run zmqchat db status on its machine; messages wait for the database",
+    "database": "run zmqchat db status on its machine; messages are queued for the database",
     "silent": "start it: zmqchat node --name {}; if it is running, check its log and"
     " whether its url is reachable",
     "refused": "upgrade it if it is older; all nodes must have the same ZMQCHAT_SECRET",
@@ -128,7 +128,9 @@ _ADVICE = {  # keyed by problem kind; {} is the name of the node, forwarder or w
 def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
     if status.state == "up" and not status.is_ready:
         text = f"{name} is not ready, /readyz returns 503: {status.database}"
-        yield error_finding("node", text, "proxies do not send it clients; see above for the cause")
+        yield error_finding(
+            "node", text, "proxies will not route clients to it; see above for the cause"
+        )
     elif status.state == "up":
         yield ok_finding("node", f"{name} accepts clients")
     else:
@@ -140,7 +142,7 @@ def _check_node(settings: config.Config, name: str, status: NodeStatus) -> Itera
     local = config.shared_hashes(settings)
     if changed_keys := sorted(key for key in local if status.config.get(key) != local[key]):
         text = f"{name} is running with a different configuration: {', '.join(changed_keys)}"
-        yield warning_finding("configuration", text, "restart it if the file here is correct")
+        yield warning_finding("configuration", text, "restart it if the local file is correct")
     if not status.database:  # a database error prevents measuring the clock skew
         yield checks.check_clock(name, round(status.clock_behind * 1000))
     if status.open_files is not None:

@@ -138,7 +138,7 @@ for command in (
     help="Node to run; optional if the file lists only one.",
 )
 @click.option(
-    "--http", metavar="ADDR", help="Run a node that the file does not list, on this host:port."
+    "--http", metavar="ADDR", help="Listen on host:port as a node that the file does not list."
 )
 @click.option("--url", help="With --http: public URL of the node, by default http://ADDR.")
 @click.option(

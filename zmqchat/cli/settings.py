@@ -74,7 +74,7 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
     if not (expired.conversations or expired.files or expired.audit_entries):
         return True
     click.echo(
-        f"Older than the new retention periods: conversations {expired.conversations:,},"
+        f"The new retention periods will delete: conversations {expired.conversations:,},"
         f" files {expired.files:,}, audit entries {expired.audit_entries:,}"
     )
     return confirm_action("Import, and permanently delete the expired data?", yes=yes)

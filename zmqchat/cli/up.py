@@ -64,7 +64,7 @@ def welcome(config: Config, file: Path | None) -> Callable[[str], list[str]]:
         result = []
         if file is None and (default_file := find_file()) is not None:
             result.append(
-                f"other commands use {default_file}; for a configuration here, run: zmqchat init"
+                f"other commands use {default_file}; to create a configuration, run: zmqchat init"
             )
         elif file is None:
             result.append("optional, to change ports or the database: zmqchat init")

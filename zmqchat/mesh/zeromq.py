@@ -239,7 +239,7 @@ class ForwardedBus(_ZeroMqBus):
         super().__init__(codec, keys, look_up)
         self._forwarders = tuple(forwarders)
         self._up_endpoints: set[str] = set()  # forwarder endpoints with a working control link
-        self._any_complete = False
+        self._any_forwarder_up = False
         for subscriber in self._subscribers:
             subscriber.links.follow(xpub for _, xpub in forwarders)
         control = open_socket(self._context, zmq.XPUB)
@@ -287,8 +287,8 @@ class ForwardedBus(_ZeroMqBus):
         complete = any(
             self._up_endpoints.issuperset(endpoint_pair) for endpoint_pair in self._forwarders
         )
-        if complete is not self._any_complete and self._sink is not None:
-            self._any_complete = complete
+        if complete is not self._any_forwarder_up and self._sink is not None:
+            self._any_forwarder_up = complete
             self._sink.on_forwarders(up=complete)
 
     def _on_subscription(self, message: zmq.Frame) -> None:

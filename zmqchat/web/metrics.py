@@ -96,7 +96,7 @@ class NodeCollector(Collector):
         yield _counter("zmqchat_commit_retries", "Batches retried", store.retries)
         yield _counter("zmqchat_deliveries", "Events handed to sessions", chat.hub.delivered)
         yield _counter(
-            "zmqchat_gap_reads", "Gaps in conversations read from the store", chat.feeds.gap_reads
+            "zmqchat_gap_reads", "Database reads to fill sequence gaps", chat.feeds.gap_reads
         )
         help_text = "Messages read from the store because no mesh frame delivered them"
         yield _counter("zmqchat_recovered_messages", help_text, chat.feeds.recovered)
@@ -134,9 +134,7 @@ class NodeCollector(Collector):
         yield _counter("zmqchat_events_failed", "Failed attempts to send", failed, "receiver")
         help_text = "Webhook events and e-mails in the queue, reported by the node that sends them"
         yield _gauge("zmqchat_events_waiting", help_text, waiting, "receiver")
-        help_text = (
-            "Seconds for which every attempt has failed, reported by the node that sends them"
-        )
+        help_text = "How long delivery has been failing, as reported by the sending node"
         yield _gauge("zmqchat_events_failing_seconds", help_text, failing, "receiver")
 
 

@@ -38,7 +38,7 @@ class ForwarderMonitor:
 def _describe_impact(forwarders: Mapping[str, bool]) -> str:
     if any(forwarders.values()):
         return "; messages between nodes use the other forwarders"
-    return ", and no other is connected: messages to users on other nodes are delayed until one is"
+    return ", and no other is connected: messages to users on other nodes are delayed"
 
 
 class ClockJumpDetector:
