@@ -34,8 +34,12 @@ def write_problem(path: Path) -> str:
         return ""
     try:
         is_read_only = os.statvfs(path).f_flag & os.ST_RDONLY
+    except FileNotFoundError:  # other processes delete and recreate SQLite's log at any time
+        return ""
     except OSError as error:
         return describe_os_error(error)
+    if os.access(path, os.R_OK | os.W_OK, effective_ids=True):  # it has just been recreated
+        return ""
     number = errno.EROFS if is_read_only else errno.EACCES
     return (
         f"cannot be written: {describe_os_error(OSError(number, os.strerror(number), str(path)))}"

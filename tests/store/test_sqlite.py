@@ -269,3 +269,21 @@ def test_full_disk_is_reported_as_cause(tmp_path: Path) -> None:
         database.execute_sql("PRAGMA max_page_count = 3")
         with pytest.raises(peewee.OperationalError, match="full"), database.atomic():
             database.execute_sql("INSERT INTO t VALUES (?)", ("x" * 1_000_000,))
+
+
+def test_startup_survives_a_log_that_is_deleted_during_the_access_check(tmp_path, monkeypatch):
+    """SQLite deletes the log when another starting node closes its last connection."""
+    dialect = dialect_from_url(f"sqlite:///{tmp_path}/chat.db")
+    dialect.prepare()
+    other = sqlite3.connect(tmp_path / "chat.db")
+    other.execute("SELECT * FROM sqlite_master")
+    check = sqlite.write_problem
+
+    def close_then_check(path):
+        if path.name == "chat.db-wal":
+            other.close()
+        return check(path)
+
+    monkeypatch.setattr(sqlite, "write_problem", close_then_check)
+    dialect.prepare()
+    assert not (tmp_path / "chat.db-wal").exists()
