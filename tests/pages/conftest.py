@@ -29,15 +29,15 @@ def browser() -> Iterator[Browser]:
         yield browser
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
-    """Start two nodes for all tests that do not stop or reconfigure them."""
+    """Start two nodes for the tests of one file that do not stop or reconfigure them."""
     folder: Path = tmp_path_factory.mktemp("nodes")
     with ClusterProcesses(folder, nodes=2) as cluster:
         yield list(cluster.urls)
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
     """Start two nodes in accounts mode, shared in the same way."""
     with staffed(tmp_path_factory.mktemp("staff")) as staff:

@@ -126,15 +126,3 @@ def test_types_hold() -> None:
     result = subprocess.run(command, capture_output=True, text=True, cwd=PAGES)
     assert result.stdout == ""
     assert result.returncode == 0
-
-
-def test_customer_names_are_unique_across_test_files() -> None:
-    """Test files share nodes, where a name is an account with a conversation."""
-    users: dict[str, set[str]] = {}
-    for path in Path(__file__).parent.glob("test_*.py"):
-        text = path.read_text(encoding="utf-8")
-        calls = r"enter\((?:windows, urls, )?|peers\.customer\(urls\[\d\], "
-        for name in re.findall(rf'\b(?:{calls})"([^"]+)"', text):
-            users.setdefault(name, set()).add(path.name)
-    assert len(users) > 50
-    assert {name: files for name, files in users.items() if len(files) > 1} == {}

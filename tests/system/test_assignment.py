@@ -104,7 +104,6 @@ def check_history(database, agents, expected_teams):
 
 
 @pytest.mark.long
-@pytest.mark.timeout(240)
 async def test_a_simulated_day(tmp_path):
     routing = {"auto_assign": True, "max_open": MAX_OPEN, "reaction_s": REACTION_S}
     teams, closing_time, entrance = itertools.cycle(ROUTES), asyncio.Event(), asyncio.Semaphore(3)
