@@ -75,7 +75,10 @@ class PictureHandler(ApiHandler):
 
 
 def _read_picture(body: bytes) -> pictures.Picture:
-    """Check size and format, and remove metadata; raise `Refused`."""
+    """Validate a picture and remove its metadata.
+
+    Raises `Refused` if the picture is too large, corrupt or in an unsupported format.
+    """
     if len(body) > MAX_PICTURE_BYTES:
         raise Refused(ErrorCode.FILE_TOO_LARGE, f"expected at most {MAX_PICTURE_BYTES} bytes")
     mime = _TYPES.get(detect_format(body[:HEAD_BYTES]))

@@ -42,7 +42,7 @@ SECTIONS = {
     "Monitoring and nodes": (health, ops, trace),
 }
 
-PREFIX = r"(?:/test/mq)?"  # the original's servlet context, which its clients may use
+PREFIX = r"(?:/test/mq)?"  # the original server's servlet context, for legacy clients
 PARAMETER = re.compile(r"\{(\w+)\}")
 _PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)"}  # other parameters match any segment
 
@@ -64,13 +64,19 @@ class RestRoute(NamedTuple):
 
     @property
     def rights(self) -> dict[str, Right]:
-        """The right for each HTTP method; HEAD and unsupported methods use the first one's."""
+        """The right that each HTTP method requires.
+
+        HEAD and unsupported methods require the same right as the first operation.
+        """
         fallback = dict.fromkeys(self.handler.SUPPORTED_METHODS, self.operations[0].right)
         return fallback | {operation.method: operation.right for operation in self.operations}
 
 
 def make_route(handler: type[ApiHandler]) -> RestRoute | None:
-    """Return a handler's route, None for a base class; raise `TypeError` if it is misdeclared."""
+    """Return a handler's route, or None for a base class.
+
+    Raises `TypeError` if the handler's operations are declared incorrectly.
+    """
     operations = [
         get_operation(getattr(handler, name))
         for name in map(str.lower, handler.SUPPORTED_METHODS)

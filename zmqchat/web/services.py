@@ -42,7 +42,7 @@ class Services(NamedTuple):
 
     @property
     def config(self) -> Config:
-        """The configuration in effect; it changes while the node runs, so do not store it."""
+        """The effective configuration. Do not cache the result, since it changes at runtime."""
         return self.settings.config
 
     @property

@@ -1,6 +1,6 @@
-"""REST API for the accounts of agents and admins. Only admins can change them.
+"""REST API for agent and admin accounts. Only admins can make changes.
 
-Customer accounts cannot be managed here, since customers or their sites choose their names.
+This API excludes customer accounts, whose names are chosen by the customer or the site.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class AccountChange(msgspec.Struct, rename="camel"):
     display_name: str | None = None
     role: Role | None = None
     disabled: bool | None = None
-    email: str | None = None  # "" removes it
+    email: str | None = None  # "" removes the address
     auditor: bool | None = None  # requires the agent role
 
 
@@ -56,7 +56,7 @@ class StaffAccount(msgspec.Struct, rename="camel"):
     role: Role
     has_password: bool
     disabled: bool
-    presence: str  # here, away or gone
+    presence: str  # "here" (available), "away" or "gone" (offline)
     email: str  # "" if there is none
     picture: str | None
     auditor: bool

@@ -1,8 +1,8 @@
-"""Serves the scripts, styles and pictures of the pages from the package.
+"""Serves the packaged static assets: scripts, styles and images.
 
-Asset URLs contain a single version hash that covers all files, so browsers can cache them until it
-changes, and an upgrade never mixes old and new modules. Files from other versions are fetched from
-a peer.
+Asset URLs contain a single version hash that covers all files. Browsers can cache assets until the
+hash changes, and an upgrade never mixes old and new modules. Files from other versions are fetched
+from a peer.
 """
 
 from __future__ import annotations
@@ -118,7 +118,7 @@ class OtherVersionHandler(_AssetHandler):
 
 
 class PageFileHandler(_AssetHandler, StaticFileHandler):
-    """Serves a script, style or picture of the pages."""
+    """Serves a static script, stylesheet or image."""
 
     def set_extra_headers(self, path: str) -> None:  # noqa: ARG002 - Tornado's signature
         self.set_header("Cache-Control", _cache_control(self.request.path))

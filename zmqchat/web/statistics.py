@@ -122,7 +122,10 @@ MIN_DATE, MAX_DATE = datetime.date(1971, 1, 1), datetime.date(9000, 1, 1)
 
 
 def _to_csv(report: statistics.Numbers, separator: str) -> bytes:
-    """Return the CSV file; spreadsheets that expect semicolons also expect decimal commas."""
+    """Return the report as CSV.
+
+    A semicolon separator implies decimal commas, as spreadsheets expect.
+    """
     text = io.StringIO()
     decimal = "," if separator == ";" else "."
     rows = [
@@ -130,7 +133,7 @@ def _to_csv(report: statistics.Numbers, separator: str) -> bytes:
         for row in _rows(report)
     ]
     csv.writer(text, delimiter=separator).writerows([_COLUMNS, *rows])
-    return text.getvalue().encode("utf-8-sig")  # the BOM makes spreadsheets read it as UTF-8
+    return text.getvalue().encode("utf-8-sig")  # the BOM makes spreadsheets detect UTF-8
 
 
 def _rows(report: statistics.Numbers) -> Iterator[tuple[object, ...]]:

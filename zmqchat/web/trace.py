@@ -1,4 +1,4 @@
-"""REST API for the delivery steps of a message on this node, for operators."""
+"""REST API that lets operators trace a message's delivery on this node."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class TracedSession(msgspec.Struct, rename="camel"):
 
     session: str
     user: str | None  # None if the session has since ended
-    waits: bool  # its outbox still has unsent events
+    waits: bool  # whether the session's outbox still has unsent events
 
 
 class TracedStep(msgspec.Struct, rename="camel"):
@@ -38,7 +38,7 @@ class MessageTrace(msgspec.Struct, rename="camel"):
 
     node: str
     steps: list[TracedStep]
-    since_ms: int | None  # start of the records; None if they are complete
+    since_ms: int | None  # when the retained trace starts, or None if nothing was dropped
     follows: bool  # whether a session on this node follows the conversation
 
 

@@ -3,5 +3,5 @@
 import "./ui/theme.js";
 import "./i18n.js";
 
-// Lets the widget show its own error message, on any origin.
+// Notify the widget, whatever its origin, so that it can show its own error message.
 if (parent !== window) parent.postMessage({ zmqchat: 1, type: "not_listed", isFinal: true }, "*");

@@ -1,6 +1,6 @@
 /**
- * The service worker that shows notifications where pages cannot. A click returns to the
- * originating page. It handles no requests.
+ * The service worker for browsers in which pages cannot show notifications directly. Clicking a
+ * notification focuses the originating page. The worker does not intercept requests.
  */
 
 const scope = /** @type {any} */ (self); // the type checker has no worker types here

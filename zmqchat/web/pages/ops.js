@@ -34,7 +34,7 @@ const PROBLEM_KEYS = Object.freeze({
   silent: "ops.silent",
   refused: "ops.refused",
   forwarder: "ops.forwarder",
-  unheard: "ops.unheard",
+  unheard: "ops.unheard", // heartbeats from a peer are missing
   twice: "ops.twice",
   certificate: "ops.certificate",
   clock: "ops.clock",
@@ -210,7 +210,7 @@ function showTableHeaders() {
 
 /**
  * @param {string} name
- * @param {number} cells the cells between the name and the button
+ * @param {number} cells the number of cells between the name and the button
  * @param {() => void} onClick
  */
 function makeRow(name, cells, onClick) {
@@ -227,7 +227,7 @@ function makeRow(name, cells, onClick) {
  * @param {HTMLElement} row
  * @param {string[]} texts
  * @param {string} buttonText the button's text
- * @param {string} label its accessible name, including the target
+ * @param {string} label the button's accessible name, including the node or user name
  */
 function fillRow(row, texts, buttonText, label) {
   const cells = row.querySelectorAll("td");

@@ -56,7 +56,7 @@ async function start() {
   if (await load()) await attempt(problem, loadContext);
 }
 
-/** Fill the filter menu, and warn about nodes that record nothing. */
+/** Fill the filter menu, and warn about older nodes that do not write to the read log. */
 async function loadContext() {
   const [colleagues, { oldNodes }] = await Promise.all([staff.list(), request("/api/setup")]);
   for (const { user, displayName, role } of colleagues) {
@@ -83,7 +83,7 @@ function settingsCard() {
   }
 }
 
-/** @param {number} [before] append the entries older than this ID; by default, start again */
+/** @param {number} [before] append the entries older than this ID; omit to reload the list */
 function load(before) {
   const current = ++requestCount;
   return attempt(problem, async () => {

@@ -46,7 +46,7 @@ if (query.has("disabled")) {
 nameField.focus();
 await followLink();
 
-/** Use the token in the URL, and remove it so that it is not copied or left in the history. */
+/** Use the link token. Strip it from the URL so that it is not copied or left in the history. */
 async function followLink() {
   const [, kind, token] = LINK.exec(location.hash) ?? [];
   if (!token) return;
@@ -172,7 +172,7 @@ function onSubmit(form, action, describe) {
 }
 
 /**
- * Run one action of a form at a time, and show its error.
+ * Run a form action and show any error. Does nothing while the form's previous action is running.
  * @param {HTMLFormElement} form
  * @param {() => Promise<void>} action
  */
@@ -215,7 +215,7 @@ function hasCode(error, code) {
 
 /**
  * @param {string} destination
- * @returns {Promise<never>} pending, so that the form stays disabled
+ * @returns {Promise<never>} never settles, so that the form stays disabled
  */
 function redirect(destination) {
   location.replace(destination);

@@ -1,6 +1,6 @@
 /**
  * The statistics page for admins, leads and auditors: waiting customers, response times and ratings
- * for a date range and a team, which are stored in the URL.
+ * for a date range and a team. Both filters are stored in the URL.
  *
  * @typedef {import("./net/protocol.js").Counts} Counts
  * @typedef {import("./net/protocol.js").Statistics} Statistics

@@ -29,7 +29,10 @@ class Compression(GZipContentEncoding):
     def transform_first_chunk(
         self, status_code: int, headers: HTTPHeaders, chunk: bytes, finishing: bool
     ) -> tuple[int, HTTPHeaders, bytes]:
-        """Compress page files here; Tornado skips responses that have a Content-Encoding."""
+        """Serve page files from the compression cache.
+
+        Setting Content-Encoding stops Tornado from compressing the response again.
+        """
         self._gzipping &= finishing
         kind = headers.get("Content-Type", "").partition(";")[0]
         if self._gzipping and kind in PAGE_TYPES and len(chunk) >= self.MIN_LENGTH:
@@ -45,7 +48,10 @@ def compress_cached(text: bytes) -> bytes:
 
 
 async def compress_in_thread(text: bytes, request: HTTPServerRequest) -> bytes | None:
-    """Compress a long response in another thread; return None if it must be sent uncompressed."""
+    """Compress a large response in a worker thread.
+
+    Returns None if the response is small or the client does not accept gzip.
+    """
     if len(text) < MIN_THREADED_BYTES or "gzip" not in request.headers.get("Accept-Encoding", ""):
         return None
     return await asyncio.to_thread(gzip.compress, text, Compression.GZIP_LEVEL, mtime=0)

@@ -56,7 +56,7 @@ class FrameReader:
         self._unmask = unmask
         self._max_bytes = max_bytes
         self._partial = bytearray()  # an incomplete frame
-        self._frame_size = 0  # its full size, 0 if unknown
+        self._frame_size = 0  # full size of the incomplete frame, 0 if unknown
         self._fragments: bytearray | None = None
         self._frames = 0  # number of fragments in the current message
 
@@ -100,7 +100,7 @@ class FrameReader:
         return received
 
     def _violation(self, first: int, second: int, size: int) -> Violation | None:
-        """Check the header of a frame, before its payload has arrived."""
+        """Check a frame header before the payload has arrived."""
         if not second & _MASKED:
             return Violation(PROTOCOL_ERROR, "client frames must be masked")
         if first == _FINAL_TEXT and size <= self._max_bytes:

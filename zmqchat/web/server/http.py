@@ -91,7 +91,7 @@ class ClientStream(CallbackStream):
 
     def start_timer(self, limit: str, seconds: float, waiting_for: HTTP1Connection) -> None:
         self.stop_timer()
-        if not self.closed():  # it may close before the first read
+        if not self.closed():  # the stream may close before the first read
             loop = asyncio.get_running_loop()
             self._timer = loop.call_later(seconds, self._on_timeout, limit, waiting_for)
 
@@ -157,13 +157,13 @@ class Server(HTTPServer):
         )
 
     def add_sockets(self, sockets: Iterable[socket.socket]) -> None:
-        """Accept a few connections at a time, so that open ones are served in between."""
+        """Accept a few connections at a time, so that existing clients are served in between."""
         for listener in sockets:
             self._sockets[listener.fileno()] = listener
             self._listen(listener)
 
     def _listen(self, listener: socket.socket) -> None:
-        if listener.fileno() in self._sockets:  # it may have been closed during a pause
+        if listener.fileno() in self._sockets:  # the listener may have closed during a pause
             loop = asyncio.get_running_loop()
             loop.add_reader(listener, self._accept, listener)
 
@@ -303,7 +303,7 @@ class _Request(HTTPMessageDelegate):
             }
         )
         line = ResponseStartLine("HTTP/1.1", code.status, HTTPStatus(code.status).phrase)
-        self._connection.set_max_body_size(2**63)  # or Tornado would write its own response
+        self._connection.set_max_body_size(2**63)  # stops Tornado from sending its own response
         self._connection.write_headers(line, headers, body)
         self._connection.finish()  # also closes the connection, since the body was not read
 

@@ -21,7 +21,7 @@ FORWARDED_FOR = "X-Forwarded-For"
 MAX_HOPS = 32
 MAX_CHARS = 100  # maximum address length, including an interface name
 
-# Headers that only proxies add: a request with one of them came through a proxy.
+# Headers that only proxies add. A request with any of these headers came through a proxy.
 PROXY_HEADERS = (
     FORWARDED_FOR,
     "Forwarded",
@@ -66,7 +66,7 @@ class Proxies:
         return self.verified_address(request) or _normalize(peer_address(request))
 
     def verified_address(self, request: HTTPServerRequest) -> str | None:
-        """Return the client's address, or None if a proxy is untrusted or does not forward it."""
+        """Return the client address, or None if a proxy is untrusted or omits the address."""
         peer = peer_address(request)
         if not any(header in request.headers for header in PROXY_HEADERS):
             return _normalize(peer)

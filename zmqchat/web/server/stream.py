@@ -29,8 +29,8 @@ class CallbackStream(IOStream):
     def start_reading(self, sink: Callable[[bytes], None]) -> None:
         """Call ``sink`` with received data, starting with any that is already buffered.
 
-        It gets at most `READ_BYTES` at a time, so that other connections are served in between. The
-        close callback reports the end of the stream.
+        Each socket read is limited to `READ_BYTES`, so that other connections are served in
+        between. The close callback reports the end of the stream.
         """
         self._sink = sink
         if self._read_buffer_size:
@@ -43,9 +43,10 @@ class CallbackStream(IOStream):
         self._sink = None
 
     def send(self, data: bytes) -> asyncio.Future[None] | None:
-        """Write data; return None if all was written, otherwise a future for the rest.
+        """Write data, directly to the socket if possible.
 
-        Raises `StreamClosedError`.
+        Returns None if all data was written, otherwise a future for the pending write.
+        Raises `StreamClosedError` if the stream is closed.
         """
         self._check_closed()
         if self.writing():
@@ -99,7 +100,7 @@ class CallbackTlsStream(CallbackStream, SSLIOStream):
     def _shut_down(self) -> None:
         """Send a TLS close_notify alert, so that closing does not look like a truncation attack.
 
-        This raises an error because the client's alert has not arrived yet; reading still works.
+        ``unwrap`` raises because the client's alert has not arrived yet. The stream stays readable.
         """
         self.socket.unwrap()
 

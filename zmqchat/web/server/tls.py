@@ -34,7 +34,7 @@ _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE--
 
 
 CHECK_INTERVAL_S = 3600.0
-# Maximum expiry warning period; renewal is normally earlier.
+# Maximum expiry warning period. Certificates are normally renewed before this period starts.
 MAX_WARNING_PERIOD = datetime.timedelta(days=14)
 
 
@@ -57,7 +57,7 @@ class Validity(NamedTuple):
 
 
 class Certificate:
-    """The node's certificate; ``context`` is for new connections."""
+    """The node's certificate. ``context`` is the TLS context for new connections."""
 
     def __init__(self, cert: str, key: str) -> None:
         self.expiry_check_task = PeriodicTask("check the certificate", self._check, self._pause_s)

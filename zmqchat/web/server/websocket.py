@@ -119,7 +119,7 @@ class WebSocketConnection(WebSocketProtocol13):
         handler.on_data()
         for received in messages:
             if self.is_closing() and not _is_close(received):
-                continue  # after a close frame only the reply to it matters
+                continue  # while closing, only the client's close frame matters
             if isinstance(received, bytes):
                 if not received.isascii() and not _is_utf8(received):
                     return Violation(CloseCode.INVALID_TEXT, "a text frame is not UTF-8")

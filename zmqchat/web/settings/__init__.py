@@ -1,1 +1,1 @@
-"""REST handlers of the settings pages."""
+"""REST handlers for the settings pages."""

@@ -85,7 +85,7 @@ class CardsHandler(ApiHandler):
 
 
 class SettingsHandler(CardsHandler):
-    """All cards."""
+    """Lists the settings cards. A card is a group of related settings."""
 
     @operation(
         "/api/settings",
@@ -102,7 +102,7 @@ class SettingsHandler(CardsHandler):
 
 
 class SettingsCardHandler(CardsHandler):
-    """One card."""
+    """Creates or changes a settings card."""
 
     @operation(
         "/api/settings/{section}/{item}",
@@ -133,7 +133,7 @@ class SettingsCardHandler(CardsHandler):
 
 
 class SettingsDeleteHandler(CardsHandler):
-    """Deletion of a card."""
+    """Deletes a settings card."""
 
     @operation(
         "/api/settings/{section}/{item}/delete",
@@ -150,7 +150,7 @@ class SettingsDeleteHandler(CardsHandler):
 
 
 class SettingsSecretHandler(CardsHandler):
-    """The secret of a card."""
+    """Replaces a card's secret."""
 
     @operation(
         "/api/settings/{section}/{item}/secret",

@@ -59,7 +59,7 @@ class WebhookTestHandler(ApiHandler):
 
 
 class WebhookDeliveriesHandler(ApiHandler):
-    """The delivery log of a webhook."""
+    """The webhook delivery log."""
 
     @operation(
         "/api/webhooks/{item}/deliveries",

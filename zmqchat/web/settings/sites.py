@@ -28,7 +28,7 @@ class SiteStatus(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class SiteStatusHandler(ApiHandler):
-    """The status lines on the settings pages."""
+    """Reports the site status shown on the settings pages."""
 
     @operation(
         "/api/sites/{name}/status",

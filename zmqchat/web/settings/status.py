@@ -1,4 +1,4 @@
-"""REST API for the setup status, the confirmation of a restore, and the retention preview."""
+"""REST API for the setup status, restore confirmation and the retention preview."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ class ConfirmRestoreHandler(ApiHandler):
 
 
 class RetentionPreviewHandler(ApiHandler):
-    """The effect of retention periods before they are saved."""
+    """Previews the effect of retention periods before they are saved."""
 
     @operation(
         "/api/retention/preview",

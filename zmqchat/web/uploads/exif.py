@@ -1,4 +1,4 @@
-"""Reads and writes the orientation in Exif, the only tag that affects how a picture is shown."""
+"""Reads and writes the Exif orientation, the only tag that affects how a picture is shown."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ _ORIENTATION, _SHORT = 0x0112, 3
 
 
 def read_orientation(tiff: bytes) -> int:
-    """Return the orientation, 1 to 8; 1 if it is missing or invalid."""
+    """Return the orientation (1 to 8), or `UPRIGHT` if the tag is missing or invalid."""
     order = {b"II*\0": "<", b"MM\0*": ">"}.get(tiff[:4])
     if order is None:
         return UPRIGHT

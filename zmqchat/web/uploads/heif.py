@@ -41,7 +41,7 @@ class HeifFilter(PictureFilter):
     def __init__(self) -> None:
         super().__init__()
         self._remaining = 0  # bytes left to read in the current box
-        self._is_data = False  # whether that box may contain items
+        self._is_data = False  # whether the current box may contain items
         self._kept: list[tuple[int, int]] | None = None  # sorted byte ranges to keep
         self._exif = (0, 0)
 

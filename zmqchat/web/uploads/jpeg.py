@@ -4,7 +4,7 @@ A JPEG consists of segments: a two-byte marker, usually followed by a length and
 segments that a decoder needs are kept, including the JFIF, colour profile and Adobe application
 segments. Comments are removed, as is everything after the end marker, where phones store videos and
 extra images. Exif data is reduced to the orientation tag. Files with stray data between segments
-are rejected, since it could contain anything.
+are rejected, since that data could contain anything.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.file_types import FileFormat
 
 _HEADER_BYTES = 8
-# Parts allowed regardless of size; one more is allowed per KiB, to bound CPU time.
+# To bound CPU time, a file may have this many parts (segments, chunks or boxes) plus 1 per KiB.
 _BASE_PART_LIMIT = 300
 
 
@@ -32,7 +32,7 @@ class Filter:
 
 
 class PictureFilter(Filter, abc.ABC):
-    """Parses a picture; raises `Refused` if it is damaged."""
+    """Parses a picture. Methods raise `Refused` if the file is corrupt."""
 
     file_format: FileFormat
 
@@ -47,7 +47,7 @@ class PictureFilter(Filter, abc.ABC):
 
     @abc.abstractmethod
     def _next(self) -> bytes | None:
-        """Return the next filtered part; None if more data is needed."""
+        """Return the next filtered part, or None if more data is needed."""
 
     def _take(self, size: int) -> bytes:
         taken = bytes(self._buffer[:size])
@@ -56,7 +56,7 @@ class PictureFilter(Filter, abc.ABC):
         return taken
 
     def _count_part(self) -> None:
-        """Count a part, and reject the image if it has implausibly many."""
+        """Count a part, and reject the image if it has too many parts for its size."""
         self._parts += 1
         if self._parts > _BASE_PART_LIMIT + self._offset // 1024:
             raise self._corrupt_error()
@@ -91,7 +91,7 @@ class ChunkFilter(PictureFilter):
 
     @abc.abstractmethod
     def _on_header(self, header: bytes) -> bytes:
-        """Filter the header of a chunk; set ``_remaining`` and ``_transform`` for its body."""
+        """Filter a chunk header. Must set ``_remaining`` and ``_transform`` for the chunk body."""
 
     @abc.abstractmethod
     def _has_picture(self) -> bool:

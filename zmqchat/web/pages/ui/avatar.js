@@ -6,15 +6,14 @@ const HUE_COUNT = 6;
 
 export function makeAvatar() {
   const avatar = make("span", "avatar");
-  avatar.setAttribute("aria-hidden", "true"); // the name is shown next to it
+  avatar.setAttribute("aria-hidden", "true"); // the name is shown next to the avatar
   return avatar;
 }
 
 /**
  * @param {HTMLElement} avatar
  * @param {{account: string, displayName: string, picture?: string | null} | null} person null for
- *   the
- *   desk
+ *   the desk
  */
 export function updateAvatar(avatar, person) {
   avatar.dataset.hue = person === null ? "desk" : String(getHue(person.account));

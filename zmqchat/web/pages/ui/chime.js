@@ -32,7 +32,7 @@ export function chime() {
 
 function unlockAudio() {
   const { userActivation } = /** @type {any} */ (navigator); // missing in some browsers
-  if (userActivation?.isActive === false) return; // Escape and the like do not count
+  if (userActivation?.isActive === false) return; // keys such as Escape are not user gestures
   context ??= new AudioContext();
   if (!canChime()) context.resume(); // iOS reports "interrupted" after an app switch
 }

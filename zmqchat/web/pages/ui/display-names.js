@@ -1,5 +1,5 @@
 /**
- * Display names by account. Unlike account names, they are not unique.
+ * Display names by account. Unlike account names, display names are not unique.
  *
  * @typedef {import("../net/protocol.js").Names} Names
  */

@@ -39,7 +39,7 @@ export function icon(name) {
 }
 
 /**
- * Set an element's text only if it differs: screen readers would announce it again.
+ * Set an element's text only if it has changed, so that screen readers do not repeat it.
  * @param {HTMLElement} element
  * @param {string} text
  */

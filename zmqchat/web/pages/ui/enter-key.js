@@ -1,7 +1,7 @@
 /**
  * The Enter key preference for messages and notes: send, or insert a new line.
  *
- * On-screen keyboards have no usable Shift+Enter, so there the default is a new line. Ctrl+Enter
+ * On-screen keyboards have no usable Shift+Enter, so they default to a new line. Ctrl+Enter
  * and Cmd+Enter always send.
  *
  * @typedef {"send" | "line"} EnterAction

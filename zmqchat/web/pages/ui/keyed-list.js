@@ -51,7 +51,7 @@ export class KeyedList {
   }
 
   /**
-   * Reassign a child to another key, unless that key already has one.
+   * Reassign a child to another key, unless that key already has a child.
    * @param {string} key
    * @param {string} newKey
    */

@@ -7,7 +7,7 @@ const LONGER_TAGS = ["fil", "pt-BR", "yue", "zh-TW"];
 
 /**
  * @param {string} tag
- * @returns {string} its name in the page's language, or the tag if it is unknown or malformed
+ * @returns {string} the localized language name, or the tag itself if unknown or malformed
  */
 export function languageName(tag) {
   /** @type {Intl.DisplayNamesOptions} */

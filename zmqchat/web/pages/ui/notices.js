@@ -31,14 +31,14 @@ export class MessageAlerts {
   #onOpen;
   // Database time at which the connection opened, in milliseconds since 1970.
   #connectedAt = Infinity;
-  /** @type {Map<string, number>} seq of the newest message of each conversation */
+  /** @type {Map<string, number>} highest message seq by conversation */
   #newestSeqs = new Map();
   #lastChimeAt = -Infinity;
 
   /**
    * @param {object} options
-   * @param {(message: Message) => boolean} options.isIncoming whether the other side wrote it
-   * @param {(conversation: string) => boolean} options.isOpen whether this page shows it
+   * @param {(message: Message) => boolean} options.isIncoming true for the other side's messages
+   * @param {(conversation: string) => boolean} options.isOpen true for the displayed conversation
    * @param {(message: Message) => string} options.getAuthor
    * @param {(conversation: string) => void} options.onOpen called when a notification is clicked
    */
@@ -123,7 +123,7 @@ function canNotify() {
   return "Notification" in window && Notification.permission === "granted";
 }
 
-/** Set up the checkbox. Only ticking it triggers the browser's permission prompt. */
+/** Set up the checkbox. Permission is requested only when the user ticks the box. */
 function activateNotifications() {
   const problem = byId("notifications-problem", HTMLElement);
   let isBlocked = false;

@@ -1,4 +1,4 @@
-/** Browser notifications. Android needs a service worker: `new Notification()` throws there. */
+/** Browser notifications. Uses a service worker on Android, where `new Notification()` throws. */
 
 const WORKER = "/pages/notification-worker.js";
 
@@ -37,7 +37,7 @@ async function notifyByWorker(title, options, onClick) {
     serviceWorker.startMessages();
   }
   clickHandlers.set(options.tag, onClick);
-  const data = { page: location.href }; // reopened on click if it was closed
+  const data = { page: location.href }; // a click reopens this page if it was closed
   try {
     const registration = await waitUntilActive(await serviceWorker.register(WORKER));
     await registration.showNotification(title, { ...options, data });

@@ -36,7 +36,7 @@ export async function uploadPicture(file) {
 async function rasterise(file) {
   const picture = make("img");
   picture.src = URL.createObjectURL(file);
-  // PNG preserves transparency, and every mail client shows both formats.
+  // PNG preserves transparency. Every mail client supports both PNG and JPEG.
   const type = file.type === "image/jpeg" ? file.type : "image/png";
   try {
     await picture.decode();

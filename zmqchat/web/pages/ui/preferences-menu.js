@@ -57,7 +57,7 @@ export function openPreferencesMenu() {
   setOpen(true);
 }
 
-/** Close the menu, for items that lead elsewhere on the page. */
+/** Close the menu. Used by menu items that lead elsewhere on the page. */
 export function closePreferencesMenu() {
   setOpen(false);
 }

@@ -1,6 +1,6 @@
 /**
  * Text normalization for search: the counterpart of `zmqchat/protocol/search_text.py`. A test
- * checks that both agree.
+ * checks that the two implementations agree.
  */
 
 const IGNORED =
@@ -65,7 +65,7 @@ export function matcher(query) {
 /**
  * @param {string} text
  * @param {string} query
- * @returns {[number, number][]} where each word of the query begins and ends, in any order
+ * @returns {[number, number][]} the start and end offsets of each match in `text`, unsorted
  */
 export function matchRanges(text, query) {
   /** @type {{unit: string, begin: number, end: number}[]} */

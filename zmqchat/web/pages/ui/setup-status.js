@@ -23,8 +23,8 @@ export class SetupStatus {
 
   /**
    * @param {import("../net/credentials.js").Credentials} credentials
-   * @param {{show: (setup: Setup) => void, isVisible: boolean}} [view] another view of the status,
-   *   which is polled only while that view or the banner is visible
+   * @param {{show: (setup: Setup) => void, isVisible: boolean}} [view] another view of the status.
+   *   The status is polled only while that view or the banner is visible.
    */
   constructor(credentials, view) {
     this.#credentials = credentials;

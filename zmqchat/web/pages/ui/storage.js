@@ -35,7 +35,7 @@ class SafeStorage {
   /**
    * Update the in-memory copy after another page wrote to the delegate.
    * @param {string} key
-   * @param {string} text "" if it was deleted
+   * @param {string} text "" if the key was deleted
    */
   cache(key, text) {
     this.#memory.delete(key);

@@ -1,7 +1,7 @@
 /**
  * Cross-tab locks, so that only one tab performs an action.
  *
- * Web Locks need a secure origin; elsewhere every claim succeeds.
+ * Web Locks need a secure origin. On an insecure origin, every claim succeeds.
  */
 
 /**

@@ -37,5 +37,5 @@ export function showError(text) {
   showToast(text, "bad");
   const liveRegion = byId("failure", HTMLElement);
   liveRegion.textContent = "";
-  setTimeout(() => (liveRegion.textContent = text)); // announces a repeated text too
+  setTimeout(() => (liveRegion.textContent = text)); // deferred so that repeats are announced
 }

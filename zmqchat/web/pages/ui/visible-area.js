@@ -2,8 +2,9 @@
  * Fits the page into the visual viewport, and sets CSS classes when space is tight.
  *
  * Most browsers shrink the page when an on-screen keyboard opens, as the viewport tag requests.
- * Safari overlays the keyboard and reports only the remaining height; it also scrolls the page up,
- * which is undone here. Styles use these classes because media queries miss such a keyboard.
+ * Safari overlays the keyboard and reports only the remaining height. Safari also scrolls the page
+ * up, so this module scrolls it back. Styles use the size classes because media queries cannot
+ * detect an overlaid keyboard.
  */
 
 import { hasTouchKeyboard } from "./enter-key.js";
@@ -25,7 +26,7 @@ export function fitVisibleArea() {
 function fit() {
   const { scale, height, offsetTop } = viewport ?? { scale: 1, height: innerHeight, offsetTop: 0 };
   const { classList, style } = document.documentElement;
-  // Zooming in also shrinks the viewport, but on purpose.
+  // Zooming in also shrinks the viewport, and must not be mistaken for a keyboard.
   const isCovered = scale < 1.1 && innerHeight - height > KEYBOARD_PX;
   classList.toggle(COVERED, isCovered);
   style.setProperty(HEIGHT, `${height}px`);
