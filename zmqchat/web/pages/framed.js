@@ -2,7 +2,7 @@
  * The customer page inside the widget's frame. The host page provides storage, identifies the
  * visitor, shows and hides the frame, and receives events.
  *
- * When opened directly or in a plain iframe, it behaves like the normal customer page.
+ * When opened directly or in a plain iframe, this page behaves like the normal customer page.
  *
  * @typedef {import("./customer/host.js").HostUser} HostUser
  */
@@ -104,7 +104,7 @@ async function applySiteSettings(look, visitorLanguages) {
 
 /**
  * @param {Host} host
- * @param {import("./customer/host.js").StartMessage["kept"]} kept
+ * @param {import("./customer/host.js").StartMessage["kept"]} kept the host page's stored values
  */
 function useHostStorage(host, kept) {
   const areas = { browser: browserStorage, tab: tabStorage };

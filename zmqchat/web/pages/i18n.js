@@ -1,10 +1,10 @@
 /**
  * Translates the pages into the user's language.
  *
- * The language is the user's saved choice, or else the browser's first supported language. It can
- * change at any time: the HTML is translated again, and modules that render text are notified.
+ * The language is the user's saved choice, or else the browser's first supported language. When
+ * the language changes, the HTML is translated again, and modules that render text are notified.
  *
- * Only the current language is loaded. The server guesses it and preloads its dictionary.
+ * Only the current language is loaded. The server guesses the language and preloads its dictionary.
  *
  * @typedef {string | {one?: string, other: string}} Phrase
  * @typedef {keyof typeof import("./i18n/en.js").phrases
@@ -92,7 +92,8 @@ export function translateIfKnown(key) {
 }
 
 /**
- * Create a date formatter for the current language. It is cached because creating one is slow.
+ * Create a date formatter for the current language. Formatters are slow to create, so the
+ * instance is reused until the language changes.
  * @param {Intl.DateTimeFormatOptions} options
  * @returns {(date: Date) => string}
  */
@@ -112,7 +113,7 @@ export function watchLanguage(onChanged) {
 /**
  * Load a language, switch to it and save the choice.
  * @param {string} code
- * @returns {Promise<boolean>} whether it could be loaded
+ * @returns {Promise<boolean>} whether the language could be loaded
  */
 export async function chooseLanguage(code) {
   try {

@@ -50,7 +50,7 @@ function updatePreview() {
   setText(tag, scriptTag({ site, ...appearance }));
   const focused = /** @type {HTMLElement} */ (document.activeElement);
   widget("boot", { ...appearance, site: "" });
-  if (matchMedia("(min-width: 801px)").matches) widget("open"); // else it would hide the form
+  if (matchMedia("(min-width: 801px)").matches) widget("open"); // covers the form on phones
   /** @type {HTMLElement} */ (document.activeElement).blur();
   focused.focus({ preventScroll: true }); // keep the focus in the form
 }

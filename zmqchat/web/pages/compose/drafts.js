@@ -2,7 +2,7 @@
  * Drafts per user and conversation, persisted in browser storage.
  *
  * A draft is saved when the user pauses or the page is hidden. After sending, it is retained with
- * the message's client id until the message is stored; meanwhile it is not shown in the composer.
+ * the message's client id until the message is stored. The composer does not show sent drafts.
  *
  * @typedef {{text: string, sentAs: string}} Draft `sentAs` is the client id, "" until sent
  */
@@ -35,7 +35,7 @@ export class Drafts {
   }
 
   /**
-   * Watch for drafts changed by other tabs, except those with unsaved changes in this tab.
+   * Watch for drafts changed by other tabs. Drafts with unsaved changes in this tab are ignored.
    * @param {(conversation: string, before: string, after: string) => void} onChange called with the
    *   old and new text; the new text is "" once the draft is sent
    */

@@ -39,7 +39,7 @@ export function watchFiles({ zone, hint, button, picker, onFiles }) {
 
 /**
  * Return the pasted files. Some applications add a picture to copied text, so text takes
- * precedence, unless it only names the copied files.
+ * precedence. The exception is text that lists the copied file names.
  * @param {DataTransfer | null} clipboard
  * @returns {File[]} empty if the text should be pasted
  */

@@ -92,7 +92,7 @@ export function fileMetadata(file) {
 
 /**
  * @param {File} file
- * @returns {string | null} why it cannot be sent; null if it can
+ * @returns {string | null} an error message, or null if the file is valid
  */
 export function validateFile(file) {
   const { name, size } = file;

@@ -1,6 +1,6 @@
 /**
- * The cluster's limits, read from the page's meta tags. The page checks them before sending, and
- * nodes enforce them.
+ * The cluster's limits, read from the page's meta tags. Nodes enforce these limits, but the page
+ * also checks them before sending.
  */
 
 import { metaContent } from "../ui/dom.js";

@@ -176,7 +176,7 @@ export class Outgoing {
   }
 
   /**
-   * Handle upload progress, also after a retry. Rendering is throttled.
+   * Schedule a throttled render. If the upload is a retry, mark its message as uploading again.
    * @param {string} clientId
    */
   #onProgress(clientId) {

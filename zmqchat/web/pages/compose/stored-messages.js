@@ -12,8 +12,8 @@
  * @property {string} msg
  * @property {import("../net/protocol.js").SentFile | null} file the attachment
  * @property {number} writtenAt milliseconds since 1970
- * @property {number | null} [after] seq of the preceding message; null to show it last
- * @property {string} refusal code of the ERROR that rejected it permanently, or ""
+ * @property {number | null} [after] seq of the preceding message; null to show this message last
+ * @property {string} refusal code of the ERROR that permanently rejected the message, or ""
  * @property {string} refusalText text of that ERROR
  */
 
@@ -95,7 +95,7 @@ function parse(text) {
 
 /**
  * @param {any} file
- * @returns {boolean} whether it is valid file metadata or null
+ * @returns {boolean} whether the value is valid file metadata or null
  */
 function isFile(file) {
   if (file === null) return true;

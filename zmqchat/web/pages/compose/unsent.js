@@ -3,9 +3,9 @@
  *
  * Messages are matched by client id, never by text, so resending from any tab or after a reload
  * creates no duplicate. `sending` and `waiting` messages are resent in order on the next
- * connection, `markUploading` ones are sent when their upload completes, and `refused` ones wait
- * for
- * the user. All stay in browser storage until a node has stored them.
+ * connection. An `uploading` message is sent when its upload completes. A `refused` message waits
+ * for the user to retry or discard it. Messages stay in browser storage until they are acknowledged
+ * or discarded.
  *
  * @typedef {import("../net/protocol.js").Failure} Failure
  * @typedef {import("../net/protocol.js").SentFile} SentFile
@@ -15,7 +15,7 @@
  *
  * @typedef {object} Delivery
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
- * @property {boolean} overdue whether it has waited long enough to warn the user
+ * @property {boolean} overdue whether the message has waited long enough to warn the user
  * @property {number} failures consecutive failures on this connection
  * @property {number | undefined} ackTimer
  * @property {number | undefined} overdueTimer
@@ -61,7 +61,7 @@ export class UnsentMessages {
 
   /**
    * @param {Draft} draft
-   * @returns {string} its client id
+   * @returns {string} the new message's client id
    */
   add(draft) {
     const clientId = newClientId();
@@ -152,7 +152,7 @@ export class UnsentMessages {
   markRefused(clientId, code, text) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
-    // Move it to the end, where the user will notice it.
+    // Move the message to the end of the thread, where the user will notice it.
     Object.assign(unsent, { refusal: code, refusalText: text, after: null });
     this.#setState(unsent, "refused");
     this.#storage.put(unsent);
@@ -233,14 +233,14 @@ export class UnsentMessages {
   /** @param {Unsent} unsent */
   #dispatch(unsent) {
     if (!isFileReady(unsent)) this.#setState(unsent, "uploading");
-    // In order.
+    // Queue behind a pending retry to preserve the message order.
     else if (this.#retryTimers.has(unsent.conversation)) this.#setState(unsent, "waiting");
     else this.#trySend(unsent);
     if (isFileReady(unsent)) this.#startOverdueTimer(unsent);
   }
 
   /**
-   * Schedule a retry of all waiting messages in the conversation. Retrying only this one could
+   * Schedule a retry of all waiting messages in the conversation. Retrying only this message could
    * overtake earlier messages.
    * @param {Unsent} unsent
    * @param {number} pauseMs minimum delay
@@ -329,7 +329,7 @@ export class UnsentMessages {
   }
 
   /**
-   * Short delays are normal. After a longer one, warn the user and offer to discard the message.
+   * Short delays are normal. After a long delay, warn the user and offer to discard the message.
    * @param {Unsent} unsent
    */
   #startOverdueTimer(unsent) {

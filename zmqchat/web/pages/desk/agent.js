@@ -32,7 +32,7 @@ function openChannel(name) {
 }
 
 /**
- * Return the signed-in account, or redirect to the sign-in page and never resolve.
+ * Return the signed-in account. If signed out, redirect to the sign-in page and never resolve.
  * @returns {Promise<Account>}
  */
 export async function requireSignIn() {
@@ -55,7 +55,7 @@ export async function requireSignIn() {
 }
 
 /**
- * Renew the cookie while the page is open: a shift is longer than its lifetime. Signing in again in
+ * Renew the cookie while the page is open, because a shift outlasts the cookie. Signing in again in
  * another tab replaces the cookie, so that tab broadcasts the new XSRF token.
  * @param {Account} account
  * @param {import("../net/credentials.js").Credentials} credentials
@@ -77,7 +77,7 @@ export function staySignedIn({ user }, credentials) {
 }
 
 /**
- * Set up the sign-out button, and follow a sign-out in another tab.
+ * Set up the sign-out button, and leave this page when another tab signs out.
  * @param {Account} account
  * @param {DeskSession} [session]
  */

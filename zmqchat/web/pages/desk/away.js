@@ -51,7 +51,7 @@ export class AwayStatus {
   }
 
   /**
-   * Adopt a status that the agent set on another page; the next input here clears it.
+   * Adopt a status that the agent set on another page. Input on this page clears the away status.
    * @param {string[]} here accounts of the available agents
    */
   onTeamEvent(here) {

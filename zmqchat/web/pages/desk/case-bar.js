@@ -55,7 +55,7 @@ export class CaseBar {
     this.#assignMenu.addEventListener("keydown", (event) => {
       viaKeyboard = !(event.altKey || ["Enter", " "].includes(event.key)); // these open the list
       if (this.#assignMenu.value === "" || !["Enter", "Tab"].includes(event.key)) return;
-      if (event.key === "Enter") event.preventDefault(); // it would reopen the list
+      if (event.key === "Enter") event.preventDefault(); // Enter would reopen the list
       this.#assign();
     });
     this.#assignMenu.addEventListener("pointerdown", () => (viaKeyboard = false));

@@ -1,8 +1,8 @@
 /**
  * Catches up on conversation changes that the desk missed while disconnected.
  *
- * The first connection loads the full list. Later ones request only the changes, and fall back to
- * the full list if the node cannot provide them.
+ * The first connection loads the full list. Reconnects request only the changes, and fall back to
+ * the full list if the node cannot provide the changes.
  *
  * @typedef {import("../net/protocol.js").DeskChanges} DeskChanges
  * @typedef {import("../net/protocol.js").ChangedHead} ChangedHead

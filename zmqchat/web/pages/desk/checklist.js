@@ -18,7 +18,7 @@ export class Checklist {
     watchLanguage(updateTitle);
     updateTitle();
 
-    const phone = matchMedia("(max-width: 640px)"); // shows the lists without the empty pane
+    const phone = matchMedia("(max-width: 640px)"); // phones do not show the empty pane
     const mount = () => {
       byId(phone.matches ? "people" : "empty-pane", HTMLElement).append(this.#element);
     };

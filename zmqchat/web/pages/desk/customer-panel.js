@@ -104,7 +104,7 @@ export class CustomerPanel {
       this.#oldestMessage = messages[0] ?? null;
       this.#onChanged();
     } catch (error) {
-      // The thread makes a similar request and reports the error. Reopening it retries.
+      // The thread makes a similar request and reports the error. Reopening the thread retries.
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The case entries (actions and notes) of the open conversation. They are loaded when it opens,
- * updated by events, and reloaded if an event was missed.
+ * The case entries (actions and notes) of the open conversation. Entries are loaded with the
+ * conversation, updated by events, and reloaded if an event was missed.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry

@@ -2,7 +2,7 @@
  * Loads the conversation list into the roster, newest first, up to the requested depth.
  *
  * Changes during a load arrive as events, which the roster merges. A full load replaces the
- * roster's contents; loading older rows or only the newest ones adds to them.
+ * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./roster.js").Roster} Roster

@@ -2,8 +2,8 @@
  * The desk's four lists: waiting, mine, online and all.
  *
  * The waiting list has urgent cases first, then the longest wait, and omits cases assigned to
- * available colleagues. The others are sorted by latest message, followed by customers without
- * messages, by name. Closed cases are hidden or moved to the end, except in "all".
+ * available colleagues. The other lists are sorted by latest message. Customers without messages
+ * follow in name order. Closed cases are hidden or moved to the end, except in "all".
  *
  * @typedef {import("./roster.js").Roster} Roster
  * @typedef {import("./presence.js").Presence} Presence
@@ -200,7 +200,7 @@ export class Lists {
 
   /**
    * @param {string} name
-   * @returns {import("../chat/typing.js").UserActivity[]} the activity of colleagues in the conversation
+   * @returns {import("../chat/typing.js").UserActivity[]} colleagues' activity in the conversation
    */
   #colleagueActivity(name) {
     return this.#sources.typingTracker.get(name).filter(({ user }) => user !== name);

@@ -1,6 +1,6 @@
 /**
- * Conversations that colleagues assigned to this agent or mentioned them in. Each stays marked
- * until this agent opens it, even if others have read it.
+ * Tracks mentions of this agent and assignments from colleagues. A conversation stays marked until
+ * this agent opens it, even if other agents have read it.
  *
  * The node lists the last week's entries. The browser stores only the ids of opened entries, and no
  * customer data.
@@ -52,7 +52,7 @@ export class Mentions {
     this.#onChanged = onChanged;
     this.#key = `${PREFIX}${encodeURIComponent(account.user)}`;
     addEventListener("storage", ({ key }) => {
-      if (key === this.#key) this.#drop(this.#loadOpenedIds()); // in another tab
+      if (key === this.#key) this.#drop(this.#loadOpenedIds()); // opened in another tab
     });
     watchUserInput(() => this.#openIfViewed());
   }
@@ -75,7 +75,7 @@ export class Mentions {
   /**
    * @param {string} conversation
    * @param {CaseEntry} entry
-   * @returns {boolean} whether it is addressed to this agent
+   * @returns {boolean} whether the entry is addressed to this agent
    */
   add(conversation, entry) {
     if (entry.author === this.#account.user) this.open(conversation); // perhaps on another device
@@ -119,7 +119,7 @@ export class Mentions {
   /**
    * @param {string} conversation
    * @returns {boolean} whether to list the conversation under "mine" regardless of its assignee;
-   *   true until it is closed or the agent opens another conversation
+   *   true until the case is closed or the agent opens another conversation
    */
   isListed(conversation) {
     return this.#unopened.has(conversation) || conversation === this.#openConversation;
@@ -154,7 +154,7 @@ export class Mentions {
 
   /** @param {CaseEntry} entry */
   #isForAgent({ kind, author, to, msg, reason }) {
-    if (reason) return false; // automatic assignments may move on before they are opened
+    if (reason) return false; // an auto-assigned case may be reassigned before it is opened
     if (author === this.#account.user) return false;
     if (kind === "give") return to === this.#account.user;
     if (kind !== "note") return false;

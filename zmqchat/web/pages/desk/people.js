@@ -9,15 +9,15 @@
  * @property {number} unread
  * @property {boolean} selected
  * @property {string} line preview of the latest message
- * @property {boolean} isFile whether it has an attachment
+ * @property {boolean} isFile whether the latest message has an attachment
  * @property {string} time ISO 8601 timestamp of the latest message; "" if there is none
  * @property {string} waitingSince ISO 8601, "" if not waiting
  * @property {boolean} isDone
  * @property {boolean} isUrgent
  * @property {string} assignee label for the assignee or the viewing colleagues, "" for none
  * @property {string} teamName "" if the conversation has no team
- * @property {string} from name of the colleague who assigned it to this agent or mentioned them
- *   there, "" once the agent has opened it
+ * @property {string} from name of the colleague who assigned or mentioned this agent; "" once the
+ *   agent has opened the conversation
  * @property {boolean} hasDraft whether a reply is drafted
  * @property {string} typingLabel text of the typing indicator
  */

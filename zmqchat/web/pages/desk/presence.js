@@ -49,7 +49,7 @@ export class Presence {
     return this.#reload([]);
   }
 
-  /** Reload the list, when a user may have been removed without an event. */
+  /** Reload the list. Call when a user may have been removed without an event. */
   reload() {
     return this.#reload([]);
   }

@@ -25,7 +25,7 @@ export class StableOrder {
       if (this.#isMouseOver) this.#freeze(FREEZE_MS);
     });
     document.addEventListener("keydown", () => {
-      if (this.#isMouseOver) this.#freeze(FREEZE_MS); // the mouse rests there during typing
+      if (this.#isMouseOver) this.#freeze(FREEZE_MS); // typing also extends the freeze
     });
     panel.addEventListener("pointerdown", () => this.#freeze(Infinity));
     for (const name of /** @type {const} */ (["pointerup", "pointercancel"])) {

@@ -1,4 +1,4 @@
-/** Accessible tabs: one is in the tab order, and arrow keys move between them. */
+/** Accessible tabs. Only the selected tab is in the tab order, and arrow keys switch tabs. */
 
 /** @type {Readonly<Record<string, (index: number, count: number) => number>>} */
 const MOVES = Object.freeze({

@@ -1,8 +1,9 @@
 /**
  * A virtual list: only the visible rows are in the document, positioned absolutely.
  *
- * One row is in the tab order, and arrow keys move from it. That row is always rendered, so that
- * scrolling never loses the focus. Visible rows stay put when rows above are added or removed.
+ * Only the active row is in the tab order, and arrow keys move between rows. The active row is
+ * always rendered, so that scrolling never loses the focus. Visible rows stay put when rows above
+ * are added or removed.
  */
 
 import { KeyedList } from "../ui/keyed-list.js";
@@ -143,14 +144,14 @@ export class VirtualList {
     this.#rows.show(keys);
   }
 
-  /** While the list is hidden, only remove the rows that are no longer in it. */
+  /** While the list is hidden, remove obsolete rows without adding new rows. */
   #prune() {
     this.#renderedKeys = this.#renderedKeys.filter((key) => this.#indexes.has(key));
     this.#rows.show(this.#renderedKeys);
   }
 
   /**
-   * Reuse rows that left the viewport for those that enter it: creating a row is slow.
+   * Reuse off-screen row elements for newly visible rows, because creating a row is slow.
    * @param {string[]} keys
    */
   #recycle(keys) {

@@ -1,5 +1,5 @@
 /**
- * Sign-in and sign-out at the node that served this page, the only one that receives the cookie.
+ * Sign-in and sign-out at the node that served this page. No other node receives the cookie.
  *
  * @typedef {import("./protocol.js").Account} Account
  */
@@ -53,7 +53,7 @@ export async function signOut(xsrf) {
 }
 
 /**
- * Redirect to the sign-in page, which returns here afterwards. Replaces the history entry, so that
+ * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that
  * Back cannot reveal this page.
  * @param {boolean} [isDisabled] whether the account is disabled
  */

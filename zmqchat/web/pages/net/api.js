@@ -183,7 +183,7 @@ export class Api {
    * Take, assign, close or reopen a case.
    * @param {string} conversation
    * @param {{act: string, to?: string, team?: string, seen: string | null, seq?: number}} body
-   *   `seen` is the assignee and `seq` the newest message, as known to this page
+   *   `seen` is the last assignee known to this page. `seq` identifies the newest known message.
    * @returns {Promise<{case: Case, entry: CaseEntry}>}
    */
   async updateCase(conversation, body) {
@@ -256,7 +256,7 @@ export class Api {
   }
 
   /**
-   * Upload a file, starting over at the next node if one fails.
+   * Upload a file, restarting on the next node after a node failure.
    * @param {import("./files.js").UploadRequest} payload
    * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
    */
@@ -285,8 +285,8 @@ export class Api {
    * @param {string} q
    * @param {string} [before] the cursor from the previous response
    * @returns {Promise<{hits: Hit[], customers: FoundCustomer[], displayNames: Names,
-   *   next: string | null, complete: boolean}>} newest first; `complete` is false while some
-   *   messages are not indexed yet; customers are on the first page only
+   *   next: string | null, complete: boolean}>} results, newest first. `complete` is false while
+   *   some messages are not indexed yet. Only the first page includes customers.
    */
   async search(q, before) {
     const result = await this.#request({

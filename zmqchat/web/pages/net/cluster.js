@@ -1,5 +1,5 @@
 /**
- * Admin API for the cluster. The node that served the page queries the others.
+ * Admin API for the cluster. The node that served the page queries the other nodes.
  *
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").RestRequest} RestRequest
@@ -27,6 +27,7 @@
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
  *   | "busy" | "commits" | "deliveries" | "version" | "config"
  *   | "outdated" | "restore" | "visibility"} ProblemKind
+ *   "unheard" means that the node is not receiving heartbeats from a peer.
  *
  * @typedef {object} ClusterProblem
  * @property {ProblemKind} kind

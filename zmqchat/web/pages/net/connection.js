@@ -1,7 +1,8 @@
 /**
  * A WebSocket to any live node, with address lookup, heartbeats and automatic reconnects.
  *
- * Handles only WELCOME, DRAIN and PING itself; all but DRAIN and PING go to `onEvent`.
+ * Handles WELCOME, DRAIN and PING. Every event except DRAIN and PING is passed to `onEvent`.
+ *
  * There is at most one socket and one timer: each step replaces the previous timer. The `continue`
  * token from WELCOME, held in memory only, lets a node distinguish a reconnect from a login
  * elsewhere.
@@ -42,7 +43,7 @@ export class Connection {
   #socket = null;
   /** @type {number | undefined} */
   #timer;
-  #attempt = 0; // the current attempt; responses to older ones are ignored
+  #attempt = 0; // the current attempt; responses to older attempts are ignored
   #failures = 0;
   #rejectedTickets = 0;
   #onlineSince = 0;
@@ -94,7 +95,7 @@ export class Connection {
 
   /**
    * @param {object} event
-   * @returns {boolean} false if there is no connection to send it on
+   * @returns {boolean} false if disconnected
    */
   send(event) {
     if (this.#state.name !== "online" || this.#socket?.readyState !== WebSocket.OPEN) return false;

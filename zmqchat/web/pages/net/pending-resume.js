@@ -1,7 +1,7 @@
 /**
  * Tracks a pending RESUME request and its timeout.
  *
- * The request ends with its connection. Each replayed message extends the timeout, because the
+ * A disconnect cancels the request. Each replayed message extends the timeout, because the
  * replay runs only as fast as the page can receive it.
  */
 

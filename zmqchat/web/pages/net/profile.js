@@ -9,8 +9,8 @@
  *
  * @typedef {object} ProfileChange
  * @property {string} [displayName]
- * @property {string} [picture] "" removes it
- * @property {string} [email] "" removes it
+ * @property {string} [picture] "" removes the picture
+ * @property {string} [email] "" removes the address
  * @property {string} [currentPassword] required with `email`
  */
 

@@ -14,7 +14,7 @@
  * @property {string} createTime ISO 8601
  * @property {string | null} clientId
  * @property {string} kind "text" or "file"
- * @property {SentFile} [file] the attachment; without a caption, `msg` is its name
+ * @property {SentFile} [file] the attachment; without a caption, `msg` is the file name
  *
  * @typedef {object} SentFile A message's attachment.
  * @property {string} id "" until the file is uploaded
@@ -191,7 +191,7 @@
  *
  * @typedef {Record<string, string>} Names Display names by account name, where they differ.
  *
- * @typedef {object} Identity Who a visitor is, and the token that proves it.
+ * @typedef {object} Identity A visitor's account and authentication token.
  * @property {string} token
  * @property {string} user
  * @property {string} displayName

@@ -1,7 +1,7 @@
 /**
- * Sends one REST request to one node. It can fail in four ways:
+ * Sends one REST request to one node. The request can fail in four ways:
  *
- * `Refused`: the node rejected the request, and so would any other.
+ * `Refused`: the node rejected the request, and so would any other node.
  * `Unreachable`: no usable response; try another node, or retry later.
  * `RateLimited`: too many requests; applies to every node for a while.
  * `QueryTimeout`: the database query took too long; trying another node would only add load.

@@ -14,7 +14,7 @@
  * @property {boolean} hasPassword
  * @property {boolean} disabled
  * @property {boolean} auditor
- * @property {"here" | "away" | "gone"} presence
+ * @property {"here" | "away" | "gone"} presence "here" means available and "gone" means offline
  *
  * @typedef {object} SignInLink
  * @property {string} user
@@ -74,7 +74,7 @@ export class StaffApi {
   }
 
   /**
-   * @param {string} user the account, whose password is reset
+   * @param {string} user the account whose password is reset
    * @returns {Promise<SignInLink>}
    */
   createLink(user) {
