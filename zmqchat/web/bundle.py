@@ -3,7 +3,7 @@
 Both happen when a file is first requested, so there is no build step. Without a bundle, a browser
 would load about ninety modules, six per round trip.
 
-Each module becomes a function that is called at its first import, and returns the exports; so
+Each module becomes a function that is called on first import and returns the exports, so
 modules run once and in order. This supports only the forms that the modules use: named imports by a
 relative path; functions, classes and constants exported where they are declared; no circular
 imports. The texts in ``i18n/`` are left out: a browser loads only those of its language.
@@ -66,7 +66,7 @@ def page_script(entry: str, _version: str) -> bytes:
 
 @functools.lru_cache(maxsize=1)  # requested on every page of an embedding site
 def widget_script(_version: str) -> str:
-    """Return the widget script for sites: not a module, but with its own scope."""
+    """Return the embeddable widget as a classic script, wrapped in an IIFE."""
     parts = "".join(f"{read_minified(PAGES_DIR / part).decode()}\n" for part in _WIDGET)
     style = read_minified(PAGES_DIR / "styles/widget.css").decode()
     return f"(()=>{{{parts}}})();".replace('"{{style}}"', json.dumps(style))

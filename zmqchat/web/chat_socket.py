@@ -39,7 +39,7 @@ _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 PAGE_PING_MS = 10_000  # how often a page is asked to send PING
 MAX_MISSED_PONGS = 2
 MAX_REASON_BYTES = 123  # a control frame has 125 bytes, and the code takes two
-NO_CLOSE_FRAME = 1006  # what browsers report when a connection ends without one
+NO_CLOSE_FRAME = 1006  # what browsers report when a connection ends without a close frame
 
 
 class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
@@ -99,7 +99,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         except Limited as limited:
             return self._reject_limited(limited)
         if name_problem(user) is not None:
-            return True  # `open` closes it with the reason
+            return True  # `open` closes the socket with the reason
         if (state := self._services.cluster.state) is not State.UP:
             phase = "starting" if state is State.JOINING else "stopping"
             return self._reject(ErrorCode.UNAVAILABLE, f"this node is {phase}")
@@ -125,7 +125,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         except Limited as limited:
             return self._reject_limited(limited)
         except Refused as refused:
-            slot.release()  # the name's rightful user may need it
+            slot.release()  # the name's rightful user may need the slot
             self._services.access.audit_trail.refused(
                 "refused", self.request, refused.code.text, user=user
             )
@@ -282,8 +282,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             return
         if written is None:
             return
-        # The client reads more slowly than we write: further events wait in the outbox. Its size is
-        # limited, and so is the number of slow clients per address.
+        # The client reads more slowly than we write: further events wait in the outbox. Both the
+        # outbox size and the number of slow clients per address are limited.
         slot = self._limiter.sockets.take_slow_socket_slot(self.request)
         if slot is None:
             self._end_code = CloseCode.TOO_SLOW
@@ -322,11 +322,12 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         if not (data and isinstance(connection, WebSocketConnection)) or connection.is_closing():
             return
         with contextlib.suppress(StreamClosedError):
-            # Queued behind a write in progress; the outbox is limited, and nothing follows.
+            # This may queue behind a write in progress. Memory use stays bounded, because the
+            # outbox size is limited and no more events follow.
             connection.stream.write(data).add_done_callback(retrieve_exception)
 
     def end(self, code: CloseCode, reason: str | None = None) -> None:
-        """Close with one of our codes, and the reason as text."""
+        """Close the WebSocket with a `CloseCode` and a reason text."""
         self._end_code = code
         text = (reason or code.reason).encode()[:MAX_REASON_BYTES]
         self.close(code, text.decode(errors="ignore"))

@@ -88,7 +88,7 @@ class NodeReport(msgspec.Struct, frozen=True):
     name: str
     url: str
     since: str  # ISO 8601; "" if the database is unavailable
-    status: NodeStatus | None  # None if it did not report one
+    status: NodeStatus | None  # None if the node did not report its status
     problem: str = ""  # why the status is missing
 
 
@@ -109,7 +109,7 @@ async def collect_status(
     within_s: float = TIMEOUT_S,
     restore_hold: bool = False,
 ) -> ClusterStatus:
-    """Request the status of all these nodes.
+    """Request the status of each node in ``nodes``.
 
     Configured nodes that are missing from ``nodes`` are reported as not running. If
     ``restore_hold`` is true, the hold is listed even if no node reports it.

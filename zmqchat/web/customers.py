@@ -96,7 +96,7 @@ class CustomerHandler(ApiHandler):
         self.respond(ProfileUpdateResult(profile.preferred_email, ignored))
 
     def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
-        """Return the valid details and the reasons for ignoring the rest; may raise `Refused`."""
+        """Return the valid details and the reasons for ignoring the rest. May raise `Refused`."""
         changes: dict[str, Any] = {}
         ignored: list[str] = []
         if update.email is not None:

@@ -51,11 +51,11 @@ class ReplyChange(msgspec.Struct, rename="camel"):
     name: str
     en: str | msgspec.UnsetType = msgspec.UNSET
     zh: str | msgspec.UnsetType = msgspec.UNSET
-    instead_of: str | None = None  # its previous name
+    instead_of: str | None = None  # the reply's previous name
     texts: Annotated[replies.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
 
 
-MAX_BYTES = 2000  # size limit for notes and replies, which are read by the hundred
+MAX_BYTES = 2000  # size limit for notes and replies, which are loaded hundreds at a time
 
 
 def _check_length(text: str) -> None:
@@ -221,8 +221,8 @@ class Colleague(msgspec.Struct, rename="camel"):
     user: str
     display_name: str
     role: Role
-    here: bool
-    picture: str | None  # its URL
+    here: bool  # online and not away
+    picture: str | None  # the picture's URL
 
 
 class TeamHandler(ApiHandler):

@@ -114,7 +114,7 @@ def _allowed_methods(kind: type[RequestHandler]) -> list[str]:
 class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
-    is_monitoring = False  # if so, operators are not rate-limited
+    is_monitoring = False  # if true, operators are not rate-limited
     defers_account_check = False  # a customer's account is checked when the WebSocket opens
     auditors_may_post = False  # only for changes to the caller's own account
 
@@ -187,7 +187,10 @@ class ApiHandler(ReadHandler):
             raise Refused(ErrorCode.FORBIDDEN, "auditors have read-only access")
 
     def _is_command(self) -> bool:
-        """Whether the request has a command token; raise `Refused` if the token is not accepted."""
+        """Whether the request has a CLI command token.
+
+        Raises `Refused` if the token is invalid or the route does not accept command tokens.
+        """
         try:
             is_command = self.services.access.operators.has_command_token(self.request)
         except BadToken as error:
@@ -218,13 +221,14 @@ class ApiHandler(ReadHandler):
 
     @property
     def viewer(self) -> Viewer:
-        """The caller's access to conversations; pass it to every query that lists them."""
+        """The caller's visibility scope. Pass it to every query that lists conversations."""
         return self.services.teams.viewer(self.caller)
 
     async def checked_conversation(self, user: str) -> str:
         """Return the conversation's name if the caller may access it, or raise `Refused`.
 
-        An agent who is restricted to teams gets the same error for hidden and missing ones.
+        An agent who is restricted to teams gets the same error for hidden and missing
+        conversations.
         """
         name, viewer, store = check_user_name(user), self.viewer, self.services.store
         check_may_read(name, self.caller)
@@ -244,7 +248,7 @@ class ApiHandler(ReadHandler):
             await services.store.write(read_log.record, access)
 
     def body(self, kind: type[Body]) -> Body:
-        """Decode the JSON body; raise `Refused`."""
+        """Decode the JSON body, or raise `Refused` if it is invalid."""
         body = self.request.body
         try:
             if _SURROGATE.search(body):
@@ -321,7 +325,10 @@ class ApiHandler(ReadHandler):
     # Arguments.
 
     def number(self, name: str, low: int, high: int) -> int | None:
-        """Return a query argument, None if it is missing; raise `Refused` if out of bounds."""
+        """Return an integer query argument, or None if it is missing.
+
+        Raises `Refused` if the value is not a number from ``low`` to ``high``.
+        """
         text = self.get_query_argument(name, None)
         if text is None or text == "":
             return None

@@ -146,7 +146,7 @@ async def render_page(
 
 
 def _logo_sources(page: str, logo: str) -> list[str]:
-    """Return the ``img-src`` sources for a logo; an uploaded one needs none."""
+    """Return the ``img-src`` sources for a logo. Uploaded logos need no extra source."""
     if page in _LOGO_PREVIEW_PAGES:
         return ["https:", "http:"]
     return [origin_from_url(logo)] if "://" in logo else []
@@ -175,7 +175,7 @@ def _routing(config: Config, site: str) -> str:
 
 
 async def _asset_origin(handler: PageHandler | NotFoundHandler) -> str:
-    """Return the origin that a page loads its files from, "" for its own.
+    """Return the origin that a page loads its files from, or "" for the page's own origin.
 
     During an upgrade, a load balancer may route asset requests to a node running a different
     version. In that case, the page loads its assets directly from this node.
@@ -197,7 +197,7 @@ def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
 
 
 def site_openings(config: Config, site: str) -> list[tuple[int, int]]:
-    """Return the next opening hours of a site."""
+    """Return a site's upcoming opening hours."""
     default_hours = config.support.hours
     site_hours = next(
         (entry.hours for entry in config.auth.sites if entry.name == site), default_hours
@@ -208,7 +208,7 @@ def site_openings(config: Config, site: str) -> list[tuple[int, int]]:
 
 
 def _choose_language(header: str) -> str:
-    """Choose the language to preload; if the user has saved a different one, it is loaded later.
+    """Choose the language to preload. The user's saved language, if different, is loaded later.
 
     >>> _choose_language("fr-CH, zh-CN;q=0.9, en;q=0.8")
     'zh'

@@ -59,7 +59,10 @@ class SenderHandler(ApiHandler):
     """Base class for acting on a user's behalf, with the same limits as a WebSocket session."""
 
     def sender_identity(self, sender: str | None) -> Identity:
-        """Return the sender; open mode trusts the name, as on a WebSocket. Raise `Limited`."""
+        """Return the sender's identity. Open mode trusts the given name, as on a WebSocket.
+
+        Raises `Limited` if the sender has exceeded the event rate limit.
+        """
         access, identity = self.services.access, self.caller
         if sender is not None and access.sign_ins is None:
             identity = access.authenticator.admit(check_user_name(sender), None)

@@ -88,7 +88,7 @@ class NodeCollector(Collector):
             "stored": store.stored,
             "duplicate": store.duplicates,
             "refused": store.refused - store.not_stored,
-            "not_stored": store.not_stored,  # the database refused them
+            "not_stored": store.not_stored,  # the database rejected the write
         }
         yield _counter("zmqchat_messages", "Messages by result", results, "result")
         yield _gauge("zmqchat_writes_waiting", "Writes in the queue", store.queue_length)

@@ -1,4 +1,4 @@
-"""HTTP client for requests to nodes, for commands and the admin pages."""
+"""HTTP client that CLI commands and the admin pages use to call nodes."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class NodeResponse(NamedTuple):
     data: Any = None
     problem: str = ""  # "" on success
     silent: bool = False  # no response
-    bad_certificate: bool = False  # no request was sent, since its certificate is not trusted
+    bad_certificate: bool = False  # the node's certificate is untrusted, so no request was sent
 
 
 class _Body(msgspec.Struct):
@@ -49,7 +49,7 @@ async def request_all(
     within_s: float = TIMEOUT_S,
     tls: Tls,
 ) -> list[NodeResponse]:
-    """Send a request to all these nodes in parallel; with a ``body`` it is a POST.
+    """Send a request to all ``nodes`` in parallel: a POST if ``body`` is given, otherwise a GET.
 
     ``authorization`` comes from `Tokens.command`; ``tls`` defines the trusted certificates.
     Responses are returned in the order of ``nodes``. Errors, including an invalid ``tls.ca``, are

@@ -53,17 +53,17 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     messages_per_second: float
     writes_waiting: int
     hears: dict[str, str]  # peer health: alive, suspect, down or unheard (no heartbeat yet)
-    forwarders: dict[str, bool]  # whether each is connected
+    forwarders: dict[str, bool]  # whether each forwarder is connected
     database: str | None  # the database error, if any
     clock_behind: float  # how far the system clock lags behind the database clock
     open_files: int | None  # including connections; None if the system does not report it
     file_limit: int
     runs_twice: str = ""  # the address of a recent duplicate instance
-    failing: dict[str, float] = {}  # receivers of events -> how long every attempt has failed
+    failing: dict[str, float] = {}  # event receivers -> how long delivery has been failing
     answers: dict[str, str] = {}  # failing receivers -> most recent error
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
-    certificate: str = ""  # a warning if it has expired, or will soon
+    certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
     feature_level: int = 0  # the `FEATURE_LEVEL` of the node's release
     restricted: bool | None = None  # whether teams limit visibility; None if unsupported
@@ -142,7 +142,7 @@ class NodeMonitor:
         return None if expires_at is None else expires_at.timestamp()
 
     async def checks(self) -> dict[str, str | None]:
-        """Run the readiness checks; return the problem found by each, or None."""
+        """Run the readiness checks. Map each check to its problem, or to None if it passed."""
         node = self._chat.cluster.problem()
         self.last_checks = {"node": node, **await self._database_problems(READY_TIMEOUT_S)}
         return self.last_checks

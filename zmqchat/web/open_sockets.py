@@ -86,7 +86,7 @@ class OpenSockets:
     async def drain(self, pick_node: Callable[[], NodeRecord | None], rng: random.Random) -> None:
         """Ask v1 clients to move to other nodes, spread over time, and wait until they have left.
 
-        Clients that do not leave in time, or do not support this, are left to `close_all`.
+        Clients that do not leave in time, or do not support DRAIN, are left to `close_all`.
         """
         v1_sockets = [socket for socket in self._open.values() if socket.supports_v1]
         window_s = min(max(len(v1_sockets) / DRAIN_RATE_PER_S, MIN_DRAIN_S), MAX_DRAIN_S)

@@ -1,8 +1,8 @@
 """Page files of other versions, for rolling upgrades behind a load balancer.
 
 A load balancer may route a page request to one node, and the requests for its scripts and styles to
-a node running a different version. That node fetches them from a peer that has them. Each peer's
-version is read once per incarnation, from its icon URL.
+a node running a different version. That node fetches the files from a peer with the requested
+version. Each peer's version is read once per incarnation, from its icon URL.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from zmqchat.errors import ConfigError
 from zmqchat.store.records import NodeRecord
 from zmqchat.web.server.tls import client_ssl
 
-VERSION_TIMEOUT_S = 1.0  # short, since a page waits for it
+VERSION_TIMEOUT_S = 1.0  # short, since the lookup delays a page response
 FILE_TIMEOUT_S = 5.0
 # Marks requests between nodes, which are served from local files only.
 PEER_HEADER = "X-Zmqchat-Node"
@@ -65,7 +65,7 @@ class OtherVersions:
         return any(version != own_version for version, _ in await self._peer_versions())
 
     async def file(self, version: str, path: str) -> PageFile | None:
-        """Get a file by its full path from a peer with this version; None if there is none."""
+        """Fetch a file by its full path from a peer running ``version``, or return None."""
         if path in self._files:
             return self._files[path]
         for peer_version, node in await self._peer_versions():
@@ -80,7 +80,7 @@ class OtherVersions:
         return None
 
     async def _peer_versions(self) -> list[tuple[str, NodeRecord]]:
-        """Return the live peers with their versions; request those that are unknown."""
+        """Return the live peers with their versions, fetching any version not yet known."""
         health = self._peers.health_by_name()
         live = {
             (record.number, record.incarnation): record

@@ -1,4 +1,4 @@
-"""Logs lost connections to forwarders, and jumps of the system clock."""
+"""Logs lost forwarder connections and system clock jumps."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
 """Records sign-ins and refusals in the audit log. Refusals also go to the node's log.
 
 Rate limits prevent a client from filling the disk. Refusals are recorded once per minute for each
-action and address; an authenticated user's actions, at most `ENTRIES_PER_MIN` times per minute.
+action and address. Each action by an authenticated user is recorded at most `ENTRIES_PER_MIN` times
+per minute.
 """
 
 from __future__ import annotations

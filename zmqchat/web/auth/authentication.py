@@ -30,7 +30,7 @@ class AccountRefused(Refused):
 
 
 class BadTicket(Exception):  # noqa: N818 - names the thing that is bad
-    """A missing or invalid ticket; the text is the reason, for the log."""
+    """A missing or invalid ticket. The exception message gives the reason for the log."""
 
 
 class ClientAuthenticator(Protocol):
@@ -41,8 +41,8 @@ class ClientAuthenticator(Protocol):
     ) -> Identity | None:
         """Return the caller's identity, None for a request without credentials.
 
-        Raise `Refused` for invalid credentials, and `StoreUnavailable`. With ``trust_customers``
-        customer accounts are not looked up, so the caller must check them later.
+        Raises `Refused` for invalid credentials, and `StoreUnavailable` if the lookup fails.
+        With ``trust_customers``, customer accounts are not looked up and must be checked later.
         """
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord) -> str:
@@ -52,14 +52,14 @@ class ClientAuthenticator(Protocol):
         """
 
     def admit(self, user: str, ticket: str | None) -> Identity:
-        """Return the identity for a new WebSocket; raise `BadTicket`."""
+        """Return the identity for a new WebSocket, or raise `BadTicket`."""
 
     def renewal(self, identity: Identity) -> str | None:
-        """Return an agent's token for other nodes, None for customers."""
+        """Return a token that authenticates an agent on other nodes, or None for customers."""
 
 
 class CustomerPolicy:
-    """Access policy for customers without a password: visitors and users of a site."""
+    """Access policy for customers without a password: visitors and site users."""
 
     def __init__(
         self, policy: Literal["off", "optional", "required"], sites: Iterable[str]
@@ -67,7 +67,7 @@ class CustomerPolicy:
         self.update(policy, sites)
 
     def update(self, policy: Literal["off", "optional", "required"], sites: Iterable[str]) -> None:
-        """Apply changed settings; ``sites`` names those with a secret."""
+        """Apply changed settings. ``sites`` lists the sites that have a secret."""
         self.policy = policy
         self._sites = frozenset(sites)
 

@@ -16,7 +16,7 @@ class Nonces:
         return len(self._used)
 
     def use(self, nonce: str, expires_at_ms: int, now_ms: int) -> bool:
-        """Return False if a nonce was used before."""
+        """Mark a nonce as used. Return False if it was already used."""
         # Ordered by use, which is nearly the order of expiry: a nonce that expires before an
         # earlier one is only stored a little longer.
         while self._expiries and self._expiries[0][0] <= now_ms:

@@ -1,7 +1,7 @@
 """Origins that may call this node, and origins that may embed the chat in a frame.
 
 A request without an Origin header is not a cross-site request. A node on a loopback address has
-several host names, and a page opened under one of them may call other nodes under any other.
+several host names, and a page opened under one name may call nodes under any other name.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class FrameAncestors:
         self._by_site = by_site
 
     def for_site(self, site: str) -> Sequence[str] | None:
-        """Return the origins for the chat of a site, None if there is no such site."""
+        """Return the origins that may embed a site's chat, or None for an unknown site."""
         if self._by_site is None:
             return self._allowed
         return () if site == NO_SITE else self._by_site.get(site)

@@ -125,7 +125,7 @@ class ResetLinkHandler(AuthHandler):
     """Base class of handlers that accept a reset link."""
 
     async def account_for(self, link: ResetLink) -> AccountRecord:
-        """Return the account of a valid link; raise `Refused`."""
+        """Return the link's account, or raise `Refused` if the link is invalid."""
         try:
             token = self.sign_ins.authenticator.read(Purpose.PASSWORD_RESET, link.token)
         except BadToken as error:

@@ -198,7 +198,7 @@ class SignIns:
         return await self._grant(identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S)
 
     async def by_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
-        """Exchange a site's token for an identity; raise `Refused`."""
+        """Exchange a site's token for an identity, or raise `Refused`."""
         try:
             claims = self._sites.read(token, self._now_ms())
         except BadToken as error:
@@ -210,7 +210,7 @@ class SignIns:
         return await self._grant(name, clean_name(str(claims.name or "")) or name, SITE_USER_TTL_S)
 
     async def by_mail(self, link: str, request: HTTPServerRequest) -> IdentityGrant:
-        """Exchange the link in an e-mail to a customer for an identity; raise `Refused`."""
+        """Exchange a link e-mailed to a customer for an identity, or raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
         identity = await self.authenticator.verify_account(
             self._read_mail_token(Purpose.MAIL, link, request)
@@ -220,7 +220,7 @@ class SignIns:
         return IdentityGrant(identity, *self.authenticator.customer_token(identity, lifetime_s))
 
     async def unsubscribe(self, link: str, request: HTTPServerRequest) -> None:
-        """Unsubscribe an address from e-mails; raise `Refused`."""
+        """Unsubscribe an address from e-mails. Raises `Refused` if the link is invalid."""
         await self._store.write(
             customer_profile.unsubscribe,
             self._read_mail_token(Purpose.MAIL_STOP, link, request).jti,
@@ -236,7 +236,7 @@ class SignIns:
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
 
     def verified_details(self, token: str, user: str) -> RawFacts | None:
-        """Return a user's details from a site token; None if it is invalid or expired."""
+        """Return a user's details from a site token, or None if the token is invalid or expired."""
         try:
             claims = self._sites.read(token, self._now_ms())
         except BadToken:
@@ -244,7 +244,7 @@ class SignIns:
         return claims if claims.user == user else None
 
     def _check_visitor_name(self, text: str) -> str:
-        """Check a visitor's display name: it must not be the desk's."""
+        """Check a visitor's display name: it must differ from the desk's name."""
         display_name = _parse_display_name(text)
         if name_key(display_name) == name_key(self.authenticator.desk):
             raise Refused(ErrorCode.NAME_OF_THE_DESK)

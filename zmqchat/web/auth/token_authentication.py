@@ -10,8 +10,8 @@ A second cookie proves that an account has signed in with this browser before. I
 see `zmqchat.web.limits.failed_sign_ins`.
 
 The role always comes from the database: a token only proves the account. The one exception is
-customers without a password who ask for the address of a WebSocket: their account is checked when
-it opens.
+customers without a password who request a WebSocket URL: their account is checked when the
+WebSocket opens.
 """
 
 from __future__ import annotations
@@ -114,9 +114,9 @@ class TokenAuthenticator:
         return None
 
     def known_device(self, request: HTTPServerRequest, account: AccountRecord | None) -> str | None:
-        """Return the id of the browser if the account has signed in with it before.
+        """Return the device id if the account has signed in with this browser before.
 
-        None if the account is disabled, or its password has changed since.
+        Returns None if the account is disabled or its password has changed since that sign-in.
         """
         try:  # runs even for unknown accounts, so that timing does not reveal which ones exist
             device = self._read_cookie(Purpose.DEVICE, request)
@@ -228,7 +228,7 @@ class TokenAuthenticator:
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
 
     def cookie(self, identity: Identity, *, replaces: UserToken | None = None) -> tuple[str, str]:
-        """Return a cookie and its XSRF token; renewing a cookie does not change the latter."""
+        """Return a cookie and its XSRF token. A renewed cookie keeps the same XSRF token."""
         jti = secrets.token_hex(NONCE_BYTES) if replaces is None else replaces.jti
         claims = self._claims(identity, COOKIE_TTL_S, jti)
         if replaces is not None:
@@ -243,7 +243,7 @@ class TokenAuthenticator:
         return (cookie.exp - COOKIE_TTL_S // 2) * 1000 < self._now_ms()
 
     def is_fresh(self, cookie: UserToken, within_s: int) -> bool:
-        """Whether the last sign-in was within this time; renewing a cookie does not count."""
+        """Whether the last sign-in was at most ``within_s`` ago. Cookie renewals do not count."""
         return self._now_ms() // 1000 - cookie.iat <= within_s
 
     def xsrf(self, cookie: UserToken) -> str:

@@ -1,6 +1,7 @@
 """Stores a visitor's identity in a cookie set by the node that served the page.
 
-Safari deletes data stored by scripts after seven days without a visit, but not such a cookie.
+Safari deletes data stored by scripts after seven days without a visit, but keeps server-set
+cookies.
 """
 
 from __future__ import annotations

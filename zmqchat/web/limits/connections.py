@@ -97,7 +97,7 @@ class ConnectionLimiter:
     def add_half_open(self, peer: str, connection: IOStream) -> None:
         """Count a connection as half-open until `remove_half_open`.
 
-        If there are too many, another one is closed: if the newest were refused instead, an
+        At the limit, an older connection is closed. If new connections were refused instead, an
         attacker could fill all slots and lock out everyone else.
         """
         evicted = self._half_open.add(limit_key(peer), connection, self._context.now())
@@ -139,7 +139,8 @@ class ConnectionLimiter:
     def take_slow_socket_slot(self, request: HTTPServerRequest) -> Slot | None:
         """Take a slot for a WebSocket whose client reads too slowly.
 
-        Return None if there are too many: the socket must be closed immediately.
+        Return None if the address has too many slow clients. The caller must then close the socket
+        immediately.
         """
         return self._take_slow_slot(self._slow_sockets, request, MAX_SLOW_SOCKETS)
 

@@ -5,7 +5,7 @@
   further failure, up to 60 s. Failures expire after 15 minutes. Attempts during the delay are
   rejected without checking the password, and are not counted.
 - Attackers cannot lock a user out of a browser they have signed in with before. A cookie identifies
-  it as a known device, and only failures with the same cookie count against it.
+  the browser as a known device, and only failures with the same cookie count against that device.
 - A successful sign-in does not reset the count, or an attacker with one account could guess other
   passwords indefinitely. Instead it registers a new device with no failures.
 - Unknown account names are throttled too, so that attackers cannot find out which accounts exist.

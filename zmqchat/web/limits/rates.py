@@ -43,7 +43,7 @@ class Bucket:
         return max(0.0, (1.0 - self._tokens) / self._rate_per_s)
 
     def delay_s(self) -> float:
-        """Return how long to delay the request behind the last `take`.
+        """Return how long to delay the request that made the last `take`.
 
         One second's worth of requests passes immediately; the rest are paced at the refill rate.
         """

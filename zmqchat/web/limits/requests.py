@@ -65,7 +65,7 @@ class RequestLimiter:
         )
 
     def check_renewal(self, user: str) -> None:
-        """Limit how often customers renew or update their data, since each may cause a write."""
+        """Rate-limit a customer's identity renewals and profile updates, which may cause writes."""
         text = f"more than {self._limits.identities_per_address_per_min:g} renewals per minute"
         self._context.take(
             user, self._identities_by_address, "identities_per_address_per_min", text

@@ -25,7 +25,7 @@ class SignInLimiter:
     def check(
         self, account: str | None, request: HTTPServerRequest, device: str | None = None
     ) -> None:
-        """Raise `Limited` before a password is checked.
+        """Raise `Limited` while a sign-in delay is in effect. Call before checking a password.
 
         Without an account, such as for a link or an invalid name, only the address counts.
         """
@@ -42,7 +42,7 @@ class SignInLimiter:
         self._failed_sign_ins.failed(*self._keys(account, request, device), self._context.now())
 
     def check_reset_request(self, request: HTTPServerRequest) -> None:
-        """Count a request by its address, whatever the account; raise `Limited`."""
+        """Count a reset request against the client address. Raises `Limited` if over the limit."""
         address = limit_key(self._context.proxies.client_address(request))
         self._context.take(address, self._resets, "sign_in", "too many password reset requests")
 

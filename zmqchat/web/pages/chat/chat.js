@@ -1,6 +1,6 @@
 /**
  * Controls the open conversation: its stored messages, unsent messages and read marks. The customer
- * page has one conversation; the desk switches with each selection. Unsent messages of other
+ * page has one conversation; the desk opens whichever is selected. Unsent messages in other
  * conversations are still delivered.
  *
  * @typedef {import("../net/api.js").Api} Api

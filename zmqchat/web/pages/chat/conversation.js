@@ -47,7 +47,7 @@ export class Conversation {
   }
 
   /**
-   * Merge the newest history page. Drop older messages, which may be separated from it by a gap.
+   * Merge the newest history page. Drop older messages, since a gap may precede the page.
    * @param {Message[]} page
    * @param {boolean} hasOlder
    * @param {number} knownSeq the newest seq known before the request
@@ -63,8 +63,7 @@ export class Conversation {
 
   /**
    * Merge the history page after `upTo`. The last page is authoritative: any seq up to `knownSeq`
-   * that
-   * is still missing does not exist.
+   * that is still missing does not exist.
    * @param {Message[]} page
    * @param {boolean} hasNewer
    * @param {number} knownSeq the newest seq known before the request

@@ -53,7 +53,7 @@ export class History {
     this.#isLoadingOlder = true;
     try {
       const page = await this.#api.history(conversation.name, { before: oldest });
-      // If the newest page was reloaded in the meantime, merging this one would leave a gap.
+      // If the newest page was reloaded in the meantime, merging this page would leave a gap.
       if (this.#closed || conversation.oldest !== oldest) return;
       conversation.addOlder(page.messages, page.hasMore);
       this.#onPage(page.messages);

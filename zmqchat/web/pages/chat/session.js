@@ -18,7 +18,7 @@ import { showToast } from "../ui/toasts.js";
 import { fitVisibleArea } from "../ui/visible-area.js";
 import { t } from "../i18n.js";
 
-/** The desk's account name, as this cluster calls it. */
+/** The desk's account name, as configured for this cluster. */
 export const desk = metaContent("zmqchat-desk");
 
 /** Whether the cluster uses accounts. In open mode it trusts every name. */

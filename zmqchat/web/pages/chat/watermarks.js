@@ -2,7 +2,8 @@
  * Read marks of both sides of the open conversation. They only increase, so late and duplicate
  * events are harmless.
  *
- * The unread range is fixed when the conversation is opened and stays after it is marked as read.
+ * The unread range is fixed when the conversation is opened and does not change as messages are
+ * marked as read.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").ReadMark} ReadMark
@@ -68,7 +69,7 @@ export class Watermarks {
   async #load() {
     const conversation = this.#conversation;
     const readState = await this.#fetchReadState(conversation);
-    if (conversation !== this.#conversation) return; // it was closed meanwhile
+    if (conversation !== this.#conversation) return; // another conversation was opened meanwhile
     const { lastSeq, customerReadSeq, deskReadSeq } = readState;
     this.unread ??= { after: this.#isDeskSide ? deskReadSeq : customerReadSeq, upTo: lastSeq };
     this.#advance(customerReadSeq, deskReadSeq);

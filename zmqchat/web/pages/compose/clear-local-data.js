@@ -8,7 +8,7 @@ import { allowUnload } from "./unload-guard.js";
 import { StoredMessages } from "./stored-messages.js";
 
 /**
- * Return whether this browser stores drafts or unsent messages of the user.
+ * Return whether this browser stores any of the user's drafts or unsent messages.
  * @param {string} user
  */
 export function hasLocalData(user) {

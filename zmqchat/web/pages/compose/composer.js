@@ -1,7 +1,8 @@
 /**
  * The message input and its send button.
  *
- * The input is cleared only after the message is queued and displayed. Until then it is a draft.
+ * The input is cleared only after the message is queued and displayed. Until then, the text is a
+ * draft.
  */
 
 import { setText } from "../ui/dom.js";
@@ -31,8 +32,8 @@ export class Composer {
    * @param {HTMLElement} options.remaining shows the remaining bytes
    * @param {HTMLElement} options.problem shows an error if the text is too long
    * @param {() => File[]} options.files returns the files to attach
-   * @param {(text: string, files: File[]) => boolean} options.onSend whether the message was
-   *   queued and displayed
+   * @param {(text: string, files: File[]) => boolean} options.onSend returns whether the message
+   *   was queued and displayed
    * @param {(text: string) => void} options.onDraft called when the text changes
    */
   constructor({ form, field, remaining, problem, files, onSend, onDraft }) {

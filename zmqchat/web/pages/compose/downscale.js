@@ -22,7 +22,7 @@ export function isScalable(type) {
  * @template {{file: File, type: string}} T
  * @param {T} payload
  * @returns {Promise<T>} unchanged if the file is small enough
- * @throws {Refused} if it is too large and cannot be decoded
+ * @throws {Refused} if the file is too large and cannot be decoded
  */
 export async function downscaleToFit(payload) {
   const { file, type } = payload;
