@@ -26,7 +26,10 @@ def is_cancelled() -> bool:
 
 
 def retrieve_exception(future: asyncio.Future[Any]) -> None:
-    """Mark an exception as retrieved; a done callback for futures that may never be awaited."""
+    """Mark a future's exception as retrieved.
+
+    Use as a done callback for futures that may never be awaited.
+    """
     if not future.cancelled():
         future.exception()
 

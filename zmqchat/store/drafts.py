@@ -15,7 +15,7 @@ from zmqchat.store.rows import FileRow, encode_file
 
 
 def build_message(job: Append, seq: int, create_time: str, file: FileRow | None) -> Message:
-    """Build the message of a draft, as clients receive it."""
+    """Build the client-facing message from a draft."""
     draft = job.draft
     msg, kind, sent_file = draft.msg, KIND_TEXT, None
     if file is not None:

@@ -166,7 +166,7 @@ def backoff_ms(tries: int) -> int:
 
 
 def retry_now(transactions: Transactions, receiver: str) -> None:
-    """Make all events of a receiver due, which ends their backoff."""
+    """Make all of a receiver's events due now, cancelling any backoff."""
     with transactions.write() as now_ms:
         later = (EventTable.receiver == receiver) & (EventTable.due_at > now_ms)
         EventTable.update(due_at=now_ms).where(later).execute(transactions.database)
@@ -179,14 +179,14 @@ def postpone_expiry(transactions: Transactions, receiver: str) -> None:
 
 
 def discard_expired(transactions: Transactions, receiver: str, display_name: str) -> int:
-    """Discard events that were not accepted in time, with an entry in the audit log; count them.
+    """Discard expired events, add an audit log entry, and return the number discarded.
 
     ``display_name`` is the name of the receiver in that entry.
     """
     cutoff_ms = transactions.now_ms() - MAX_AGE_MS
     if int(settings.get(transactions.reader, _PAUSE_PREFIX + receiver) or cutoff_ms) > cutoff_ms:
         return 0
-    # Each is tried at least once, unless it has waited for twice as long.
+    # Every event gets at least one attempt, unless it is older than twice `MAX_AGE_MS`.
     expired = (EventTable.tries > 0) | (EventTable.at < cutoff_ms - MAX_AGE_MS)
     where = (EventTable.receiver == receiver) & (EventTable.at < cutoff_ms) & expired
     if not EventTable.select().where(where).bind(transactions.reader).exists():
@@ -224,7 +224,7 @@ def delete_receiver(transactions: Transactions, receiver: str) -> None:
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
-    """Yield the waiting events of a customer's conversation."""
+    """Yield the queued events for a customer's conversation."""
     query = (
         EventTable.select(EventTable.kind, EventTable.at)
         .join(ConversationTable)

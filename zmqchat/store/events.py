@@ -1,7 +1,7 @@
 """Queues events for webhooks and e-mail, in the transaction of the change that they report.
 
-So an event is queued if, and only if, its change is committed. Each event has a row per receiver
-until it is delivered, see `event_queue`. Without receivers this runs no statements.
+An event is queued if and only if its change is committed. Each event has one row per receiver
+until it is delivered (see `event_queue`). If there are no receivers, no SQL is run.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ class Events:
     def before(self, cursor: Cursor, customers: Sequence[str]) -> dict[str, HeadRow]:
         """Lock conversations that are about to change, and return their heads.
 
-        Returns nothing if no receiver wants changes.
+        Returns an empty dict if no receiver subscribes to case changes.
         """
         if not self._change_receivers:
             return {}

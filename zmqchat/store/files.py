@@ -66,7 +66,7 @@ def begin_upload(transactions: Transactions, conversation: str, uploader: str) -
 def add_chunk(
     transactions: Transactions, upload: Upload, number: int, data: bytes, limits: FileLimits
 ) -> None:
-    """Store the next chunk of a file, counted from 0.
+    """Store the next file chunk. ``number`` is zero-based.
 
     Raise `Refused` if the upload was deleted, or if a storage limit is reached. Nodes that write at
     the same moment may exceed a limit by one chunk each.
@@ -82,7 +82,10 @@ def add_chunk(
 
 
 def finish_upload(transactions: Transactions, upload: Upload, file: client_events.File) -> None:
-    """Complete an upload, so that a message may use it; raise `Refused` if it was deleted."""
+    """Complete an upload so that it can be attached to a message.
+
+    Raises `Refused` if the upload was deleted.
+    """
     with transactions.write():
         complete = FileTable.update(name=file.name, type=file.type, bytes=file.bytes)
         if not complete.where(_in_progress(upload)).execute(transactions.database):
@@ -164,7 +167,7 @@ def list_for_person(database: Database, name: str) -> Iterator[FileRow]:
 
 
 def _used_bytes(database: Database, conversation: str) -> int:
-    """Return the size of all files of a conversation, including chunks of running uploads."""
+    """Return the total size of a conversation's files, including uploads in progress."""
     in_conversation = FileTable.conversation == conversation
     size = Case(None, [(FileTable.bytes < MIN_BYTES, MIN_BYTES)], FileTable.bytes)
     complete = FileTable.select(fn.SUM(size)).where(
@@ -208,7 +211,10 @@ def _delete(database: Database, where: Any) -> int:
 
 
 def _lock(database: Database, key: str, where: Any) -> int | None:
-    """Lock a file if it still meets the condition: a message may have been sent with it."""
+    """Lock a file if it still matches ``where``.
+
+    The file may have been attached to a message since it was selected.
+    """
     query = FileTable.select(FileTable.id).where((FileTable.key == key) & where)
     if database.for_update:
         query = query.for_update()
@@ -228,7 +234,7 @@ def find(database: Database, conversation: str, file_id: str) -> StoredFile | No
 
 
 def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | None:
-    """Read a chunk of a file; None after the last one, or if the file was deleted."""
+    """Read a file chunk. Return None past the last chunk, or if the file was deleted."""
     query = FileChunkTable.select(FileChunkTable.data).join(FileTable)
     query = query.where(_matches(file.row, file.file.id) & (FileChunkTable.number == number))
     data = query.bind(database).scalar()

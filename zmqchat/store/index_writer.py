@@ -22,7 +22,7 @@ class IndexWriter:
     def __init__(self, transactions: Transactions) -> None:
         self._transactions = transactions
         self.held_s = 0.0  # total time spent inside write transactions
-        # A thread inherits the priority of the one that starts it, so start it here.
+        # Threads inherit their creator's priority, so start the worker thread now.
         self._thread = ThreadPoolExecutor(1, "index")
         self._thread.submit(int).result()
 

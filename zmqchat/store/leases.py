@@ -7,7 +7,7 @@ from zmqchat.store.transactions import Transactions
 
 LEASE_MS = 10_000
 FREE = "- 0"
-RECEIVER_PREFIX = "delivers_"  # followed by the name of a receiver of events
+RECEIVER_PREFIX = "delivers_"  # followed by the event receiver's name
 
 
 def acquire(transactions: Transactions, key: str, owner: str) -> bool:

@@ -26,7 +26,7 @@ def assign_epochs(
 ) -> list[Login]:
     """Process logins in order, and return the result of `Store.log_in` for each.
 
-    ``newest`` holds the latest earlier logins, and must cover every user who is continuing one.
+    ``newest`` holds the latest earlier logins, and must cover every user who is reconnecting.
     """
     sessions = {user: login.session for user, login in newest.items()}
     granted = []

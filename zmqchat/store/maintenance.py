@@ -1,4 +1,4 @@
-"""Periodic tasks of every node: search index, old uploads, and the database's clock."""
+"""Periodic tasks that run on every node: search indexing, upload cleanup and clock sync."""
 
 from __future__ import annotations
 
@@ -56,7 +56,10 @@ class StoreClock:
         return self._wall_ms() + self.ahead_ms
 
     async def measure(self) -> None:
-        """Read the database's clock; after `StoreUnavailable` the last measurement stays valid."""
+        """Measure the offset from the database clock.
+
+        If `StoreUnavailable` is raised, the previous offset stays in use.
+        """
         started_ms = self._wall_ms()
         database_ms = await self._store.time_ms()
         self.ahead_ms = database_ms - (started_ms + self._wall_ms()) // 2

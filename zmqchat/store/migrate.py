@@ -29,7 +29,7 @@ logging.getLogger("peewee.migrations").setLevel(logging.WARNING)  # it logs a li
 SCRIPTS = Path(__file__).parent / "migrations"
 
 # The tables that list applied migrations. Nodes of version 0.2 refuse to start, and report not
-# ready, if the first lists one that they do not know, so it lists only breaking migrations.
+# ready, if the first table has an unknown migration. That table lists only breaking migrations.
 TABLES = ("schema_migration", "schema_addition")
 _BREAKING = frozenset(range(19))  # the numbers of the scripts in the first table
 
@@ -39,7 +39,7 @@ class SchemaState(enum.Enum):
 
     CURRENT = "current"
     PENDING = "pending"  # scripts have not run yet
-    NEWER = "newer"  # a newer program has run scripts that are unknown here
+    NEWER = "newer"  # a newer release has run migrations that this release does not know
 
 
 def migrate(dialect: Dialect, scripts: Path = SCRIPTS) -> list[str]:

@@ -21,14 +21,14 @@ from zmqchat.store.records import NodeRecord
 from zmqchat.store.transactions import Transactions
 
 REPLACED_TTL_MS = 600_000  # a replaced instance is reported, and must not restart, for this long
-# Raised by each release whose features need all nodes to be upgraded.
+# Incremented by each release whose features need all nodes to be upgraded.
 FEATURE_LEVEL = 2  # 1: settings in the database; 2: teams and auditors
 
 
 def register(
     transactions: Transactions, name: str, *, http: str, url: str, mesh: str
 ) -> tuple[NodeRecord, int]:
-    """Begin a new incarnation of a node; return it, and the highest message id (0 if none).
+    """Register a new node incarnation. Return its record and the highest message id (0 if none).
 
     The incarnation is higher than all earlier ones. Raises `StartError` if all numbers are in use.
     """
@@ -120,7 +120,7 @@ def last_replaced(database: Database, name: str) -> ReplacedInstance | None:
 def find_replacement(
     database: Database, name: str, *, http: str, host: str, now_ms: int
 ) -> NodeRecord | None:
-    """Return the running instance that recently replaced the one at this address, if there is one.
+    """Return the running instance that recently replaced the instance at this address, if any.
 
     If both were restarted automatically, they would stop each other in turn.
     """

@@ -133,7 +133,7 @@ def _erase_reads(database: Database, person: Person) -> int:
 
 
 def _erase_events(database: Database, person: Person) -> int:
-    """Delete the person's events, and all stored webhook responses, which may quote them."""
+    """Delete the person's events, and clear all webhook responses, which may quote the events."""
     WebhookDeliveryTable.update(response="").execute(database)
     return event_queue.delete_for_person(database, person.name)
 
@@ -238,7 +238,7 @@ def _erase_entries(database: Database, person: Person) -> int:
 
 
 def _export_waits(database: Database, name: str) -> Iterator[Record]:
-    """Yield the waits of the person, and those that the person answered."""
+    """Yield the waits in which the person was the customer or the answering agent."""
     query = EndedWaitTable.select(EndedWaitTable, ConversationTable.customer).join(
         ConversationTable
     )

@@ -31,7 +31,10 @@ def key_from_url(url: str | None) -> str | None:
 
 
 def add(transactions: Transactions, picture: Picture, uploader: str) -> str:
-    """Store a picture and return its URL; raise `Refused`."""
+    """Store a picture and return its URL.
+
+    Raises `Refused` if the uploader was erased or has too many pictures.
+    """
     database, key = transactions.database, secrets.token_hex(KEY_BYTES)
     with transactions.write() as now_ms:
         if transactions.names.is_erased(database, uploader):

@@ -49,7 +49,10 @@ from zmqchat.store.transactions import OPERATOR, Transactions
 
 
 def export(transactions: Transactions, name: str) -> Iterator[Record]:
-    """Yield all data about a person, with an entry in the audit log; raise `Refused` if none."""
+    """Yield all data about a person, and record the export in the audit log.
+
+    Raises `Refused` if no data is stored about the person.
+    """
     records = _records(transactions, name)
     first = next(records, None)
     if first is None:

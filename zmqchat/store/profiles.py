@@ -12,7 +12,7 @@ from zmqchat.store.records import AccountRecord, AuditEntry
 from zmqchat.store.transactions import Transactions
 
 RESET_MINUTES = 60  # lifetime of a reset link
-# Per account within `RESET_MINUTES`. If a stranger uses them up, the links sent are still valid.
+# Reset requests per account within `RESET_MINUTES`. Links already sent stay valid at the limit.
 MAX_RESETS = 3
 
 
@@ -50,9 +50,9 @@ def update(
 def replace_password(
     transactions: Transactions, account: AccountRecord, hashed: str
 ) -> AccountRecord:
-    """Store a password hash, which ends all sign-ins and links.
+    """Store a password hash, which revokes all sign-ins and one-time links.
 
-    Raise `Refused` if the account has changed since it was read: of two requests only one succeeds.
+    Raise `Refused` if the account changed since it was read, so only one concurrent request wins.
     """
     database = transactions.database
     with transactions.exclusive() as now_ms:

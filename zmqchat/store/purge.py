@@ -1,4 +1,4 @@
-"""Deletes old data: messages, entries of the audit log, customers who never wrote, and more.
+"""Deletes old data: messages, audit log entries, customers who never wrote, and more.
 
 Rows are deleted in small transactions, each followed by an equally long pause so that nodes can
 write. Conversation rows are never deleted, so that sequence numbers are never reused.
@@ -43,8 +43,8 @@ DAY_MS = 24 * 3600 * 1000
 class PurgeRule(NamedTuple):
     """A kind of row to delete, and the condition that selects those older than a cutoff.
 
-    ``after`` deletes data that belongs to them, in the same transaction. ``chars`` is the length of
-    their text, which limits the size of a transaction.
+    ``after`` deletes dependent data in the same transaction. ``chars`` is the length of
+    a row's text, and is used to limit the transaction size.
     """
 
     kind: str
@@ -69,7 +69,7 @@ def _idle_customer(cutoff_ms: int) -> Any:
 
 
 def _old_details(cutoff_ms: int) -> Any:
-    """Match details of customers without a visit or message since then."""
+    """Match details of customers without a visit or message since the cutoff."""
     is_related = ConversationTable.customer == CustomerDetailsTable.customer
     newer = ConversationTable.select().where(
         is_related & (ConversationTable.updated_at >= cutoff_ms)
@@ -78,7 +78,10 @@ def _old_details(cutoff_ms: int) -> Any:
 
 
 def _old_announcement(cutoff_ms: int) -> Any:
-    """Match all but the newest: SQLite would reuse its id, which nodes have already announced."""
+    """Match expired announcements, except the newest.
+
+    If the newest row were deleted, SQLite would reuse an id that nodes have already announced.
+    """
     other = AnnouncementTable.alias()
     newest = other.select(fn.MAX(other.id).alias("id")).alias("newest")
     # MySQL can use the table in a subquery of DELETE only as a derived table.
@@ -132,7 +135,7 @@ def purge(
 ) -> dict[str, int]:
     """Delete data older than a number of days; return the number of rows by kind.
 
-    With ``dry_run`` only count them. ``pause`` is called between transactions.
+    With ``dry_run``, rows are only counted. ``pause`` is called between transactions.
     """
     cutoff_ms = transactions.now_ms() - days * DAY_MS
     if dry_run:

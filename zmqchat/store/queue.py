@@ -71,7 +71,7 @@ class JobQueue:
     def put(self, job: Job) -> bool:
         """Queue a job; return False if the queue is full or closed.
 
-        Call `wake` afterwards, or a waiting consumer may not notice it.
+        Call `wake` afterwards, or a waiting consumer may not notice the job.
         """
         if (
             self._closed

@@ -25,7 +25,7 @@ def advance_marks(
 ) -> dict[int, int]:
     """Store the marks that advance; return their new seqs by the index of their job.
 
-    ``added`` counts the batch's messages by conversation: all of them, and those by the desk.
+    ``added`` maps each conversation to its message counts in this batch: [total, from the desk].
     """
     seqs: dict[int, int] = {}
     moved: dict[str, Marks] = {}

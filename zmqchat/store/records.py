@@ -32,7 +32,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):
-    """A committed message; ``duplicate`` if it was already stored before this draft."""
+    """A committed message. ``duplicate`` is true if the message had already been stored."""
 
     message: Message
     duplicate: bool
@@ -68,7 +68,7 @@ class Side(enum.Enum):
 
 
 class Page(msgspec.Struct, frozen=True):
-    """A page of a conversation, oldest first; ``has_more`` in the requested direction."""
+    """A page of a conversation, oldest first. ``has_more`` refers to the requested direction."""
 
     messages: list[Message]
     has_more: bool
@@ -98,7 +98,7 @@ class SearchPage(msgspec.Struct, frozen=True):
 
 
 class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):
-    """A row of the desk's list of conversations."""
+    """A row in the desk's conversation list."""
 
     conversation: str
     last_seq: int
@@ -123,7 +123,7 @@ class ConversationState(NamedTuple):
 
 
 class Login(msgspec.Struct, frozen=True):
-    """A login of a user who may have one session."""
+    """A login of a user who is limited to one session."""
 
     user: str
     epoch: int  # from 1, assigned by the database, incremented by each login of the user
@@ -137,12 +137,12 @@ class NodeRecord(msgspec.Struct, frozen=True):
     number: int  # 1 to 1,023, assigned by the database, the same in all incarnations of a name
     name: str
     incarnation: int  # higher with every start
-    http: str  # host:port it listens on, "" once it has left
+    http: str  # listen address as host:port, or "" once the node has stopped
     url: str  # the public URL, for browsers
     mesh: str  # endpoint of its PUB socket, "" if the mesh uses forwarders
 
     def session_name(self, number: int) -> str:
-        """Return a name for a session of this incarnation that is unique in the cluster forever."""
+        """Return a session name that is unique across all nodes and restarts."""
         return f"{self.name}-{self.incarnation:x}-{number}"
 
 
@@ -192,7 +192,7 @@ class Access(NamedTuple):
 
 
 class AuditEntry(msgspec.Struct, frozen=True):
-    """An action on an account, or an attempt.
+    """A completed or attempted action on an account.
 
     Long values are truncated: ``action`` to 32 characters, ``detail`` to 255, the others to 64.
     """
@@ -203,7 +203,7 @@ class AuditEntry(msgspec.Struct, frozen=True):
     address: str | None = None  # the client's IP address
     detail: str | None = None  # free text, which must not contain names of people
     at_ms: int = 0  # set by the store, as is `node`
-    node: str = ""  # "" for a command
+    node: str = ""  # "" for a CLI command
     before: dict[str, Any] | None = None  # previous values of the changed settings, keyed by path
     after: dict[str, Any] | None = None
 

@@ -1,8 +1,8 @@
 """Daily deletion of data that is older than the retention periods, by the rules of `purge`.
 
-A run consists of short steps. Each stores its progress in the transaction that deletes, so any node
-can continue the run, and the counts in the audit log are exact. Each uses the current periods, so
-an admin who extends one also stops a deletion in progress.
+A run consists of short steps. Each step deletes and saves progress in one transaction, so any node
+can continue the run, and the audit log counts are exact. Each step uses the current periods, so
+an admin who extends a period also stops a deletion in progress.
 """
 
 from __future__ import annotations

@@ -15,7 +15,10 @@ from zmqchat.store.records import AccountRecord
 def role_columns(
     database: Database, account: AccountRecord, role: Role, *, auditor: bool = False
 ) -> dict[str, Any]:
-    """Return the values that give an account a role; raise `Refused` if it cannot have it."""
+    """Return the column values that give an account a role.
+
+    Raises `Refused` if ``auditor`` is set but the role or an outdated node does not allow it.
+    """
     if auditor and role is not Role.AGENT:
         raise Refused(ErrorCode.BAD_ARGUMENT, f"auditors must have the agent role, got {role}")
     if auditor and not account.auditor and (outdated := nodes.list_outdated(database)):

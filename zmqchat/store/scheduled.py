@@ -1,9 +1,9 @@
 """Scheduled messages: delivered at a set time, or held until their sender releases them.
 
 Each row names the node that accepted the message and delivers it when it is due. Any other node
-does so if it is late by `TAKEOVER_DELAY_MS`, for example because that node has failed. Delivery
+takes over once the message is `TAKEOVER_DELAY_MS` late, for example after a node failure. Delivery
 first marks the row, so that the message can no longer be cancelled, then stores the message under
-its client id, and deletes the row last. The client id makes sure that it is stored only once, even
+its client id, and deletes the row last. The client id ensures the message is stored only once, even
 if several nodes deliver it.
 """
 
@@ -143,7 +143,7 @@ def claim_due(
     """
     database = transactions.database
     with transactions.write() as now_ms:
-        # SQLite may have given their ids to new rows.
+        # SQLite may have reused the row ids of delivered messages.
         same_message = _author.in_([item.draft.author for item in delivered])
         same_message &= _client_id.in_([item.draft.client_id for item in delivered])
         _delete(
@@ -166,7 +166,7 @@ def claim_due(
 def release(transactions: Transactions, author: str, client_id: str) -> DueMessage | Message:
     """Take a message for immediate delivery, or return it if it was delivered already.
 
-    Raise `Refused` if there is none.
+    Raise `Refused` if there is no such message.
     """
     database = transactions.database
     with transactions.write() as now_ms:
@@ -227,7 +227,7 @@ def _draft_from_row(
     by_desk = agent is not None
     conversation = receiver if by_desk else author
     parties = (conversation, author, by_desk, sender, receiver, agent)
-    # It does not assign the case: its author may be offline by then.
+    # A scheduled message does not assign the case, because its author may be offline by then.
     return Draft(*parties, msg, client_id, file=file, assigns_case=False)
 
 

@@ -15,7 +15,10 @@ CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - a key name, not a
 
 
 def set_default(database: Database, key: str, value: str) -> str:
-    """Store a value unless the key exists; return the stored one. Blocks; needs write access."""
+    """Store a value unless the key exists, and return the stored value.
+
+    Blocking. ``database`` must be writable.
+    """
     with database.connection_context():
         if (found := get(database, key)) is not None:
             return found

@@ -13,7 +13,7 @@ from zmqchat.store.models import ConversationTable, SecretTable, ShopSettingTabl
 
 
 class CardRow(NamedTuple):
-    """A stored card; the defaults stand for one that was never saved."""
+    """A stored settings card. The defaults represent a card that was never saved."""
 
     value: str = "{}"  # JSON
     version: int = 0
@@ -57,7 +57,7 @@ def set_secret(database: Database, card: CardId, encrypted: str | None) -> None:
 
 
 def has_customers(database: Database, site: str) -> bool:
-    """Whether a conversation belongs to a site; see `names.get_customer_site`."""
+    """Whether the site has any conversations; see `names.get_customer_site`."""
     name = ConversationTable.customer
     query = ConversationTable.select().where(
         name.startswith(f"{site}:") | name.endswith(f"@{site}")

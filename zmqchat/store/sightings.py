@@ -17,7 +17,7 @@ def read(database: Database, site: str) -> dict[str, int]:
 
 
 def record(transactions: Transactions, site: str, origin: str, listed: Sequence[str]) -> None:
-    """Store a sighting, and delete those of origins that are no longer ``listed``."""
+    """Store a sighting, and delete the sightings for origins that are no longer ``listed``."""
     table, database = SiteSightingTable, transactions.database
     with transactions.write() as now_ms:
         row = table.insert(site=site, origin=origin, seen_at=now_ms)

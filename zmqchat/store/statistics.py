@@ -52,13 +52,13 @@ class Numbers(msgspec.Struct, rename="camel"):
 
 
 class DayRange(NamedTuple):
-    """Days in a time zone; ``boundaries`` are their beginnings, and the end of the last one."""
+    """Days in a time zone. ``boundaries`` has each day's start, then the last day's end."""
 
     first: datetime.date
     boundaries: Sequence[int]  # milliseconds since 1970
 
     def dates(self) -> dict[int, str]:
-        """Return the ISO date of each day, by its beginning."""
+        """Return the ISO date of each day, keyed by its start time."""
         days = enumerate(self.boundaries[:-1])
         return {ms: (self.first + datetime.timedelta(number)).isoformat() for number, ms in days}
 

@@ -1,4 +1,4 @@
-"""Write transactions for nodes and commands; they never run concurrently with an erasure."""
+"""Write transactions for nodes and CLI commands. They never run concurrently with an erasure."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def ignore_progress(_: str) -> None:
 class Transactions:
     """Begins write transactions on ``database``; ``names`` hashes its erased names.
 
-    ``reader`` is a connection for reads before a transaction, which block no writer. ``events``
+    ``reader`` is used to read before a transaction without blocking writers. ``events``
     queues events for webhooks and e-mail; leave it out where no such events can occur.
     """
 
@@ -41,7 +41,7 @@ class Transactions:
     ) -> None:
         self.database = database
         self.reader = database if reader is None else reader
-        self.node = ""  # the name of this node for the audit log, "" for a command
+        self.node = ""  # the name of this node for the audit log, "" for a CLI command
         self.names = names
         self.events = events or Events(statements)
         self._statements = statements
@@ -52,7 +52,10 @@ class Transactions:
             return self._clock(self.database.cursor())
 
     def write(self) -> AbstractContextManager[int]:
-        """Run a transaction that excludes erasures; yield its time, commit at the end."""
+        """Run a transaction that locks out erasures.
+
+        Yields the transaction's timestamp in milliseconds, and commits on exit.
+        """
         return self._transaction(self._statements.lock_names_shared)
 
     def exclusive(self) -> AbstractContextManager[int]:
@@ -67,7 +70,7 @@ class Transactions:
             yield self._clock(cursor)
 
 
-OPERATOR = "operator"  # the actor of commands in the audit log
+OPERATOR = "operator"  # the audit log actor for CLI commands
 
 
 @contextlib.contextmanager
@@ -82,7 +85,7 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
         migrate.migrate(dialect)
     elif not dialect.exists():
         raise StartError(f"database {dialect.where} does not exist yet")
-    # Commands may scan the whole database, so they get no query timeout.
+    # CLI commands may scan the whole database, so they get no query timeout.
     database = dialect.database(for_writing=True, no_timeout=True)
     try:
         with as_start_error(dialect):

@@ -30,7 +30,7 @@ class Viewer(NamedTuple):
         return self.visible_teams is not None
 
 
-UNRESTRICTED = Viewer("")  # for commands and background jobs
+UNRESTRICTED = Viewer("")  # for CLI commands and background jobs
 
 
 def may_see(viewer: Viewer, team: str | None, assignee: str | None) -> bool:

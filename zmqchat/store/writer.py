@@ -4,7 +4,7 @@ Database errors are handled according to their kind:
 
 - temporary (busy, a deadlock, a lost connection, a full disk): the batch is rolled back and retried
   with increasing pauses, while the queue fills up;
-- duplicate key, because another process has just stored it: the batch is retried, and finds it;
+- duplicate key, because another process has just stored the row: the retry finds that row;
 - anything else means that something in the batch can never be stored: the batch is halved until the
   write that fails is alone, and only that one is refused.
 """
@@ -67,7 +67,7 @@ class StoreCounts:
 class Writer:
     """Queues writes from the event loop, and commits them in a dedicated thread.
 
-    ``ids`` must be set before the first message is queued: they contain the node number.
+    ``ids`` must be set before the first message is queued, because ids contain the node number.
     """
 
     def __init__(

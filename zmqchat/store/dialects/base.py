@@ -189,7 +189,7 @@ class Statements(Protocol):
         """Return the Unix time in milliseconds, using the database server's clock if any."""
 
     def lock_names_shared(self, cursor: Cursor) -> None:
-        """Block erasures until the end of the transaction; others may write names concurrently."""
+        """Block erasures until the end of the transaction. Other writers are not blocked."""
 
     def lock_names(self, cursor: Cursor) -> None:
         """Wait for all transactions that write names, and block new ones."""
@@ -245,7 +245,7 @@ class Statements(Protocol):
         """Lock and return each user's newest login."""
 
     def log_in(self, cursor: Cursor, rows: Sequence[NewLogin]) -> None:
-        """Increment the epoch of each row's user, in this order; users may occur repeatedly."""
+        """Increment each user's login epoch, in row order. A user may appear more than once."""
 
 
 class SearchStatements(Protocol):
@@ -289,7 +289,10 @@ class Dialect(Protocol):
         """
 
     def prepare(self) -> None:
-        """Create or check the database; raise a one-line `StartError` if it cannot be used."""
+        """Create or check the database.
+
+        Raises a one-line `StartError` if the database is unusable.
+        """
 
     def migration_lock(self) -> AbstractContextManager[None]:
         """Lock out migrations by other processes; this is not a transaction."""
@@ -327,7 +330,7 @@ class Dialect(Protocol):
     def is_timeout(self, error: Exception) -> bool:
         """Whether a statement timed out; the server may still be running it.
 
-        If the connection is not `is_disconnect`, the server has cancelled the statement.
+        If `is_disconnect` is false for the error, the server has cancelled the statement.
         """
 
 

@@ -82,7 +82,7 @@ def _query_timeout_sql(version: str, query_timeout_s: float) -> str:
 
 
 class ConnectionWatchdog:
-    """Disables a connection's timeout, and closes it if the server stops responding.
+    """Disables a connection's timeout, and closes the connection if the server stops responding.
 
     From the waiting connection, a slow statement is indistinguishable from a hung server. A thread
     therefore opens separate connections to check that the watched one still exists.

@@ -7,7 +7,7 @@ old statistics, the server would scan all rows, and a locking statement would th
 Searches use FULLTEXT in boolean mode. The server collects all matching rows before returning the
 newest. That takes 8 ms per thousand rows, and ten times as long for phrase searches, which re-read
 every text. The query therefore only checks that all tokens are present, and the caller verifies the
-matches. It runs only if a scan of the newest messages does not find enough matches.
+matches. The query runs only if a scan of the newest messages does not find enough matches.
 """
 
 from __future__ import annotations

@@ -47,7 +47,7 @@ _PRAGMAS = {
     "synchronous": "FULL",  # acknowledged commits survive a power failure
     "foreign_keys": "ON",
 }
-# Data that a command deletes is overwritten, so that it cannot be recovered from unused pages.
+# Data deleted by CLI commands is overwritten, so that it cannot be recovered from unused pages.
 _COMMAND_PRAGMAS = {"secure_delete": "ON"}
 _TRANSIENT_CODES = frozenset(
     {

@@ -1,6 +1,6 @@
 """Numbered scripts that create and alter the tables; each runs once per database.
 
-The classes in them are frozen copies of the models at that time.
+Each script's classes are frozen copies of the models from when the script was written.
 
 On a MySQL server every table and every index is committed separately. An interrupted script
 may have left some of them behind, and must create only the others when it is run again.

@@ -33,7 +33,7 @@ class UserTable(Table):
 
 
 class LoginTable(Table):
-    """The newest login of a user who may have one session."""
+    """The newest login of a user who is limited to one session."""
 
     id = peewee.BigAutoField()
     user = peewee.CharField(64, unique=True)
@@ -44,11 +44,11 @@ class LoginTable(Table):
 
 
 class AuditTable(Table):
-    """An entry of the audit log: an action on an account, or an attempt."""
+    """An audit log entry: a completed or attempted action on an account."""
 
     id = peewee.BigAutoField()
     at = peewee.BigIntegerField(index=True)
-    node = peewee.CharField(64)  # "" for a command
+    node = peewee.CharField(64)  # "" for a CLI command
     action = peewee.CharField(32)
     actor = peewee.CharField(64)
     subject = peewee.CharField(64, null=True, index=True)
@@ -59,7 +59,7 @@ class AuditTable(Table):
 
 
 class ErasureTable(Table):
-    """An erased person: only the hash of the name is stored, which keeps it from being reused."""
+    """An erased person. Only a hash of the name is stored, to prevent reuse of the name."""
 
     id = peewee.BigAutoField()
     name_hash = peewee.CharField(64, unique=True)

@@ -19,7 +19,7 @@ class NodeTable(Table):
 
 
 class SettingTable(Table):
-    """An internal value of the cluster, such as its secret."""
+    """An internal cluster-wide value, such as the cluster secret."""
 
     id = peewee.BigAutoField()
     key = peewee.CharField(64, unique=True)

@@ -68,7 +68,7 @@ class ScheduledMessageTable(Table):
     agent = peewee.CharField(64, null=True)
     msg = peewee.TextField()
     file = peewee.CharField(32, null=True)  # the file's key
-    # When to deliver it or, while it is held, to discard it.
+    # The delivery time, or the expiry time if the message is held.
     due_at = peewee.BigIntegerField(index=True)
     is_held = peewee.BooleanField()
     node = peewee.BigIntegerField(null=True)  # the delivering node; null once delivery has begun
@@ -78,7 +78,7 @@ class ScheduledMessageTable(Table):
 
 
 class FileTable(Table):
-    """An uploaded file; it belongs to a message once that is sent."""
+    """An uploaded file. ``message`` is set when the file is sent in a message."""
 
     id = peewee.BigAutoField()
     key = peewee.CharField(32, unique=True)  # its public id

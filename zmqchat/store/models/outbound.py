@@ -11,7 +11,7 @@ from zmqchat.store.models.conversations import (
 
 
 class EventTable(Table):
-    """An event that waits for delivery to a webhook or by e-mail; deleted afterwards."""
+    """An event queued for a webhook or for e-mail. The row is deleted after delivery."""
 
     id = peewee.BigAutoField()  # never reused
     receiver = peewee.CharField(32)

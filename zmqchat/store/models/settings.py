@@ -16,14 +16,14 @@ class ShopSettingTable(Table):
     value = peewee.TextField()  # a JSON object, by dotted path
     version = peewee.BigIntegerField()
     changed_at = peewee.BigIntegerField()
-    changed_by = peewee.CharField(64)  # an account; "" for a command
+    changed_by = peewee.CharField(64)  # an account; "" for a CLI command
 
     class Meta:
         indexes = ((("section", "item"), True),)
 
 
 class SecretTable(Table):
-    """The secret of a card; stored separately, so that no export reads it by accident."""
+    """A settings card's secret. Stored separately, so that no export reads it by accident."""
 
     id = peewee.BigAutoField()
     name = peewee.CharField(128, unique=True)
@@ -42,7 +42,7 @@ class PictureTable(Table):
 
 
 class SiteSightingTable(Table):
-    """When the chat of a site was last loaded on an origin."""
+    """When a site's widget was last loaded on an origin."""
 
     id = peewee.BigAutoField()
     site = peewee.CharField(64)
