@@ -23,7 +23,7 @@ RECONNECT_GRACE_MS = 15_000  # disconnected agents keep their waiting cases for 
 class Staffing(NamedTuple):
     """A snapshot of the agents."""
 
-    # Open cases per available agent. Of two agents with the same count, the first is preferred.
+    # Open cases per available agent. Ties go to the agent listed first.
     open_counts: Mapping[str, int]
     members: Callable[[str | None], Set[str]]  # empty if any agent may get the team's cases
     away: Set[str]

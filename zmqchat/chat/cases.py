@@ -67,7 +67,10 @@ class Cases:
         *,
         team: str | None = None,
     ) -> tuple[Case, Entry]:
-        """Apply an action to a case; raise `Refused` if someone else changed it first."""
+        """Apply an action to a case.
+
+        Raises `Refused` if another agent changed the case first.
+        """
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
         changed = await self._store.write(
             cases.act,

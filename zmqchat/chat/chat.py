@@ -57,7 +57,7 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.tasks import PeriodicTask
 
-# Looking these up in the enum for each frame would cost more than the comparison.
+# Cached, because an enum lookup per frame would cost more than the comparison.
 _TYPING, _MESSAGE = ChatKind.TYPING, ChatKind.MESSAGE
 
 
@@ -150,7 +150,7 @@ class Chat:
     async def open(
         self, session: Session, proof: str | None, greet: Callable[[str | None], None]
     ) -> None:
-        """Log a session in, greet it, and follow its conversation, or all of them.
+        """Log a session in, greet it, and subscribe it to its conversations.
 
         ``greet`` gets the proof with which the page can continue the login. Await this before
         sending WELCOME, so that no message is missing between the history that the client then
@@ -158,7 +158,7 @@ class Chat:
         disabled or erased, or this identity is no longer valid.
         """
         try:
-            if session.agent:  # the ticket may come from a node that knows of newer rights
+            if session.agent:  # the ticket's issuer may have seen newer access rights
                 await with_open_timeout(self._settings.reload())
             elif self.single_session.applies_to(session):
                 # Do this before logging in, which closes the user's other sessions.
@@ -191,7 +191,10 @@ class Chat:
             self._handlers[type(event)](session, event)
 
     def _handle_if_allowed(self, session: Session, event: Send | MarkRead | Typing) -> None:
-        """Handle an event after an access check; only a rejected message causes an error."""
+        """Handle an event if the agent has access to the conversation.
+
+        A forbidden message causes an error. Other forbidden events are dropped silently.
+        """
         client_id = None
         if isinstance(event, Send):
             conversation, client_id = check_may_write(event, session.identity), event.client_id

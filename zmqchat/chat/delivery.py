@@ -83,9 +83,10 @@ class Delivery:
         self._append(draft, done)
 
     async def store(self, draft: Draft) -> Stored:
-        """Store and deliver a message that was not sent by a session; raise `Refused`.
+        """Store and deliver a message that was not sent by a session.
 
-        The message may be stored even if `StoreUnavailable` is raised. Retrying is safe.
+        Raises `Refused` if the message is rejected. The message may be stored even if
+        `StoreUnavailable` is raised. Retrying is safe.
         """
         result: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
 
@@ -108,7 +109,10 @@ class Delivery:
             raise _busy_error(draft.client_id)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
-        """Store a read mark, then send it to both sides of the conversation, or raise `Refused`."""
+        """Store a read mark, then send it to both sides of the conversation.
+
+        Raises `Refused` if access is denied or too many writes are pending.
+        """
         conversation = mark.conversation
         check_may_read(conversation, session.identity)
         side = Side.DESK if session.agent else Side.CUSTOMER
@@ -189,7 +193,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
 
 
 def write_refusal(viewer: Viewer, client_id: str | None) -> Refused:
-    """Return the error for an auditor's message, or for one to a hidden or missing conversation."""
+    """Return the error for a write by an auditor, or to a hidden or missing conversation."""
     if viewer.auditor:
         return Refused(ErrorCode.FORBIDDEN, "auditors have read-only access", client_id)
     return Refused(ErrorCode.NOT_FOUND, "no such conversation", client_id)

@@ -81,7 +81,10 @@ class EventFilter:
         handle: Callable[[bool], None],
         client_id: str | None = None,
     ) -> None:
-        """Queue an agent's event; ``handle`` receives whether it is allowed, and may refuse it."""
+        """Queue an agent's event for an access check.
+
+        ``handle`` is called with the result of the check, and may raise `Refused`.
+        """
         if len(self._queue) * 2 >= MAX_QUEUED:
             raise Refused(ErrorCode.BUSY, "too many pending access checks", client_id)
 

@@ -1,6 +1,6 @@
 """Message feeds of the conversations that this node follows, in order and without duplicates.
 
-- A conversation is followed while its customer, or any agent, has a session here.
+- A conversation is followed while its customer, or any agent, has a session on this node.
 - A customer's feed starts after the newest message (the head) at the time the session opens, so
   that there is no gap between history and live messages. For agents, it starts with the first
   message stored after the first agent connected.
@@ -95,7 +95,7 @@ class Feeds:
             raise
 
     async def read_access(self, customer: str) -> Access:
-        """Return whether a customer may connect; raise `StoreUnavailable`."""
+        """Return a customer's access status. May raise `StoreUnavailable`."""
         _, access = await with_open_timeout(read_with_retry(lambda: self.heads.read(customer)))
         return access
 
@@ -145,7 +145,10 @@ class Feeds:
     # Messages.
 
     def on_message(self, chat: ChatFrame, event: bytes) -> None:
-        """Deliver a message, encoded as ``event``, in order; its conversation must be followed."""
+        """Deliver a message in sequence order.
+
+        ``event`` is the encoded message. This node must be following the conversation.
+        """
         buffers, conversation = self._buffers, chat.conversation
         if not buffers.has_started(conversation) and not self._start_at(chat):
             return

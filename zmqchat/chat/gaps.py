@@ -38,7 +38,7 @@ class GapReader:
         self._rng = rng
 
     async def read(self, gap: Gap) -> GapPage:
-        """Return the first page of a gap; raise `StoreUnavailable`."""
+        """Return the first page of a gap. May raise `StoreUnavailable`."""
         jitter_s = min(MAX_READ_JITTER_S, READ_JITTER_PER_NODE_S * self._cluster.alive)
         await asyncio.sleep(self._rng.uniform(0, jitter_s))
         self.count += 1

@@ -229,7 +229,7 @@ class Hub:
 
     def deliver(self, conversation: str, event: bytes) -> None:
         """Push a message, but not to sessions that are still getting missed messages."""
-        # This is `send` without its overhead, since it runs for every message.
+        # `send` is inlined for speed, since this method runs for every message.
         receivers = [*self.unrestricted, *self._customers.get(conversation, ())]
         self._deliver(conversation, event, receivers)
         if self.restricted:
@@ -274,7 +274,10 @@ class Hub:
         self.send(conversation, audience, push)
 
     def send(self, conversation: str, audience: Audience, push: Push) -> None:
-        """Call ``push`` now, and again later for restricted agents who may see the conversation."""
+        """Call ``push`` with the sessions in ``audience``.
+
+        Restricted agents are passed in a second call, after their access has been checked.
+        """
         agents = () if audience is Audience.CUSTOMER else self.unrestricted
         customers = () if audience is Audience.DESK else self._customers.get(conversation, ())
         # Pass a copy: a session whose outbox overflows is removed during the iteration.

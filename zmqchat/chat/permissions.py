@@ -25,7 +25,7 @@ class Identity(NamedTuple):
     desk: str  # the account that customers write to
     display_name: str
     password_version: int = 0  # version of the password used to sign in; 0 if none
-    sign_in: str = ""  # id of the sign-in; "" without one
+    sign_in: str = ""  # sign-in id, or "" if not signed in
     has_password: bool = False
     picture: str | None = None  # avatar URL; not set for WebSocket sessions
     # Set for REST requests only; WebSocket sessions outlive changes, and use `TeamDirectory`.

@@ -102,7 +102,7 @@ class FrameTracker:
         if existing is not None and existing.incarnation > incarnation:
             return
         self._origins[node] = _Origin(incarnation, highest=oseq, next=oseq + 1)
-        # It may have published frames before this node was connected.
+        # The peer may have published frames before this node was connected.
         self._new_nodes_due = min(self._new_nodes_due, now + WINDOW_S)
         self.next_due = min(self.next_due, self._new_nodes_due)
 

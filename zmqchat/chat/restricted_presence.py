@@ -53,7 +53,10 @@ class OnlineList:
 
 
 class RestrictedPresence:
-    """Maintains the lists of connected agents; ``send`` delivers a change to their sessions."""
+    """Maintains an online list for each connected restricted agent.
+
+    ``send`` delivers a list change to the agent's sessions.
+    """
 
     def __init__(
         self,

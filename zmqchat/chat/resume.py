@@ -54,7 +54,10 @@ class ResumeService:
         self._tasks = Tasks()
 
     def request(self, session: Session, event: Resume | ResumeHeads) -> None:
-        """Queue a resume, merging requests for the same conversation, or raise `Refused`."""
+        """Queue a resume, merging requests for the same conversation.
+
+        Raises `Refused` if access is denied or the queue is full.
+        """
         name, since = self._authorize(session, event)
         queue = self._queues.setdefault(session, {})
         if name not in queue and len(queue) >= MAX_QUEUED:
@@ -154,7 +157,7 @@ class CatchUp:
         conversation: str,
         after: int,
     ) -> None:
-        self.up_to = after  # the client has all messages up to here
+        self.up_to = after  # the client has all messages up to this seq
         self._store = store
         self._read_slots = read_slots
         self._session = session

@@ -2,13 +2,13 @@
 
 Customers are also checked when they connect; for agents, authentication has already done that.
 
-Commands change only the database, and users sign out on one node. So every node reads changed
-accounts every `ACCOUNT_RECHECK_S`, and when the store rejects a write of such an account. It looks
-back over `LOOK_BACK_MS`, longer than a ticket is valid, to find sessions that were opened just
-before the change.
+CLI commands change only the database, and a sign-out reaches only one node. Every node therefore
+polls for changed accounts every `ACCOUNT_RECHECK_S`, and also when the store rejects a write by a
+disabled or erased account. The query covers the last `LOOK_BACK_MS`, which exceeds the ticket
+lifetime, to catch sessions opened just before the change.
 
-For an erased user the database stores only a hash. The name is looked up among those known here; if
-it is not found, agents' pages are notified without a name.
+The database stores only a hash of an erased user's name. The hash is matched against the names
+known to this node. If no name matches, agents' pages are notified without a name.
 """
 
 from __future__ import annotations
@@ -147,7 +147,7 @@ class Revocation:
         if not hashes:
             return
         new_hashes = hashes - self._erased_hashes
-        # Before the first `await`, so that none of their frames is delivered from now on.
+        # Do this before the first `await`, so that no more frames about these users are delivered.
         self._erased_hashes |= hashes
         self._feeds.erase(hashes)
         names = await self._resolve_hashes(hashes)

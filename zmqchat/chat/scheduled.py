@@ -59,9 +59,8 @@ class MessageScheduler:
         self._limits = limits
         self._node = node
         self._next_due_in_s = math.inf  # time until the next message is due, as of the last check
-        self._delivered: list[
-            DueMessage
-        ] = []  # processed messages whose rows are yet to be deleted
+        # Processed messages whose rows have not been deleted yet.
+        self._delivered: list[DueMessage] = []
 
     async def send(
         self, send: Send, identity: Identity, due_at: int | None = None, *, is_held: bool = False

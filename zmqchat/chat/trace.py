@@ -26,7 +26,7 @@ class Step(enum.StrEnum):
     RESUMED = "resumed"  # sent to a session that had missed it
 
 
-# Looking these up in the enum for each message would double the cost of a trace entry.
+# Cached, because an enum lookup per message would double the cost of a trace entry.
 STORED, REPEATED, HEARD, DELIVERED = Step.STORED, Step.REPEATED, Step.HEARD, Step.DELIVERED
 
 SessionGroups = tuple[Sequence[int], ...]  # as returned by `Hub.session_numbers`

@@ -66,7 +66,7 @@ def bundle(file: Path | None, target: Path | None, logs: Sequence[Path]) -> None
     # Without the configuration or the database, any URL may be a secret webhook URL.
     patterns = _SECRET_PATTERNS if merged is not None else (_URL_WITH_PATH, *_SECRET_PATTERNS)
     try:
-        # Readable by its owner only: it still reveals much about the cluster.
+        # Owner-only permissions: even a redacted archive reveals a lot about the cluster.
         descriptor = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     except OSError as error:
         raise click.ClickException(

@@ -86,7 +86,7 @@ def check_secrets(settings: config.Config, file: Path) -> Iterator[Finding]:
 
 
 def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
-    """Yield the files with secrets; a database has the cluster secret and the messages."""
+    """Yield the files that contain secrets, including an SQLite database."""
     mesh = settings.mesh
     if mesh.keys_file is not None:
         yield file.resolve().parent / mesh.keys_file
@@ -119,7 +119,10 @@ def check_certificate_file(settings: config.Config) -> Iterator[Finding]:
 
 
 def check_served_certificate(url: str) -> Iterator[Finding]:
-    """Check the certificate that browsers get, which may be a proxy's, if the URL is reachable."""
+    """Check the certificate served to browsers, which may belong to a proxy.
+
+    Unreachable URLs are skipped.
+    """
     parts = urlsplit(url)
     if parts.scheme != "https" or parts.hostname is None:
         return
@@ -183,7 +186,10 @@ def check_database(settings: config.Config) -> Iterator[Finding]:
 
 
 def read_merged_settings(settings: config.Config) -> MergedSettings:
-    """Add the settings configured in the browser; raise `ConfigError` or `StartError`."""
+    """Merge in the settings configured in the browser.
+
+    May raise `ConfigError` or `StartError`.
+    """
     from zmqchat.settings.merging import read_settings
 
     with open_database(settings) as transactions:

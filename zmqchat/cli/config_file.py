@@ -1,4 +1,4 @@
-"""Where commands find the configuration when --config is omitted.
+"""Where CLI commands find the configuration when --config is omitted.
 
 1. ``nodes.yaml`` in the current directory
 2. ``/etc/zmqchat/nodes.yaml``, which the services use
@@ -113,7 +113,7 @@ def parse_variables(file: Path, text: str) -> Iterator[tuple[str, str]]:
             continue
         if (match := _VARIABLE.match(text, position)) is None:
             line = text.count("\n", 0, position) + 1
-            raise ConfigError(f"{file}: line {line}: expected NAME=VALUE")  # it may be a secret
+            raise ConfigError(f"{file}: line {line}: expected NAME=VALUE")  # never echo secrets
         quoted = "".join(map(_unquote, _QUOTED.finditer(match["quoted"])))
         yield match["name"], quoted + _ESCAPED.sub(_unescape, match["plain"])
         position = match.end()

@@ -1,4 +1,4 @@
-"""`zmqchat doctor`: diagnoses problems of a cluster and suggests fixes."""
+"""`zmqchat doctor`: diagnoses cluster problems and suggests fixes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Requests from commands to the running nodes.
+"""Requests from CLI commands to the running nodes.
 
-Anyone who can read the configuration and the database may send them: a token that is valid for a
-minute and signed with the cluster secret authenticates the command.
+Each request carries a token that is signed with the cluster secret and valid for one minute. Anyone
+who can read the configuration and the database can create such a token.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def query_nodes(
 
 
 class Targets(NamedTuple):
-    """Nodes, and the header that authenticates a command to them."""
+    """The nodes to query, and the authentication header to send."""
 
     nodes: list[NodeRecord]
     header: str
@@ -97,7 +97,7 @@ def _configured_targets(settings: config.Config, problem: str) -> Targets:
 
 
 def secret_hint() -> str:
-    """Explain why nodes may reject a command that could not read their secret in the database."""
+    """Return a hint for when the cluster secret cannot be read from the database."""
     if config.read_cluster_secret() is not None:
         return ""
     return f"; without the database, nodes accept commands only if {config.SECRET_VARIABLE} is set"

@@ -1,4 +1,4 @@
-"""Progress of long commands, on stderr."""
+"""Progress output on stderr for long-running CLI commands."""
 
 from __future__ import annotations
 

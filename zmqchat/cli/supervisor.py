@@ -1,7 +1,7 @@
-"""Process supervision: runs a program as a child process, and restarts it when it ends or hangs.
+"""Process supervision: runs a child process, and restarts it when it exits or hangs.
 
-Its output is forwarded line by line. A line that begins with ``NAME ready: `` reports that it is
-ready.
+Output is forwarded line by line. The child signals readiness with a line that begins with
+``NAME ready: ``.
 """
 
 from __future__ import annotations
@@ -153,7 +153,7 @@ class Child:
         self.url: str | None = None  # public URL, parsed from the ready line
         self._argv = program.argv
         self._times = times
-        self._write_line = write_line  # forwards its output
+        self._write_line = write_line  # forwards the child's output
         self._log = log  # logs restarts and timeouts
         self._on_ready = on_ready
         self._process: asyncio.subprocess.Process | None = None
@@ -161,9 +161,9 @@ class Child:
     async def supervise(self) -> int:
         """Keep the child running until cancelled, or return the exit code of a failed start.
 
-        A start failed if the program ended by itself, not by a signal, and never was ready: its
-        output has the error, and a retry would not help. A node that a newer instance has replaced
-        is not restarted either.
+        A start has failed if the program exits with an error code without ever having been ready.
+        Its output explains the error, and a retry would not help. A node that was replaced by a
+        newer instance is not restarted either.
         """
         backoff = Backoff(self._times)
         while True:
@@ -182,7 +182,7 @@ class Child:
                 self._process.kill()
 
     def send_sighup(self) -> None:
-        """Make the child reload its certificate; a starting child loads it anyway."""
+        """Make the child reload its certificate, unless the child is still starting."""
         if self._process is not None and self._is_ready:
             with contextlib.suppress(ProcessLookupError):
                 self._process.send_signal(signal.SIGHUP)

@@ -1,4 +1,4 @@
-"""`zmqchat token`: manages the access tokens of bots."""
+"""`zmqchat token`: manages bot access tokens."""
 
 from __future__ import annotations
 

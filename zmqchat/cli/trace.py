@@ -109,7 +109,7 @@ def _format_time(at_ms: int) -> str:
 
 
 def _explain_missing(node: MessageTrace, stored_ms: float) -> str | None:
-    """Explain why a node recorded no steps for a message; return None if it did record some."""
+    """Explain why a node recorded no steps for a message, or return None if it has steps."""
     if node.steps:
         return None
     if node.since_ms is not None and node.since_ms > stored_ms:
@@ -132,7 +132,7 @@ def _describe(step: TracedStep, steps: Sequence[TracedStep]) -> str:
         if not received_at:
             return "read from the database: its frame was lost"
         return "read from the database" + ": its frame was late" * (min(received_at) > step.at_ms)
-    # Resuming sessions received it with the messages that they had missed.
+    # Resuming sessions received this message as part of their resume, not live.
     missed = {s.session for other in steps if other.step is Step.RESUMED for s in other.sessions}
     recipients = ", ".join(
         f"{peer.session} ({peer.user or 'now closed'}{', still unsent' if peer.waits else ''})"

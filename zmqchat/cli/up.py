@@ -3,7 +3,7 @@
 - Stages start one after the other, each when the previous one is ready, and stop in reverse
   order: nodes need their forwarders until they have stopped.
 - Children run in their own sessions, so Ctrl-C in a terminal reaches only this process, which
-  stops them in order. If this process is killed, so are they (see `end_with_parent`).
+  stops them in order. If this process is killed, its children are too (see `exit_with_parent`).
 """
 
 from __future__ import annotations
@@ -33,7 +33,10 @@ _COLOURS = ("cyan", "yellow", "green", "magenta", "blue", "bright_cyan", "bright
 
 
 def default_address() -> str:
-    """Return the address for the node that runs without a file: the usual port, or a free one."""
+    """Return the node address to use when there is no configuration file.
+
+    Falls back to a free port if the default port is taken.
+    """
     for port in (DEFAULT_PORT, 0):
         with socket.socket() as listener, contextlib.suppress(OSError):
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # as nodes do
@@ -96,7 +99,7 @@ def run(
     welcome: Callable[[str], Sequence[str]] = lambda _: (),
     as_json: bool = False,
 ) -> int:
-    """Run stages of programs until a signal to stop, or a failed start; return the exit code.
+    """Run programs in stages until a stop signal or a failed start. Return the exit code.
 
     ``welcome`` is a blocking function that builds extra output from a node's URL once all programs
     are ready. Set ``as_json`` if the programs log JSON, so that this process does too.
@@ -242,6 +245,6 @@ class _ClusterRunner:
         except OSError as error:
             if error.errno not in (errno.EPIPE, errno.EIO):
                 return  # a full disk only loses log lines
-            # The reader of the log, such as `tee`, or the terminal is closed: stop.
+            # Stop, because the terminal or the pipe (to `tee`, for example) was closed.
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
             self._stop(1)

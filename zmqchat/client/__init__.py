@@ -1,6 +1,6 @@
 """The Python client: see docs/client.md.
 
-It imports no server modules, so programs can use it alone.
+This package imports no server modules, so it can be used standalone.
 """
 
 from __future__ import annotations

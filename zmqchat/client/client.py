@@ -94,11 +94,13 @@ class Client:
         timeout: float = 2.0,  # noqa: ASYNC109 - a per-message timeout
         tls: SSLContext | None = None,
     ) -> AsyncIterator[Self]:
-        """Stay connected while the block runs; raise `Unreachable`, or `Refused`.
+        """Stay connected while the block runs.
 
-        ``nodes`` are the URLs of one or more nodes. With ``since``, messages written since then are
-        delivered, too. Each attempt to send a message has a ``timeout`` in seconds; a failed one is
-        repeated up to ``retries`` times.
+        ``nodes`` is one or more node URLs. If ``since`` is set, messages written since that time
+        are also delivered. Each send attempt times out after ``timeout`` seconds, and is retried up
+        to ``retries`` times.
+
+        Raises `Unreachable` if no node responds, or `Refused` if the login is rejected.
         """
         client = cls(
             (nodes,) if isinstance(nodes, str) else nodes,
@@ -182,7 +184,7 @@ class Client:
         client_id: str | None = None,
         **when: Unpack[When],
     ) -> Message | Receipt:
-        """Send a message; return it as stored, or the receipt of a scheduled one.
+        """Send a message. Return the stored message, or a receipt if it was scheduled.
 
         Agents must specify the customer in ``to``. Messages with the same ``client_id`` are stored
         once. Raise `Refused` with the node's error code, or `Unanswered`.
@@ -218,7 +220,10 @@ class Client:
     # Conversations.
 
     async def history(self, conversation: str, *, before: int | None = None) -> list[Message]:
-        """Return the newest messages, or those before a seq, oldest first; at most 500."""
+        """Return up to 500 of the newest messages, oldest first.
+
+        If ``before`` is set, only messages with a lower seq are returned.
+        """
         bounds = {} if before is None else {"before": before}
         return (await self._reconnector.rest.history(conversation, **bounds)).data
 
@@ -295,14 +300,14 @@ class Client:
         try:
             yield cast("Receipt", receipt)
         except BaseException:
-            with contextlib.suppress(ZmqchatError):  # it expires anyway
+            with contextlib.suppress(ZmqchatError):  # the message expires anyway
                 await self.cancel(client_id)
             raise
         await self._update_scheduled(client_id, "deliver")
 
     @property
     def _sender(self) -> str:
-        """The sender of this user's messages: for agents the desk account."""
+        """The sender name for this user's messages. Agents send as the desk account."""
         welcome = self.welcome
         return welcome.user if welcome.role == Role.CUSTOMER else welcome.desk
 

@@ -1,6 +1,6 @@
 """A WebSocket connection to a node, which sends and receives raw text frames.
 
-`Client` uses it; tests use it directly where they need control over events.
+Used by `Client`, and directly by tests that need control over events.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class Connection:
         tls: SSLContext | None = None,
         within_s: float = CONNECT_TIMEOUT_S,
     ) -> Self:
-        """Connect to a WebSocket address; raise `Unreachable`."""
+        """Connect to a WebSocket address. Raises `Unreachable` on failure."""
         session = ClientSession(connector=TCPConnector(ssl=tls or True))
         try:
             async with asyncio.timeout(within_s):
@@ -78,7 +78,10 @@ class Connection:
         return cls(session, websocket)
 
     async def send(self, text: str | bytes) -> None:
-        """Send a text frame, or bytes for tests; raise `OSError` if the connection is closed."""
+        """Send a string as a text frame, or bytes as a binary frame (for tests).
+
+        Raises `OSError` if the connection is closed.
+        """
         if isinstance(text, bytes):
             await self._socket.send_bytes(text)
         else:
@@ -110,7 +113,7 @@ class Connection:
 
 
 def retry_after_s(headers: Mapping[str, str] | None) -> float:
-    """Return the delay in the Retry-After header, 0 without one."""
+    """Return the Retry-After delay in seconds, or 0 if the header is missing."""
     text = (headers or {}).get("Retry-After", "")
     return float(text) if text.isdecimal() else 0.0
 
@@ -121,5 +124,5 @@ def retry_delay_s(failures: int) -> float:
 
 
 def error_text(error: BaseException) -> str:
-    """Return the text of an error, or its type: a timeout has no text."""
+    """Return the error message, or the type name if the message is empty (as for timeouts)."""
     return str(error) or type(error).__name__

@@ -59,8 +59,8 @@ class CaseChange(msgspec.Struct, frozen=True):
 class Team(msgspec.Struct, frozen=True):
     """TEAM: the accounts of the agents who are online, and of those who have just left."""
 
-    here: list[str]
-    gone: list[str]
+    here: list[str]  # available agents and bots
+    gone: list[str]  # agents who recently left or went away, and still keep their cases
 
 
 class Desk(msgspec.Struct, frozen=True):
@@ -85,13 +85,16 @@ class CustomerChange(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Erased(msgspec.Struct, frozen=True):
-    """ERASED: delete this conversation, or reload all lists if it is None."""
+    """ERASED: delete this conversation. If ``conversation`` is None, reload all lists."""
 
     conversation: str | None
 
 
 class Hidden(msgspec.Struct, frozen=True):
-    """HIDDEN: this conversation is no longer accessible; reload all lists if it is None."""
+    """HIDDEN: this conversation is no longer accessible.
+
+    If ``conversation`` is None, reload all lists.
+    """
 
     conversation: str | None
 
@@ -122,7 +125,11 @@ class ReOpen(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Resumed(msgspec.Struct, frozen=True, rename="camel"):
-    """RESUME: a conversation is complete up to a seq, or ``heads`` are the changed ones."""
+    """RESUME: the response to a resume request.
+
+    For a single conversation, ``up_to`` is the last seq sent. For a `ResumeHeads` request,
+    ``heads`` lists the changed conversations.
+    """
 
     complete: bool
     conversation: str = ""

@@ -1,4 +1,4 @@
-"""Login methods of the client."""
+"""Client login methods."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from zmqchat.errors import Unreachable
 
 
 class LoginResult(msgspec.Struct, frozen=True):
-    """The account name, and the token for all nodes; None if the node set a cookie instead."""
+    """The account name and a token that is valid on all nodes.
+
+    ``token`` is None if the node set a cookie instead.
+    """
 
     user: str
     token: str | None = None
@@ -36,7 +39,11 @@ class Visitor:
 
 @dataclasses.dataclass(frozen=True)
 class SiteUser:
-    """A user identified by a site's token. A callable is called again every 12 hours."""
+    """A user identified by a site's token.
+
+    If ``token`` is a function, it is called for a fresh token at each login. A login lasts 12
+    hours.
+    """
 
     token: str | Callable[[], str] = dataclasses.field(repr=False)
 

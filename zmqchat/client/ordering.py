@@ -18,9 +18,8 @@ class MessageOrder:
         self._last: dict[str, int] = {}  # the highest seq returned or skipped
         self._held: dict[str, dict[int, Message]] = {}
         self._backfill_done = False
-        self._duplicates_up_to: dict[
-            str, int
-        ] = {}  # another node may send duplicates up to this seq
+        # Per conversation, the seq up to which another node may send duplicates.
+        self._duplicates_up_to: dict[str, int] = {}
 
     def last(self, conversation: str) -> int | None:
         return self._last.get(conversation)
@@ -35,7 +34,7 @@ class MessageOrder:
         return not self._held
 
     def problem(self, message: Message) -> str | None:
-        """Return why a node should not have sent this message now, None if it is correct."""
+        """Describe an unexpected duplicate or out-of-order message. Otherwise return None."""
         last = self._last.get(message.conversation)
         if last is None or not self._backfill_done or message.seq == last + 1:
             return None
@@ -50,7 +49,7 @@ class MessageOrder:
     def start_backfill(self) -> None:
         """Handle a new connection: unknown conversations may have started before it."""
         self._backfill_done = False
-        self._held.clear()  # read again together with the missing ones
+        self._held.clear()  # the backfill fetches these messages again
 
     def end_backfill(self) -> list[Message]:
         """End the backfill: unknown conversations start with their held messages."""
@@ -86,7 +85,7 @@ class MessageOrder:
         ]
 
     def skip_to(self, conversation: str, seq: int) -> list[Message]:
-        """Stop waiting for messages up to a seq; return the held ones, and those that follow."""
+        """Stop waiting for messages up to ``seq``. Return the held messages that are now ready."""
         last = self._last.get(conversation, 0)
         held = self._held.pop(conversation, {})
         ready = []
@@ -101,7 +100,7 @@ class MessageOrder:
         return ready
 
     def forget(self, conversation: str | None = None) -> None:
-        """Forget an erased conversation, or all of them after a change of the database."""
+        """Forget one conversation, or all conversations if ``conversation`` is None."""
         if conversation is None:
             self._last.clear()
             self._held.clear()

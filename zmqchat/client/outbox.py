@@ -1,8 +1,8 @@
 """The outbox: sends messages in order within a conversation, and retries until they are stored.
 
-The next message of a conversation is sent after a node has answered the previous one, which may
-need a retry. The number of messages in flight is limited, so that a program that writes to
-thousands of customers is slowed down by the rate limits of a node, and not disconnected.
+A conversation's next message is sent only after the previous message has been answered. The number
+of messages in flight is limited, so that a program that writes to thousands of customers is
+throttled by the node's rate limits rather than disconnected.
 """
 
 from __future__ import annotations
@@ -81,7 +81,11 @@ class SendQueue:
         del self._queues[conversation]
 
     def _get_lock(self, client_id: str | None) -> asyncio.Lock:
-        """Return the lock of a client id, since an ACK does not contain the conversation."""
+        """Return the lock for a client id.
+
+        Messages that share an id must be sent one at a time, since an ACK does not name the
+        conversation.
+        """
         lock = asyncio.Lock()
         return lock if client_id is None else self._locks.setdefault(client_id, lock)
 
@@ -119,7 +123,7 @@ class SendQueue:
                     pending.outcome.set_result(outcome)
                 return
         if may_be_stored and isinstance(failure, Refused) and failure.code.retryable:
-            # Only the last attempt was rejected; the program must not send it as a new message.
+            # An earlier attempt may have succeeded, so the caller must not resend with a new id.
             failure = Unanswered(client_id or "")
         if not pending.outcome.done():
             pending.outcome.set_exception(failure)

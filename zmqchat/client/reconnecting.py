@@ -45,7 +45,7 @@ class Reconnector:
         self._last_error: Exception = Unreachable("no node is reachable")
         self._failures = 0  # consecutive failures
         self._ticket_retries = 0
-        self._session: asyncio.Future[NodeSession] = loop.create_future()  # the one in use
+        self._session: asyncio.Future[NodeSession] = loop.create_future()  # current session
         self.connection_task = loop.create_task(self._stay_connected())
         self.connection_task.add_done_callback(self._on_stopped)
 
@@ -62,7 +62,10 @@ class Reconnector:
         return self._session.done() and self._session.exception() is None
 
     async def session(self) -> NodeSession:
-        """Return the current connection, or wait for the next; raise an error if closed."""
+        """Return the current session. If disconnected, wait for a reconnect.
+
+        Raises an error if the client has stopped reconnecting.
+        """
         session = await asyncio.shield(self._session)
         if session.closed:
             await asyncio.sleep(0)  # `_connect_once` is about to notice
@@ -126,7 +129,7 @@ class Reconnector:
             self.rest.user = ""  # log in again, for example with a new site token
             raise Unreachable(reason)
         if code is not None and not may_reconnect(code):
-            # A ticket is valid for seconds only, and not after a restart of its node.
+            # A ticket expires within seconds, or when its node restarts.
             was_accepted = session.duration_s or code != CloseCode.SIGN_IN_AGAIN
             self._ticket_retries += 1
             if was_accepted or self._ticket_retries > MAX_TICKET_RETRIES:

@@ -99,7 +99,10 @@ class Rest:
         await self._with_failover(self._log_in)
 
     def renew(self, renewal: str | None) -> None:
-        """Store the renewal token of an agent with a password, valid on all nodes for hours."""
+        """Store the renewal token after a password login.
+
+        The token is valid on all nodes for several hours.
+        """
         if renewal is not None and isinstance(self._login, Account):
             self.token = renewal
 
@@ -116,7 +119,10 @@ class Rest:
     async def request(
         self, path: str, decoder: Decoder[T], body: object = None, **query: str | int
     ) -> T:
-        """Send a GET request, or a POST with a body; raise `Refused`, or `Unreachable`."""
+        """Send a GET request, or a POST request if ``body`` is set.
+
+        Raises `Refused` if the request is rejected, or `Unreachable` if every node fails.
+        """
         target = f"{path}?{urlencode(query)}" if query else path
 
         async def try_node(url: str) -> T:

@@ -35,7 +35,7 @@ class NodeSession:
         self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
-        self._ping_times: collections.deque[float] = collections.deque()  # when each was sent
+        self._ping_times: collections.deque[float] = collections.deque()  # unanswered pings
         self.confirmed_ms = 0  # database time up to which all events have arrived
 
     async def read(self) -> None:
@@ -68,7 +68,7 @@ class NodeSession:
             await self.post(Ping())
             await asyncio.sleep(PING_TIMEOUT_S)
             if self.connection.received_at < sent_at:
-                await self.connection.drop()  # it would not answer the closing handshake, either
+                await self.connection.drop()  # the closing handshake would time out too
                 raise Unreachable("timeout: the node does not answer pings")
 
     async def close_on_drain(self) -> None:
@@ -80,7 +80,7 @@ class NodeSession:
 
     @property
     def duration_s(self) -> float:
-        """Seconds since WELCOME; 0 without one."""
+        """Seconds since WELCOME, or 0 if WELCOME has not arrived."""
         return self._now() - self._welcome_at if self._welcome_at else 0.0
 
     def ping_now(self) -> None:
@@ -93,7 +93,7 @@ class NodeSession:
             await self.connection.send(encode(event))
 
     async def send(self, send: Send, client_id: str) -> Ack:
-        """Send a message and wait for its ACK; raise `Refused`, or `Unreachable`."""
+        """Send a message and wait for its ACK. May raise `Refused` or `Unreachable`."""
         ack: asyncio.Future[Ack] = self._new_future()
         self._acks[client_id] = ack
         try:
@@ -103,7 +103,10 @@ class NodeSession:
             del self._acks[client_id]
 
     async def resume(self, request: Resume | ResumeHeads) -> Resumed:
-        """Request missed messages, with retries if the node is busy; one request at a time."""
+        """Request missed messages, retrying while the node is busy.
+
+        Only one request may be pending at a time.
+        """
         self._resume_conversation = request.conversation if isinstance(request, Resume) else ""
         while True:
             self._pending_resume = self._new_future()

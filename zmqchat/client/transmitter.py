@@ -25,7 +25,7 @@ class Transmitter:
         self._timeout_s = timeout_s
 
     async def attempt(self, send: Send, due: DueFields | None) -> Message | Receipt | None:
-        """Send a message once; without a connection, or if it is lost, wait for the next one."""
+        """Make one attempt to send a message. If disconnected, wait for a reconnect."""
         if due is not None:
             await self._reconnector.session()  # raises if the client is closed
             body = msgspec.to_builtins(send) | due
@@ -46,9 +46,8 @@ class Transmitter:
             except Unreachable:
                 connection_lost = True
             except Refused as refused:
-                if (
-                    connection_lost and refused.code.retryable
-                ):  # the previous node may have stored it
+                if connection_lost and refused.code.retryable:
+                    # The previous node may have stored the message.
                     raise Unreachable(refused.text) from None
                 raise
             finally:

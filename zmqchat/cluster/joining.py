@@ -79,7 +79,7 @@ class JoinState:
         return now >= self.deadline or not self.missing()
 
     def probes(self, now: float) -> list[tuple[Probe, int]]:
-        """Return the probes to send now, each with the node it is for; none before `next`."""
+        """Return the (probe, target node) pairs that are due."""
         if now < self.next:
             return []
         self.next = min(now + self._delay_s, max(now, self.deadline))
@@ -103,9 +103,10 @@ class JoinState:
 
 
 class JoinHandshake:
-    """Probes the nodes returned by ``expected``, which is called each round, until all answer.
+    """Probes the expected nodes until they have all answered.
 
-    ``in_sync`` returns whether the session log of a node is complete.
+    ``expected`` is called each round to list the nodes. ``in_sync`` returns whether a node's
+    session log is complete.
     """
 
     def __init__(

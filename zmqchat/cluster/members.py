@@ -66,7 +66,7 @@ class MemberEvent(NamedTuple):
 
 
 class _Tombstone(NamedTuple):
-    """The newest incarnation of a node that has ended, and the number of its last beat."""
+    """A node's most recent terminated incarnation, and its last beat number."""
 
     incarnation: int
     number: int
@@ -105,8 +105,8 @@ class Members:
         self.suspicions: list[Suspicion] = []  # suspicions to broadcast
         self.probes: list[int] = []  # nodes to probe
         self._relays = relays
-        # The number of each node's newest beat; MAX_NUMBER for unknown nodes, so that one lookup in
-        # a small array shows that a relayed beat can be ignored.
+        # Each node's newest beat number. Unknown nodes have MAX_NUMBER, so a single array lookup
+        # decides whether a relayed beat can be ignored.
         self._last_beat_numbers = array.array("Q", [MAX_NUMBER]) * (MAX_NODE + 1)
         self._members: dict[int, Member] = {}
         self._tombstones: dict[int, _Tombstone] = {}
@@ -157,7 +157,10 @@ class Members:
         return True
 
     def on_beat(self, node: int, incarnation: int, beat: Beat, now: float) -> bool:
-        """Handle a beat and the ones it relays; return False if that incarnation has ended."""
+        """Handle a beat and its relayed beats.
+
+        Returns False if the sender's incarnation has ended.
+        """
         member = self._members.get(node)
         if member is None or member.incarnation != incarnation:
             member = self._find_or_add(node, incarnation, beat.number, now)

@@ -4,9 +4,9 @@ Other nodes discover a new node within `REFRESH_S`, or sooner if it connects to 
 unregisters itself when it stops. A node that has been silent for `FORGET_AFTER_S` is unregistered
 by its peers, and registers again if it is in fact still alive.
 
-A node's row also shows whether two instances of it are running: the one that finds a newer
-incarnation there was replaced, and must stop. That happens when two machines run the same node, or
-when a node was frozen until its replacement had started.
+A node's row also reveals duplicate instances. An instance that finds a newer incarnation in its own
+row has been replaced and must stop. This happens when two machines run the same node, or when a
+node was frozen until after its replacement started.
 """
 
 from __future__ import annotations
@@ -97,7 +97,7 @@ class Peers:
                 self.replaced.set()
                 await self._store.write(nodes.record_replaced, self.own, socket.gethostname())
         elif found.incarnation == self.own.incarnation and not found.http:
-            # Other nodes marked this one as gone, but it is alive.
+            # Peers have unregistered this node, but it is still running.
             await self._store.write(
                 nodes.announce,
                 found.number,

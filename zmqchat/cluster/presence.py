@@ -73,7 +73,7 @@ class ClusterPresence:
     def _hold_ends(self) -> float:
         """Return when the hold ends. After a long outage, allow time for the logs to sync.
 
-        Once they are in sync, a user who appears in none of them is known to be offline.
+        Once the logs are in sync, a user who appears in no log is known to be offline.
         """
         if not self.after_outage or self._sync.all_in_sync():
             return self._quiet_until

@@ -184,7 +184,7 @@ class PeerLogs:
         return (log.version, log.hash) if log is not None else (0, 0)
 
     def is_up_to_date(self, node: int, incarnation: int, version: int, version_hash: int) -> bool:
-        """Whether the copy is complete, given the version and hash of its owner."""
+        """Whether the copy is complete, given the version and hash reported by its owner."""
         log = self._logs.get(node)
         if log is None or log.incarnation != incarnation:
             return version == 0

@@ -21,7 +21,7 @@ from zmqchat.config.schema import Config
 from zmqchat.config.shop import Auth, Files, Retention, Site, Support
 from zmqchat.config.teams import ReadLog, Routing, Team
 
-SINGLE = "-"  # the item of a section that has only one card
+SINGLE = "-"  # the `CardId.item` value for sections that have only one card
 
 # The default values for each section's card.
 DEFAULTS: dict[str, msgspec.Struct] = {

@@ -1,6 +1,6 @@
 """Parser for database server URLs: ``mysql://user@host:port/name?option=value``.
 
-They never contain the password, so that they can be logged.
+These URLs never contain the password, so they are safe to log.
 """
 
 from __future__ import annotations

@@ -86,7 +86,10 @@ def _build_config(raw: object, path: Path, environ: Mapping[str, str]) -> Config
 
 
 def effective_log(log: Log, environ: Mapping[str, str] = os.environ) -> Log:
-    """Return the log settings, overridden by the environment; raise `ConfigError`."""
+    """Return the log settings with environment overrides applied.
+
+    Raises `ConfigError` if an override is invalid.
+    """
     options = {
         key: normalize(environ[name], keys(Log)[key])
         for key, name in LOG_VARIABLES.items()
@@ -133,7 +136,7 @@ def _resolve_database(key: str, url: str, file: Path) -> str:
 def join(
     config: Config, name: str | None, *, http: str, url: str | None = None, mesh: str | None = None
 ) -> tuple[Config, Node]:
-    """Add a node to a configuration that `load` returned; return both.
+    """Add a node to a loaded configuration. Return the new configuration and the node.
 
     Raise `ConfigError` with one line per error. A name that the file lists is an error, so that
     options never override the file.
