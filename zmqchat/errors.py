@@ -1,7 +1,7 @@
 """Exceptions of this package, and the error and close codes of the protocol.
 
-Clients receive a `Refused` as ERROR (key 6) or as a REST response with ``code: 0``. Frames with a
-`BadFrame` are dropped, and counted by reason.
+Clients receive a `Refused` as ERROR (key 6) or as a REST response with ``code: 0``. Mesh frames
+that raise `BadFrame` are dropped and counted by reason.
 """
 
 from __future__ import annotations
@@ -121,7 +121,7 @@ class DatabaseDown(StartError):  # noqa: N818 - names a state
 
 
 class NodeReplaced(StartError):  # noqa: N818 - names a state
-    """Another instance of this node is running; supervisors must not restart this one."""
+    """A newer instance of this node is running. Supervisors must not restart the old instance."""
 
 
 class StoreUnavailable(ZmqchatError):  # noqa: N818 - names a state
@@ -138,7 +138,7 @@ class Refused(ZmqchatError):  # noqa: N818 - a response to the client, not a bug
     ``client_id`` is the client's own id for the rejected message, if it sent one.
     """
 
-    data: object = None  # details for programs, in a REST response
+    data: object = None  # machine-readable details for the REST response
 
     def __init__(self, code: ErrorCode, detail: str = "", client_id: str | None = None) -> None:
         super().__init__(f"{code.text}: {detail}" if detail else code.text)

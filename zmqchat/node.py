@@ -63,8 +63,8 @@ RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and
 # Python's default of 700, scanning them took a fifth of the time of a connect, and more frequent
 # full collections delayed 10,000 clients by 100 ms.
 GC_THRESHOLDS = (10_000, 2, 1000)
-# How long a thread may run while others wait. A message changes threads a dozen times until it is
-# acknowledged; with Python's default of 5 ms, it waited that long each time during a search.
+# How long a thread may run while others wait. A message switches threads a dozen times before it is
+# acknowledged. During a search, each switch would otherwise take Python's default of 5 ms.
 SWITCH_INTERVAL_S = 0.0001
 
 
@@ -145,8 +145,9 @@ async def running(
     *,
     wait_for_db: bool = False,
 ) -> AsyncIterator[RunningNode]:
-    """Start a node, and stop it when the block is left; it is ready after `RunningNode.join`.
+    """Start a node, and stop it when the context exits.
 
+    The node is ready once `RunningNode.join` returns.
     ``stopping`` is set when an operator asks the node to stop.
     """
     stopping = stopping or asyncio.Event()
@@ -222,7 +223,10 @@ async def running(
 
 
 async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
-    """Open the database; wait for a server that is down, until ``stopping`` is set."""
+    """Open the database.
+
+    If the server is down, retry until ``stopping`` is set. If ``stopping`` is None, do not retry.
+    """
     is_waiting = False
     while True:
         try:

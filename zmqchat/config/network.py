@@ -47,7 +47,7 @@ class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
 
     def __repr__(self) -> str:
-        """Leave the keys out, since logs and errors show this."""
+        """Omit the keys, because the repr appears in logs and error messages."""
         summary = f"{len(self.keys)} keys" if self.keys else "no keys"
         return f"Mesh({self.topology}, insecure={self.insecure}, {summary})"
 
@@ -122,13 +122,16 @@ class Node(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def http_address(self) -> Address:
         """Return the address to listen on for browsers.
 
-        Raise ValueError for a text that `zmqchat.config.load` would have rejected.
+        Raises `ValueError` for an address that `zmqchat.config.load` would have rejected.
         """
         if (address := parse_listener(self.http)) is None:
             raise ValueError(f"{self.name}: expected {LISTENER.expected}, got {self.http}")
         return address
 
     def public_url(self, port: int, *, secure: bool = False) -> str:
-        """Return the URL for browsers, with the port actually bound; ``secure`` means TLS."""
+        """Return the URL for browsers.
+
+        ``port`` is the port that was actually bound. Set ``secure`` if the node uses TLS.
+        """
         scheme = "https" if secure else "http"
         return self.url or f"{scheme}://{self.http_address._replace(port=port)}"

@@ -54,7 +54,7 @@ def _make_shift(
     end_min: str | None,
     end_am_pm: str | None,
 ) -> Shift | None:
-    """Return a shift from two times, None if they are invalid or ambiguous."""
+    """Build a shift, or return None if its times are invalid or ambiguous."""
     end = _to_minutes(end_h, end_min, end_am_pm)
     start = _to_minutes(start_h, start_min, start_am_pm)
     if end_am_pm and not start_am_pm:  # 1-5pm is all in the afternoon, 9-5pm is not
@@ -91,7 +91,10 @@ def normalize_zone(text: str) -> str:
 
 
 def normalize_date(text: str) -> str:
-    """Convert ``25.12.2026`` and ``2026/12/25`` to 2026-12-25; 1/2/2026 is ambiguous."""
+    """Convert ``25.12.2026`` and ``2026/12/25`` to 2026-12-25.
+
+    Ambiguous dates such as 1/2/2026 are returned unchanged.
+    """
     match = _DATE.fullmatch(unicodedata.normalize("NFKC", text).strip())
     if match is None:
         return text

@@ -61,8 +61,8 @@ def _format_file(header: str, names: Iterable[str]) -> str:
 
 # Sections that may differ between nodes, such as file paths and proxies.
 _PER_NODE_SECTIONS = frozenset({"nodes", "database", "tls", "trusted_proxies", "operators", "log"})
-# Keys that the previous release lacks. They count only when set, so that both releases compute the
-# same hashes for the same file.
+# Keys that the previous release lacks. They are hashed only when set, so that both releases compute
+# the same hashes for the same file.
 _NEW_KEYS: dict[type, set[str]] = {
     Config: {"retention", "teams", "routing", "read_log"},
     Site: {"language", "away_message", "contact"},

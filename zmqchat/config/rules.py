@@ -36,7 +36,7 @@ def find_warnings(config: Config) -> Iterator[str]:
 
 
 def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: bool) -> str:
-    """Return an endpoint to bind unchanged; raise `ConfigError` if it is invalid."""
+    """Validate a bind endpoint and return it unchanged, or raise `ConfigError`."""
     if (address := parse_endpoint(text)) is None:
         raise ConfigError(f"{path}: expected {ENDPOINT.expected}, got {text}")
     if address.port >= MESH_PORTS_END:
@@ -61,7 +61,10 @@ _Named = TypeVar("_Named", Node, Forwarder)
 
 
 def find_node(config: Config, name: str | None = None) -> Node:
-    """Return the named node, or the only node if ``name`` is None; raise `ConfigError`."""
+    """Return the named node, or the only node if ``name`` is None.
+
+    Raises `ConfigError` if the name is unknown, or if a name is needed to choose a node.
+    """
     return _find_by_name("node", config.nodes, name)
 
 

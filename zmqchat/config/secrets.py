@@ -27,7 +27,7 @@ from zmqchat.file_access import describe_os_error
 SECRET_VARIABLE = "ZMQCHAT_SECRET"  # nosec B105 # noqa: S105 - the name of the variable
 MIN_SECRET_BYTES = 32
 KEYS_VARIABLE = "ZMQCHAT_MESH_KEYS"
-MAX_KEYS = 2  # the current one, and the previous or next one
+MAX_KEYS = 2  # the current key, plus the previous or next key during a rotation
 
 
 def mesh_keys(
@@ -110,7 +110,7 @@ def _key_errors(where: str, keys: list[str]) -> Iterator[str]:
 
 
 def site_secrets(config: Config) -> dict[str, bytes]:
-    """Read the secret of each site that has one; raise `ConfigError`.
+    """Read the secret of each site that has one. Raises `ConfigError` on failure.
 
     White space and a byte-order mark around a secret are ignored, since editors add them.
     """
@@ -132,7 +132,7 @@ def webhook_secrets(config: Config) -> list[bytes]:
 
 
 def mail_password(config: Config) -> str | None:
-    """Read the password for the mail server, if it needs one; raise `ConfigError`."""
+    """Read the SMTP password, if configured. Raises `ConfigError` if the file is unreadable."""
     path = config.mail.password_file
     if path is None:
         return None
@@ -181,10 +181,11 @@ def _read(key: str, path: Path) -> bytes:
 
 
 def read_cluster_secret(environ: Mapping[str, str] = os.environ) -> bytes | None:
-    """Read the cluster's secret, None if the environment has none; raise `ConfigError`.
+    """Read the cluster secret from the environment, or return None if it is not set.
 
-    It is not in the file, so that it is not printed with the configuration. White space is part of
-    it, for compatibility with existing signatures: visitors keep their identity for a year.
+    The secret is kept out of nodes.yaml so that it is never printed with the configuration.
+    White space is not stripped, because that would invalidate existing visitor identities, which
+    last a year. Raises `ConfigError` if the secret is too short.
     """
     secret = os.fsencode(environ.get(SECRET_VARIABLE, ""))
     return _check_length(SECRET_VARIABLE, secret) if secret else None

@@ -16,7 +16,10 @@ _BOMS = (
 
 
 def decode(data: bytes, errors: str = "strict") -> str:
-    """Decode UTF-8, or UTF-16 with a byte-order mark; raise ValueError that names the line."""
+    """Decode UTF-8, or UTF-16 with a byte-order mark.
+
+    Raises `ValueError` with the line number if decoding fails.
+    """
     bom, encoding = next(((m, e) for m, e in _BOMS if data.startswith(m)), (b"", "utf-8"))
     try:
         return data.removeprefix(bom).decode(encoding, errors)

@@ -36,7 +36,7 @@ class _Loader(yaml.SafeLoader):
     depth = 0
 
     def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
-        """Build a node; the plain loader recurses until it hits the recursion limit."""
+        """Build a node with a depth limit, since the base loader would hit the recursion limit."""
         if self.depth > _MAX_DEPTH:
             raise yaml.composer.ComposerError(
                 problem=f"nested more than {_MAX_DEPTH} levels deep",

@@ -13,7 +13,7 @@ Guarantees, which the contract tests check for every implementation:
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a beat.
 - **Invalid frames** are dropped and counted by reason; they never reach the sink.
-- Nothing here blocks. The sink is called only from the event loop's thread, for at most
+- No method blocks. The sink is called only from the event loop's thread, for at most
   `DRAIN_LIMIT` frames before the loop continues with other work.
 """
 
@@ -61,7 +61,7 @@ class Sink(Protocol):
         """
 
     def on_connected(self) -> None:
-        """Handle a connection from another node, which may be a new one; must not raise.
+        """Handle an incoming connection, possibly from a newly added node. Must not raise.
 
         Not called with forwarders, where nodes do not connect to each other.
         """

@@ -91,8 +91,8 @@ class ForwarderProxy:
             self._authenticator.close()
 
     def _run_proxy(self) -> None:
-        # After a SIGSTOP any thread may receive a signal. If this one did, it would not wake the
-        # main thread, which runs the handlers.
+        # After a SIGSTOP any thread may receive a signal. A signal sent to this thread would not
+        # wake the main thread, which runs the handlers.
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
         try:
             zmq.proxy(self._frontend, self._backend)

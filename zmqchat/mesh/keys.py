@@ -1,7 +1,8 @@
 """CURVE authentication at both ends of every link, with a key pair shared by all processes.
 
-The binding end uses it as its server key, and the `Authenticator` checks its peers. The connecting
-end presents it and expects the same key from the server. So both prove that they have the secret.
+The binding end uses the pair as its server key, and the `Authenticator` checks its peers. The
+connecting end uses the same pair as its client key, and expects the server to use it too. Both ends
+thereby prove that they have the secret.
 
 During a key rotation there are two pairs. A CURVE server has one secret and does not reveal
 which, so the connecting end switches to the other pair after `MAX_FAILURES` failed handshakes.

@@ -83,7 +83,7 @@ _TRANSITIONS: dict[Link | None, frozenset[Link]] = {
 class Links:
     """Connects one socket to endpoints and keeps it connected.
 
-    ``on_socket_call`` is called after every call on the socket, so that it is read again.
+    ``on_socket_call`` is called after every call on the socket, to schedule another read.
     ``on_change`` is called with the unresolved endpoint when its link first comes up, and on every
     later state change.
     """

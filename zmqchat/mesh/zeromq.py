@@ -60,7 +60,7 @@ class _ZeroMqBus:
         self._context: zmq.SyncContext = zmq.Context()
         self._dispatcher = FrameDispatcher(codec, self.counts)
         self._sink: Sink | None = None
-        self._loop: asyncio.AbstractEventLoop | None = None  # None until it is started
+        self._loop: asyncio.AbstractEventLoop | None = None  # None until `start` is called
         self._resolver = HostResolver(look_up)
         self._links: list[Links] = []
         self._parcel: list[bytes] = []  # chat frames to send in this event-loop iteration

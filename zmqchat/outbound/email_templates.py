@@ -112,7 +112,10 @@ def build_email(
     links: MailLinks,
     message_id: str,
 ) -> EmailMessage:
-    """Build an e-mail with answers; both addresses must be as `smtp_address` returns them."""
+    """Build an e-mail that quotes agent replies.
+
+    ``sender`` and ``to`` must already be encoded with `smtp_address`.
+    """
     strings = _strings(language, branding)
     subject = strings["subject"].format(name=strings["name"])
     mail = _new_mail(strings["name"], sender, to, subject, message_id)

@@ -70,7 +70,10 @@ class Mailer:
 
     @property
     def server(self) -> MailServer:
-        """The current server. It must have a public address only if it was set in the browser."""
+        """The current SMTP server.
+
+        A server set in the browser must have a public address, unless ``mail.internal`` is set.
+        """
         mail = self._settings.config.mail
         internal = mail.internal or self._settings.is_locked("mail", "-", "server")
         return MailServer(mail, self._settings.mail_password, internal)
@@ -97,7 +100,7 @@ class Mailer:
         )
 
     async def send(self, events: Sequence[QueuedEvent]) -> int:
-        """Send one mail for all of these answers, if it is needed."""
+        """Send a single e-mail with the unread replies, once it is due."""
         payloads = [event.event for event in events if event.event is not None]
         answers = await self._unread_answers(payloads)
         if not answers:
@@ -108,7 +111,7 @@ class Mailer:
         now_ms = self._now_ms()
         customer = payloads[0].conversation
         is_online = customer in self._cluster.online.users or self._cluster.problem() is not None
-        if is_online:  # the customer may still read it there, for up to half a day
+        if is_online:  # allow up to half a day for the customer to read the reply in the chat
             return sum(now_ms - event.at_ms > MAX_AGE_MS // 2 for event in events) or DEFERRED
         if now_ms - events[0].at_ms < self.server.settings.after_s * 1000:
             return DEFERRED
@@ -125,7 +128,7 @@ class Mailer:
     async def _build(
         self, first: webhooks.Event, answers: Sequence[Message]
     ) -> OutgoingMail | None:
-        """Build the mail; return None without an address, or if the customer has unsubscribed."""
+        """Build the e-mail. Returns None if the customer has no valid address or unsubscribed."""
         customer = first.conversation
         profile = await self._store.read(customer_profile.find, customer)
         if not profile.preferred_email:

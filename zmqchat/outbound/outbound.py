@@ -127,7 +127,10 @@ class Outbound:
     # Webhooks.
 
     async def test_webhook(self, item: str) -> SendResult:
-        """Post a sample event, even to a paused webhook; raise `Refused` for an unknown one."""
+        """Post a sample event, even to a paused webhook.
+
+        Raises `Refused` if the webhook is unknown.
+        """
         receiver = self._receiver_name(item)
         if await self._store.read(restore_hold.is_held):
             return _HELD

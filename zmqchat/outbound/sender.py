@@ -73,7 +73,7 @@ class Channel(Protocol):
     async def send(self, events: Sequence[QueuedEvent]) -> int:
         """Send a conversation's oldest events.
 
-        Return how many are finished, 0 after a failure, or `DEFERRED`.
+        Return the number of events handled, 0 after a failure, or `DEFERRED`.
         """
 
 
@@ -177,7 +177,7 @@ class Sender:
                 self._delivered += [event.row for event in events[:done]]
                 events = events[done:]
         except StoreUnavailable:
-            pass  # the next poll logs it
+            pass  # the next poll logs the outage
         finally:
             self._finished.append(conversation)
             self._poll_task.run_soon()
@@ -192,7 +192,7 @@ class Sender:
             return 0
 
     async def _store_results(self) -> None:
-        """Store the results; then the next events of these conversations may be sent."""
+        """Store the delivery results, which unblocks each conversation's next events."""
         delivered, failures, finished = self._delivered, self._failures, self._finished
         self._delivered, self._failures, self._finished = [], [], []
         if delivered or failures:

@@ -46,7 +46,10 @@ class MailServer(NamedTuple):
         return smtp_address(clean_email(self.settings.sender)) if self.settings.sender else ""
 
     async def submit(self, mail: OutgoingMail) -> str:
-        """Send a mail and return the server's reply; raise `SMTPException` or `OSError`."""
+        """Send an e-mail and return the server's reply.
+
+        Raises `SMTPException` or `OSError` on failure.
+        """
         settings = self.settings
         address = parse_address(settings.server or "")
         if address is None:
@@ -77,7 +80,7 @@ class MailServer(NamedTuple):
         return reply
 
     async def _connect(self, host: str, port: int) -> socket.socket:
-        """Connect to the first allowed address of a host that answers."""
+        """Try the host's allowed addresses in order, and return the first connection made."""
         with contextlib.closing(CheckedResolver(internal=self.internal)) as resolver:
             addresses = await resolver.resolve(host, port)
         reason = ""
@@ -100,7 +103,7 @@ async def _open_socket(family: int, address: Any) -> socket.socket:
 
 
 def describe_error(error: Exception) -> tuple[int | None, str]:
-    """Return the server's reply code, if it replied, and the text of a failure."""
+    """Return the SMTP reply code (None if there was no reply) and the error message."""
     if isinstance(error, aiosmtplib.SMTPRecipientsRefused):
         (error,) = error.recipients
     if isinstance(error, aiosmtplib.SMTPResponseException) and error.code > 0:

@@ -58,7 +58,7 @@ class WebhookClient:
         self._resolver = CheckedResolver(internal=webhook.internal)
         self._client = SimpleAsyncHTTPClient(
             force_instance=True,
-            max_clients=MAX_CONCURRENT + 1,  # one for a test event
+            max_clients=MAX_CONCURRENT + 1,  # one extra slot for a test event
             resolver=self._resolver,
         )
 

@@ -114,7 +114,7 @@ def encode_read(conversation: str, seq: int, reader: str) -> bytes:
 
 
 def encode_case(conversation: str, case: Case, entry: Entry | None) -> bytes:
-    """CASE (key 14), for agents only; with the entry that changed the case, if any."""
+    """CASE (key 14), for agents only. Includes the entry that changed the case, if any."""
     data = {"conversation": conversation, "case": case, "entry": entry}
     return _encode({"key": Key.CASE, "data": data})
 
@@ -184,7 +184,10 @@ def message_frame(message: Message) -> bytes:
 
 
 def team_frame(here: Sequence[str], gone: Sequence[str]) -> bytes:
-    """TEAM (key 15): the agents who are here, and those who just left and keep their cases."""
+    """TEAM (key 15): agent presence.
+
+    ``here`` lists available agents. ``gone`` lists agents who just left but keep their cases.
+    """
     return _frame(Key.TEAM, {"here": here, "gone": gone})
 
 
@@ -203,7 +206,7 @@ def announcement_frame(announcement: Announcement) -> bytes:
 
 
 def re_open_frame(node: str, create_time: str) -> bytes:
-    """RE_OPEN (key 4): the user has logged in on ``node``, and this session is closed."""
+    """RE_OPEN (key 4): this session was replaced by a newer login on ``node``."""
     return _frame(Key.RE_OPEN, {"node": node, "createTime": create_time})
 
 

@@ -53,8 +53,8 @@ class ChatFrame(msgspec.Struct, frozen=True, gc=False):
     kind: ChatKind
     audience: Audience
     conversation: str
-    # The seq of a message or read mark, the version of a case, or for typing a counter of the
-    # origin.
+    # Depends on ``kind``: a message or read mark seq, a case version, or the origin's typing
+    # counter.
     seq: int
     body: bytes  # sent to browsers unchanged
     republished: bool = False  # sent again for a duplicate, since the first frame may be lost

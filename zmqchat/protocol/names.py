@@ -96,7 +96,10 @@ def normalize_name(text: str) -> str:
 
 
 def parse_name(text: str, label: str = "name") -> str:
-    """Normalize and check a name entered by a user; raise `Refused` with ``bad_name``."""
+    """Normalize and check a name entered by a user.
+
+    Raises `Refused` with ``bad_name`` if the name is invalid.
+    """
     return check_name(normalize_name(text), label)
 
 

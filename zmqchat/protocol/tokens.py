@@ -3,11 +3,12 @@
 Tokens are JSON Web Tokens with HS256. Each purpose has its own key, derived from the cluster's
 secret and name, so a token for another purpose or cluster has a wrong signature. Callers pass the
 time, in milliseconds since 1970. PyJWT reads site tokens. The cluster's own tokens
-always have the same header, and each visit needs three of them, so they are signed and checked
-here, in a fifth of the time.
+always have the same header, and each visit needs three of them, so this module signs and verifies
+them directly, five times faster than PyJWT.
 
-A proof is the name of a login's session with an HMAC over user and name. A page offers it as a
-WebSocket subprotocol, the only header that browsers let it choose; a node never selects it.
+A proof consists of a login's session name and an HMAC over the user and session names. A page sends
+the proof as a WebSocket subprotocol, because browsers let scripts set no other handshake header.
+Nodes never select that subprotocol.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ class Proofs:
         return base64.urlsafe_b64encode(proof).decode().rstrip("=")
 
     def check(self, user: str, text: str) -> str | None:
-        """Return the session that a proof is for, None if the proof is not valid for this user."""
+        """Return the proof's session name, or None if the proof is invalid for this user."""
         try:
             proof = base64.urlsafe_b64decode(text + "=" * (-len(text) % 4))
             session = proof[_DIGEST_BYTES:].decode()
@@ -129,7 +130,7 @@ class SiteClaims(RawFacts, frozen=True, kw_only=True):
 
     @property
     def user(self) -> str:
-        """The name of the user's account here."""
+        """The user's zmqchat account name."""
         return f"{self.iss}:{self.sub}"
 
 
@@ -162,7 +163,7 @@ class Tokens:
         return token
 
     def command(self, now_ms: int) -> str:
-        """Create the Authorization header of an operator command."""
+        """Create the Authorization header for a CLI command."""
         now_s = now_ms // 1000
         token = UserToken("operator", "", "", now_s, now_s + COMMAND_LIFETIME_S)
         return f"{COMMAND_SCHEME} {self.make(Purpose.COMMAND, token)}"

@@ -24,7 +24,7 @@ class EventKind(enum.StrEnum):
     WAITING = "waiting"  # the customer starts waiting for an answer
     DONE = "done"
     RATED = "rated"
-    ANSWER = "answer"  # the desk wrote; only for e-mails
+    ANSWER = "answer"  # An agent replied. Used for e-mail notifications only.
 
 
 WEBHOOK_KINDS = tuple(str(kind) for kind in EventKind if kind is not EventKind.ANSWER)
@@ -39,7 +39,7 @@ class Rated(msgspec.Struct, frozen=True):
 
 
 class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
-    """The body of a webhook request, with the fields of its kind."""
+    """A webhook request body. The event kind determines which optional fields are set."""
 
     id: str  # the same for all retries
     kind: str
@@ -47,7 +47,7 @@ class Event(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     conversation: str
     display_name: str  # the customer's display name
     message: Message | None = None
-    case: Case | None = None  # its current state
+    case: Case | None = None  # the current case state
     rating: Rated | None = None
     test: bool = False  # sample data, sent at an admin's request
 

@@ -61,7 +61,10 @@ def change(
     raw_values: Mapping[str, Any],
     expected: Mapping[str, Any],
 ) -> Card:
-    """Change some values of a card, and create it if necessary; raise `Refused`."""
+    """Update a card's values, creating the card if necessary.
+
+    Raises `Refused` if the change is invalid or conflicts with another admin's change.
+    """
     values = parse_changes(card_id, raw_values)
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
@@ -93,7 +96,10 @@ def change_all(
 
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
-    """Delete a site, webhook or team, or reset another card, with its secret; raise `Refused`."""
+    """Delete a site, webhook or team, or reset any other card.
+
+    The card's secret is deleted too. Raises `Refused` if the card cannot be deleted.
+    """
     if card_id.section == "site" and shop_settings.has_customers(transactions.reader, card_id.item):
         raise InvalidSetting([problem(card_id, "name", "in_use", "the site has customers")])
     with _edit_transaction(transactions, editor) as edit:
@@ -110,7 +116,10 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
 
 
 def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secret: str) -> Card:
-    """Replace the secret of a card; an empty one deletes it. Raise `Refused`."""
+    """Replace a card's secret, or delete the secret if ``secret`` is empty.
+
+    Raises `Refused` if the change is not allowed.
+    """
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.secret_state == SecretState.FILE:
@@ -150,7 +159,7 @@ def _edit_transaction(transactions: Transactions, editor: Editor) -> Iterator[_E
 
 
 class _Edit:
-    """The writes of one transaction; `record` completes each of them."""
+    """Writes settings within one transaction. Each write must end with a call to `record`."""
 
     def __init__(self, transactions: Transactions, editor: Editor, now_ms: int) -> None:
         self._transactions = transactions
@@ -192,7 +201,7 @@ class _Edit:
     def save(self, card: Card, changes: Values) -> None:
         if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
             raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites, webhooks and teams")
-        # Keep the keys of a newer release, and the safe values that replace damaged ones.
+        # Keep the keys of a newer release, and the safe values that replace corrupt values.
         stored = (decode_values(card.row) or {}) | card.stored
         values = {path: value for path, value in stored.items() if path not in changes}
         text = msgspec.json.encode(values | without_defaults(card.id.section, changes)).decode()
@@ -247,7 +256,10 @@ def _locked_values(card: Card, values: Values) -> Iterator[SettingProblem]:
 
 
 def _is_internal(url: str) -> bool:
-    """Recognize obvious cases early; `outbound` checks the resolved address on every connect."""
+    """Whether a URL is obviously internal, without resolving its host.
+
+    `outbound` checks the resolved address on every connection.
+    """
     host = urlsplit(url).hostname or ""
     try:
         return not ipaddress.ip_address(host).is_global

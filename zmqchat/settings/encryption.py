@@ -19,7 +19,10 @@ class SecretCipher:
         return self._fernet(purpose).encrypt(secret.encode()).decode()
 
     def decrypt(self, encrypted: str, purpose: str) -> bytes | None:
-        """Return None if the value is damaged, or has another purpose or cluster secret."""
+        """Decrypt a stored secret.
+
+        Returns None if the value is corrupt, or if the purpose or cluster secret does not match.
+        """
         try:
             return self._fernet(purpose).decrypt(encrypted.encode())
         except InvalidToken:

@@ -23,7 +23,10 @@ POLL_INTERVAL_S = 3.0  # polling picks up CLI changes and changes whose mesh fra
 
 
 class LiveSettings:
-    """The configuration and secrets in effect; ``announce`` makes other nodes reload theirs."""
+    """The configuration and secrets in effect.
+
+    ``announce`` notifies the other nodes to reload their settings.
+    """
 
     def __init__(
         self, sources: SettingsSources, store: Store, announce: Callable[[], object]
@@ -75,7 +78,7 @@ class LiveSettings:
         self._callbacks.append(callback)
 
     async def changed(self) -> None:
-        """Apply a committed change on this node, and notify the others."""
+        """Apply a committed change on this node, and notify the other nodes."""
         self._announce()
         await self.reload()
 

@@ -71,7 +71,7 @@ class SettingsSources:
 
 
 def read_file_secrets(file: Config) -> dict[CardId, bytes]:
-    """Read the secret files that nodes.yaml names; raise `ConfigError`."""
+    """Read the secret files listed in nodes.yaml. Raises `ConfigError` on failure."""
     secrets = {CardId("site", name): secret for name, secret in site_secrets(file).items()}
     for hook, secret in zip(file.webhooks, webhook_secrets(file), strict=True):
         secrets[CardId("webhook", webhook_id(hook.url))] = secret
@@ -82,7 +82,7 @@ def read_file_secrets(file: Config) -> dict[CardId, bytes]:
 
 
 def read_sources(transactions: Transactions, file: Config) -> SettingsSources:
-    """Return the sources for a command, which must not create the cluster's secret."""
+    """Return the sources for a CLI command, without creating a cluster secret."""
     with transactions.database.connection_context():
         stored = settings.get(transactions.database, settings.CLUSTER_SECRET)
     secret = read_cluster_secret() or bytes.fromhex(stored or "")
@@ -90,7 +90,10 @@ def read_sources(transactions: Transactions, file: Config) -> SettingsSources:
 
 
 def read_settings(transactions: Transactions, file: Config) -> MergedSettings:
-    """Return the settings in effect, for a command; raise `ConfigError`."""
+    """Return the effective settings for a CLI command.
+
+    Raises `ConfigError` if a secret file or ``ZMQCHAT_SECRET`` is unusable.
+    """
     sources = read_sources(transactions, file)
     with transactions.database.connection_context():
         return MergedSettings(sources, shop_settings.read(transactions.database))
@@ -98,7 +101,7 @@ def read_settings(transactions: Transactions, file: Config) -> MergedSettings:
 
 @dataclasses.dataclass(repr=False)
 class Card:
-    """A card with its effective values."""
+    """A card (a group of settings that are edited together) with its effective values."""
 
     id: CardId
     part: Any  # its section of the configuration, such as a `Site`
@@ -129,7 +132,7 @@ def new_card(card_id: CardId) -> Card:
 
 
 def decode_values(row: CardRow) -> Values | None:
-    """Return the unvalidated values of a row, None if it is damaged."""
+    """Return a row's unvalidated values, or None if the row is corrupt."""
     try:
         return msgspec.json.decode(row.value, type=Values)
     except (msgspec.DecodeError, RecursionError):
@@ -212,7 +215,7 @@ class MergedSettings:
                 self.problems.append(error.message)
 
     def _take_file_webhook(self, card_id: CardId, stored: Values) -> Card | None:
-        """Remove and return the webhook in nodes.yaml that has the URL of a stored one."""
+        """Remove and return the webhook in nodes.yaml whose URL matches the stored webhook."""
         if card_id.section == "webhook":
             for card in self._section("webhook"):
                 if card.part.url == stored.get("url") and card.row.version == 0:
@@ -264,7 +267,7 @@ def duplicate_url(card_id: CardId) -> SettingProblem:
 def _cards_in_file(sources: SettingsSources) -> Iterator[Card]:
     for card_id, part in file_cards(sources.file).items():
         locked = list(without_defaults(card_id.section, get_card_values(card_id.section, part)))
-        if "hours.weekdays" in locked:  # single days would override it
+        if "hours.weekdays" in locked:  # per-day hours would override the weekday hours
             locked += [day for day in _WEEKDAYS if day not in locked]
         secret = sources.file_secrets.get(card_id)
         yield Card(

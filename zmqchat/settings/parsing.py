@@ -37,7 +37,7 @@ _URL = re.compile(r"(?:(?P<scheme>[A-Za-z]+)://)?(?P<host>[^/?#\s]+)(?P<rest>(?:
 
 
 class SettingProblem(msgspec.Struct, frozen=True):
-    """Why a value was rejected; ``reason`` is a stable code; see docs/settings.md."""
+    """Why a value was rejected. ``reason`` is a stable code (see docs/settings.md)."""
 
     path: str
     reason: str
@@ -75,7 +75,10 @@ def check_id(section: str, item: str) -> CardId:
 
 
 def parse_changes(card: CardId, raw_values: Mapping[str, Any]) -> Values:
-    """Return the normal form of each value; empty ones become the default. Raise `Refused`."""
+    """Normalize the values, replacing empty values with their defaults.
+
+    Raises `Refused` if any value is invalid.
+    """
     keys = editable_keys(card.section)
     values = {
         path: _parse(value, keys[path]) if path in keys else value

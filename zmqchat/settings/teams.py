@@ -42,11 +42,14 @@ class TeamDirectory:
         return self.viewer_for(identity.user, identity.role)
 
     def viewer_for(self, user: str, role: Role = Role.AGENT) -> Viewer:
-        """Return an account's access; ``role`` applies if it is not in the directory."""
+        """Return an account's access. ``role`` is used if the account is not in the directory."""
         return self._viewers.get(user) or Viewer(user, self._visible_teams(role, frozenset()))
 
     def members(self, team: str | None) -> frozenset[str]:
-        """Return the enabled members except auditors; without any, the team counts as no team."""
+        """Return a team's enabled members, excluding auditors.
+
+        If the result is empty, the team's conversations are treated as having no team.
+        """
         return self._members.get(team or "", frozenset())
 
     def on_change(self, callback: Callable[[], object]) -> None:

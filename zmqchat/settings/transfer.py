@@ -48,7 +48,10 @@ def _nest(values: Values) -> dict[str, Any]:
 
 
 def from_document(document: object, settings: MergedSettings) -> dict[CardId, Values]:
-    """Return the unvalidated values of each card; raise `ConfigError` or `Refused`."""
+    """Return the unvalidated values of each card.
+
+    Raises `ConfigError` or `Refused` if the document is malformed.
+    """
     sections = _expect_mapping("the file", document)
     hooks = _expect_list("webhooks", sections.pop("webhooks", []))
     teams = _expect_list("teams", sections.pop("teams", []))
@@ -76,7 +79,10 @@ def _by_key(path: str, section: str, key: str, parts: list[Values]) -> dict[Card
 
 
 def shortened_retention(cards: dict[CardId, Values], settings: MergedSettings) -> Retention:
-    """Return the periods that importing these cards would set or shorten; raise `Refused`."""
+    """Return the retention periods that importing these cards would set or shorten.
+
+    Raises `Refused` if a period is invalid.
+    """
     card = settings.cards[CardId("retention")]
     shortened = {
         path: days

@@ -33,7 +33,7 @@ _CUSTOMER_ACCESS_SQL = (
 
 
 def read_token_status(database: Database, name: str, name_hash: str, sign_in: str) -> TokenStatus:
-    """Read the data needed to check a token, by its name and its sign-in."""
+    """Read the data needed to check a token, given its account name and sign-in id."""
     sql = _TOKEN_STATUS_SQL.replace("?", database.param)
     row = database.execute_sql(sql, (name_hash, sign_in, name)).fetchone()
     *account, is_erased, is_signed_out = row

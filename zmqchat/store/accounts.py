@@ -78,7 +78,7 @@ def set_first_password(
 ) -> AccountRecord:
     """Store the hash of an account's first password, its display name, and any new address.
 
-    Raise `Refused` if it already has a password: only an operator may replace that.
+    Raise `Refused` if the account already has a password, which only an operator may replace.
     """
     with transactions.write() as now_ms:
         account = get(transactions.database, name)
@@ -165,7 +165,7 @@ def _new_link(database: Database, now_ms: int, name: str, minutes: int) -> str:
 
 
 def _get_person(database: Database, name: str) -> AccountRecord:
-    """Return the account of a person; raise `Refused` if there is none, or for a bot."""
+    """Return a person's account. Raises `Refused` if the name is unknown or belongs to a bot."""
     account = get(database, name)
     if account.role is Role.BOT:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is a bot and can only use a token")
@@ -175,7 +175,7 @@ def _get_person(database: Database, name: str) -> AccountRecord:
 def _check_no_lockout(database: Database, name: str, by: str | None) -> None:
     """Raise `Refused` if an admin would lock out themselves, or the last admin with a password.
 
-    Commands may do both: an operator can undo it with another command.
+    CLI commands are exempt, because an operator can undo a lockout with another command.
     """
     if by is None:
         return
@@ -241,7 +241,7 @@ def audited(
     by: str | None = None,
     exclusive: bool = False,
 ) -> Iterator[int]:
-    """Run a transaction that ends with an entry in the audit log; yield its time."""
+    """Run a transaction that ends with an audit log entry. Yields the transaction time."""
     with transactions.exclusive() if exclusive else transactions.write() as now_ms:
         yield now_ms
         entry = AuditEntry(action, by or OPERATOR, subject=name, detail=detail)
@@ -297,7 +297,10 @@ def read(database: Database, where: Any = None) -> list[AccountRecord]:
 def get_or_create(
     transactions: Transactions, now_ms: int, name: str, role: Role, display_name: str
 ) -> AccountRecord:
-    """Create an account inside a transaction, unless it exists; raise `Refused` if erased."""
+    """Create an account inside a transaction, unless it already exists.
+
+    Raises `Refused` if the name is invalid or was erased.
+    """
     database, names = transactions.database, transactions.names
     check_name(name)
     check_name(display_name, "display name")
@@ -349,7 +352,10 @@ def ensure_desk_account(transactions: Transactions, name: str, display_name: str
 
 
 def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
-    """Use a one-time link; return its account, None if the link is used, expired or unknown."""
+    """Redeem a one-time link and return its account.
+
+    Returns None if the link is already used, expired or unknown.
+    """
     hashed = link_hash(link)
     database = transactions.database
     with transactions.write() as now_ms:
@@ -366,7 +372,7 @@ def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
 
 
 def link_hash(link: str) -> str:
-    """Hash a link's token for the database; it is random, so a fast hash is safe."""
+    """Hash a link's token for the database. The token is random, so a fast hash is safe."""
     return hashlib.sha256(link.encode(errors="replace")).hexdigest()
 
 

@@ -1,4 +1,4 @@
-"""The append-only audit log of account and settings changes made by nodes and commands."""
+"""The append-only audit log of account and settings changes made by nodes and CLI commands."""
 
 from __future__ import annotations
 

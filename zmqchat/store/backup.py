@@ -57,7 +57,7 @@ PROGRESS_INTERVAL_ROWS = 1000
 
 
 class TableChecksum(msgspec.Struct, frozen=True):
-    """The number of rows of a table, and their hash."""
+    """A table's row count and content hash."""
 
     rows: int
     sha256: str
@@ -79,7 +79,7 @@ class Manifest(msgspec.Struct, frozen=True, rename="camel"):
 
 
 def save(url: str, file: Path, report: ProgressCallback = ignore_progress) -> Manifest:
-    """Write a backup, which appears under its name once it is complete. Blocking.
+    """Write a backup to a temporary file, then rename it to ``file``. Blocking.
 
     Raises `StartError` if the file exists, or the database cannot be read.
     """

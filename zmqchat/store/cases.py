@@ -62,7 +62,7 @@ def act(
     team: str | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
-    """Change a case for an agent, given as account and display name; return its new state.
+    """Apply an agent's action to a case. ``agent`` is an (account, display name) pair.
 
     The assignee changes only if the current one matches ``seen``: if two agents take a case at the
     same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
@@ -137,10 +137,10 @@ def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
 
 
 def mark_waiting(transactions: Transactions) -> int:
-    """Mark customers as waiting if a node without case support stored their message; count them.
+    """Mark customers as waiting if a node without case support stored their message.
 
-    These are customers who wrote the last message, within a week and after the last change of their
-    case. There may be many, so this takes several transactions.
+    This applies if the last message is the customer's, is less than a week old, and is newer than
+    the last case change. Updates run in batches. Returns the number of customers marked.
     """
     is_last = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
@@ -209,7 +209,7 @@ def add_note(
     client_id: str | None,
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
-    """Store an internal note, once for each client id."""
+    """Store an internal note. A retry with the same client id returns the existing note."""
     with transactions.write() as now_ms:
         database = transactions.database
         _check_access(database, viewer, conversation)
@@ -223,10 +223,7 @@ def add_note(
 
 
 def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) -> tuple[Case, Entry]:
-    """Store a customer's rating, one for each time that the case was closed.
-
-    Raise `Refused` while the case is open.
-    """
+    """Store or replace the rating for the latest closure. Raises `Refused` if the case is open."""
     with transactions.write() as now_ms:
         database = transactions.database
         is_customer = ConversationTable.customer == customer
@@ -264,7 +261,7 @@ def find_rating(database: Database, customer: str) -> Entry | None:
 
 
 def list_entries(database: Database, conversation: str, after: int = 0) -> list[Entry]:
-    """Return the entries of a case above an id, oldest first, at most the newest `MAX_ENTRIES`."""
+    """Return the newest `MAX_ENTRIES` case entries with an id above ``after``, oldest first."""
     return _read_entries(database, conversation, CaseEntryTable.id > after)
 
 

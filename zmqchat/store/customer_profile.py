@@ -27,7 +27,7 @@ def find(database: Database, customer: str) -> Details:
 def update(
     transactions: Transactions, customer: str, changes: dict[str, Any]
 ) -> tuple[Details, bool]:
-    """Replace some details; return all of them, and whether anything changed.
+    """Update a customer's details. Returns the full details and whether anything changed.
 
     Raise `Refused` if the customer was erased.
     """

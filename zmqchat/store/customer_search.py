@@ -170,7 +170,7 @@ SOURCES = (
 class WordIndexer:
     """Keeps one source's word index up to date. All methods are blocking.
 
-    Several nodes may do this at the same time: the later ones find nothing to change.
+    Several nodes may index concurrently. The slower nodes simply find nothing to change.
     """
 
     def __init__(

@@ -153,7 +153,7 @@ class Store:
         self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
 
     async def problems(self) -> dict[str, str | None]:
-        """Check the database; return the problem of each check, None if it passed."""
+        """Run the database health checks, and map each to its error, or to None if it passed."""
         try:
             state = await self.read(migrate.schema_state)
         except StoreUnavailable as error:
@@ -186,17 +186,17 @@ class Store:
         - ``superseded``: its author has logged in again since ``login_epoch``
         - ``disabled``: its author's account is disabled
         - ``erased``: its author or its customer was erased
-        - ``no_file``: its author has not uploaded the file here, or has already sent it
+        - ``no_file``: its author did not upload the file to this conversation, or already sent it
         """
         return self._writer.put(Append(draft, done, sys.getsizeof(draft.msg)))
 
     def mark_read(
         self, conversation: str, side: Side, seq: int, done: Callable[[int | None], None]
     ) -> bool:
-        """Raise a read mark to ``seq``, at most to the head; return False if the queue is full.
+        """Advance a read mark to ``seq``, capped at the newest message.
 
-        ``done`` gets the new mark, or None if it did not change: it was already as high, or there
-        is no such conversation.
+        Returns False if the queue is full. ``done`` receives the new mark, or None if the mark did
+        not advance or the conversation does not exist.
         """
         return self._writer.put(Mark(conversation, side, seq, done))
 
@@ -248,11 +248,17 @@ class Store:
         return await self._threads.run(self._indexer.run)
 
     async def seconds_until_scheduled(self, node: int) -> float:
-        """Return the seconds until a node must deliver a scheduled message, infinite if none."""
+        """Return the seconds until a node must deliver a scheduled message.
+
+        Returns infinity if no message is scheduled.
+        """
         return await self.read(scheduled.seconds_until_due, node, self._clock)
 
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
-        """Store one chunk at a time, then pause for as long as it took to let other writes run."""
+        """Store one upload chunk at a time.
+
+        Each write is followed by an equally long pause, so that other writes can run.
+        """
         async with self._chunk_lock:
             started = time.monotonic()
             await self.write(files.add_chunk, upload, number, data, self._file_limits)

@@ -43,12 +43,15 @@ def is_accepted(status: int | None) -> bool:
 
 
 def file_receiver(url: str) -> str:
-    """Return the receiver name of a webhook in nodes.yaml, which all releases share."""
+    """Return the receiver name of a webhook in nodes.yaml. The name is stable across releases."""
     return f"webhook-{_digest(url)}"
 
 
 def stored_receiver(item: str) -> str:
-    """Return the receiver name of a webhook in the database; its queue survives a new URL."""
+    """Return the receiver name of a webhook in the database.
+
+    The name does not depend on the URL, so queued events survive a URL change.
+    """
     return f"{_STORED_PREFIX}{_digest(item)}"
 
 
