@@ -107,6 +107,29 @@ def test_pages_move_to_a_node_of_the_other_version(
     customer.sees("hi")
 
 
+@pytest.mark.parametrize(("listed", "saved"), [("old", "old"), ("old", "new"), ("new", "old")])
+def test_saved_reply_keeps_languages_that_an_old_node_lacks(windows, entrances, listed, saved):
+    outcome = windows.customer(entrances["new"]).page.evaluate(
+        """async ([listed, saved, name]) => {
+            const { Api } = await import("/pages/net/api.js");
+            const { Credentials } = await import("/pages/net/credentials.js");
+            const { NodeList } = await import("/pages/net/nodes.js");
+            const nodes = new NodeList([location.origin]);
+            const api = new Api(nodes, new Credentials(false));
+            await api.saveReply({ name, texts: { de: "Hallo" } });
+            nodes.promote([listed]);
+            await api.replies();
+            nodes.promote([saved]);
+            const edited = { name, insteadOf: name, texts: { fr: "Salut" } };
+            const code = await api.saveReply(edited).catch((error) => error.code);
+            nodes.promote([location.origin]);
+            return [code, (await api.replies()).find((reply) => reply.name === name)?.texts];
+        }""",
+        [entrances[listed], entrances[saved], f"{listed} {saved}"],
+    )
+    assert outcome == ["reply_languages", {"de": "Hallo"}]
+
+
 def test_page_reloads_when_its_version_is_gone(windows: Windows, entrances: dict[str, str]) -> None:
     """Its node was upgraded between the document and its scripts."""
     documents: list[str] = []

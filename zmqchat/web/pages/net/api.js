@@ -225,11 +225,21 @@ export class Api {
   async saveReply(reply) {
     const { en, zh, ...others } = reply.texts;
     const hasOthers = Object.keys(others).length > 0;
-    // Without `texts`, the languages that were not listed are retained.
-    const texts = this.#repliesArePartial && !hasOthers ? undefined : reply.texts;
-    const body = { ...reply, en, zh, texts };
-    const { data } = await this.#request({ path: "/api/replies", body });
-    if (hasOthers && !data.texts) throw new Refused("the node is outdated", "reply_languages");
+    const outdated = new Refused("the node is outdated", "reply_languages");
+    // `texts` replaces all languages, including those that an older node did not list.
+    if (hasOthers && this.#repliesArePartial) throw outdated;
+    const body = { ...reply, en, zh, texts: this.#repliesArePartial ? undefined : reply.texts };
+    const path = "/api/replies";
+    const { data } = await this.#withFailover(
+      (node) => this.#credentials.authFor(node),
+      async (node, auth) => {
+        // Check first: an older node deletes a reply that has neither English nor Chinese.
+        const [first] = hasOthers ? (await sendRequest(node, { path }, auth)).data : [];
+        if (first && !first.texts) throw outdated;
+        return sendRequest(node, { path, body }, auth);
+      },
+    );
+    if (hasOthers && !data.texts) throw outdated;
   }
 
   /** @returns {Promise<Colleague[]>} all team members */

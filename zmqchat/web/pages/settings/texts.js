@@ -9,10 +9,12 @@ import { editReplies } from "../desk/reply-editor.js";
 import { menuControl, segmentedControl } from "../forms/controls.js";
 import { Field } from "../forms/field.js";
 import { button, formCard, hint, labelled, liveRegion, row } from "../forms/parts.js";
+import { Api } from "../net/api.js";
+import { NodeList } from "../net/nodes.js";
 import { make } from "../ui/dom.js";
 import { knownLanguages, languageName } from "../ui/languages.js";
 import { t } from "../i18n.js";
-import { attempt, request } from "./api.js";
+import { attempt, credentials } from "./api.js";
 import { Preview } from "./preview.js";
 import { settingField } from "./setting.js";
 import { currentSite, siteMenu } from "./sites.js";
@@ -118,11 +120,7 @@ function contactCard(site, question) {
 
 /** @param {Card} site */
 function repliesCard(site) {
-  /** @type {import("../desk/reply-editor.js").Api} */
-  const api = {
-    replies: () => request("/api/replies"),
-    saveReply: (reply) => request("/api/replies", reply),
-  };
+  const api = new Api(new NodeList([location.origin]), credentials);
   const list = make("ul", "entries");
   const problem = liveRegion("problem", "alert");
   const add = button(t("replies.new"), () => edit());
