@@ -49,6 +49,17 @@ def test_live_messages_and_history_merge(page: Page) -> None:
     assert shown == [[0, True], [3, 4, 5, 6], 6, False, True]
 
 
+def test_site_text_falls_back_to_the_language_of_the_page(page: Page) -> None:
+    """The widget's `data-greeting` is stored under the languages of the pages only."""
+    text = run(
+        page,
+        "customer/site-settings.js?isolated",
+        """Object.assign(m.site, { language: "de", visitorLanguages: ["de"] });
+        return m.siteText({ en: "Servus", zh: "Servus" });""",
+    )
+    assert text == "Servus"
+
+
 def test_gap_is_detected_and_filled(page: Page) -> None:
     """A gap stays open until the history is loaded; a seq that it lacks does not exist."""
     shown = run(

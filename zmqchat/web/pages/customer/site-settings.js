@@ -36,7 +36,8 @@ export function siteText(texts) {
   const detected =
     site.visitorLanguages.map(baseLanguage).find((code) => code in supported) ?? "en";
   const fromMenu = currentLanguage() === detected ? [] : [currentLanguage()];
-  return chooseText(texts, [...fromMenu, ...site.visitorLanguages, site.language]);
+  const tags = [...fromMenu, ...site.visitorLanguages, site.language, currentLanguage()];
+  return chooseText(texts, tags);
 }
 
 /**
