@@ -216,6 +216,24 @@ def test_sites_locked_values_and_hours(windows, start):
     assert 10_000 < sum(sizes) <= MAX_PAGE_BYTES
 
 
+def test_wizard_rejects_empty_hours(windows, start):
+    page = open_as(windows, start(), "Greta", "/welcome")
+    click(page, "Skip")
+    click(page, "Skip")
+    for label in ("From", "To"):
+        page.get_by_label(label, exact=True).clear()
+    click(page, "Continue")
+    expect(field(page, "Opening hours")).to_contain_text("Enter both times")
+
+
+def test_mail_password_entered_first_is_saved_with_the_server(windows, start):
+    page = open_as(windows, start(mail={"internal": True}), "Greta", "/settings/mail")
+    enter(page, "Password", PASSWORD)
+    expect(field(page, "Password")).to_contain_text("Not saved")
+    enter(page, "Server", "localhost:2525")  # without a sender, nothing is sent
+    is_saved(page, "Password")
+
+
 def test_mail_webhooks_retention_and_upgrade_notice(windows, start, tmp_path, monkeypatch):
     hook = Hook(tmp_path)
     hook.response_body = b"thank you"

@@ -83,6 +83,12 @@ function passwordField(card) {
   card.watch(() => (box.placeholder = card.secret === "stored" ? t("email.password_stored") : ""));
   guardUnload(() => box.value !== "");
   box.addEventListener("change", () => save(box.value));
+  let postponed = ""; // a password that was rejected because there is no server yet
+  card.watch(() => {
+    if (!postponed || !card.values["server"]) return;
+    save(postponed);
+    postponed = "";
+  });
   return field.element;
 
   /** @param {string} password */
@@ -94,6 +100,7 @@ function passwordField(card) {
         if (password === box.value) box.value = "";
         field.showSaved();
       } catch (error) {
+        if (!card.values["server"]) postponed = password;
         if (!(error instanceof Unreachable)) return field.showError(describeProblem(error));
         field.showPending(t("form.offline"));
         // Save the mail server first, because changing it deletes the password.

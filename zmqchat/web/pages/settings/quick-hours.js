@@ -43,7 +43,7 @@ export function quickHours(card) {
 
   async function save() {
     if (hasHours(card) && !isEdited) return true;
-    const { hours } = parseDay(shift.get());
+    const { hours } = parseDay(shift.get() || "-"); // "" would be accepted as closed
     const week = DAYS.map((day) => [day, days.get().includes(day) ? hours : CLOSED]);
     try {
       await card.save({ ...initialZone(card), ...Object.fromEntries(week) });

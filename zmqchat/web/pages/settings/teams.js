@@ -60,7 +60,8 @@ function newTeamField() {
     if (key === "Enter" && !isComposing) add.click();
   });
   // A reused ID would inherit the conversations and webhook filters of a deleted team.
-  const suffix = Date.now().toString(36).slice(-5);
+  const makeSuffix = () => Date.now().toString(36).slice(-5);
+  let suffix = makeSuffix();
   return field.element;
 
   async function create() {
@@ -71,6 +72,7 @@ function newTeamField() {
     const item = [slug(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
     try {
       await new Card({ section: "team", item }).save({ name });
+      suffix = makeSuffix(); // the Back button can restore this page without reloading it
       await navigate(`?team=${item}`);
     } catch (error) {
       field.showError(describeProblem(error));
