@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 import peewee
@@ -10,8 +10,7 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating
-from zmqchat.protocol.client_events import Role, iso_time
-from zmqchat.protocol.names import get_customer_site
+from zmqchat.protocol.client_events import iso_time
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.entry_ids import insert_entry
@@ -26,6 +25,7 @@ from zmqchat.store.paging import batched
 from zmqchat.store.rows import CASE_ROW, make_case
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, may_change
+from zmqchat.store.waits import end_wait, is_answered, last_wait
 
 ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
@@ -88,8 +88,8 @@ def act(
             accounts.set_blocked(transactions, now_ms, conversation, agent[0], blocked=blocked)
         resumed_wait_id: int | None = None
         if act in _WAIT_ACTS:
-            last = _last_wait(database, conversation)
-            if not (act in _WAIT_UNLESS_ANSWERED and _is_answered(database, last, act)):
+            last = last_wait(database, conversation)
+            if not (act in _WAIT_UNLESS_ANSWERED and is_answered(database, last, act)):
                 since = None if last is None else last.since
                 waiting = fn.COALESCE(ConversationTable.waiting_since, since, now_ms)
                 values[ConversationTable.waiting_since] = waiting
@@ -106,7 +106,7 @@ def act(
         if resumed_wait_id is not None:  # the wait continues, and must not count twice
             EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
         if closes_case:
-            _end_wait(database, now_ms, conversation)
+            end_wait(database, now_ms, conversation)
         case, entry = add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
@@ -120,20 +120,6 @@ def _check_access(database: Database, viewer: Viewer, conversation: str) -> None
         rows = fetch_rows(database, table.select(table.team, table.assignee).where(where))
         if not any(may_change(viewer, *row) for row in rows):
             raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
-
-
-def _end_wait(database: Database, now_ms: int, conversation: str) -> None:
-    """End a customer's wait as unanswered; the conversation's row must already be locked."""
-    query = ConversationTable.select(ConversationTable.id, ConversationTable.waiting_since)
-    rows: Any = query.where(ConversationTable.customer == conversation).tuples().bind(database)
-    ((row_id, since),) = rows
-    if since is None:
-        return
-    wait = {"conversation": row_id, "site": get_customer_site(conversation), "since": since}
-    EndedWaitTable.insert(wait, ended_at=now_ms).execute(database)
-    ConversationTable.update(waiting_since=None).where(ConversationTable.id == row_id).execute(
-        database
-    )
 
 
 def mark_waiting(transactions: Transactions) -> int:
@@ -164,36 +150,6 @@ def mark_waiting(transactions: Transactions) -> int:
             )
             rows += update.execute(transactions.database)
     return rows
-
-
-class _LastWait(NamedTuple):
-    """A customer's most recent completed wait."""
-
-    id: int
-    since: int
-    agent: str | None  # who answered; None if the case was closed without an answer
-    is_waiting_again: bool
-
-
-def _last_wait(database: Database, conversation: str) -> _LastWait | None:
-    is_waiting = ConversationTable.waiting_since.is_null(False)
-    waits = EndedWaitTable.select(
-        EndedWaitTable.id, EndedWaitTable.since, EndedWaitTable.agent, is_waiting
-    )
-    own = waits.join(ConversationTable).where(ConversationTable.customer == conversation)
-    for row in fetch_rows(database, own.order_by(EndedWaitTable.id.desc()).limit(1)):
-        return _LastWait(*row)
-    return None
-
-
-def _is_answered(database: Database, last: _LastWait | None, act: Act) -> bool:
-    """Whether the customer was answered already; a bot that hands over has not answered."""
-    if last is None:
-        return True
-    if last.agent is None or act is not Act.GIVE:
-        return last.agent is not None
-    account = accounts.find(database, last.agent)
-    return account is None or account.role is not Role.BOT
 
 
 def _assigned_to(assignee: str | None) -> Any:
