@@ -6,7 +6,7 @@
     a bot writes               same     none                           unchanged
     take, give back            open     unchanged                      the agent, none
     give                       open     unchanged, if not answered     the other agent
-    give to a team             open     unchanged, if not answered     none
+    give to a team             open     unchanged; now, if answered    none
     done                       done     none                           unchanged
     reopen                     open     unchanged, if not answered     unchanged
     wait (mark as unanswered)  open     since the last question        unchanged

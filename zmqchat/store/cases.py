@@ -94,6 +94,10 @@ def act(
                 waiting = fn.COALESCE(ConversationTable.waiting_since, since, now_ms)
                 values[ConversationTable.waiting_since] = waiting
                 resumed_wait_id = None if last is None or last.is_waiting_again else last.id
+            elif team is not None and to is None:
+                # Start a new wait, so that the earlier answer stays in the statistics.
+                waiting = fn.COALESCE(ConversationTable.waiting_since, now_ms)
+                values[ConversationTable.waiting_since] = waiting
         if act in ASSIGNMENT_ACTS:
             values |= _handover(database, to, team) if act is Act.GIVE else {}
             assignee = agent[0] if act is Act.TAKE else to

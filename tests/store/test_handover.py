@@ -1,0 +1,36 @@
+"""A conversation that is given to a team waits for that team's answer."""
+
+import datetime
+import zoneinfo
+
+from tests.store.stores import draft, opened, store_draft
+from zmqchat.protocol.cases import Act
+from zmqchat.protocol.client_events import Role, iso_time
+from zmqchat.store import accounts, assignment, cases, statistics
+
+ANNA = ("anna", "Anna")
+
+
+async def test_answered_conversation_waits_from_the_handover(db):
+    now = 1000
+    async with opened(db, clock=lambda: now) as store:
+        await store.write(
+            accounts.add_user, "ben", role=Role.AGENT, display_name="Ben", password=None
+        )
+        await store_draft(store, draft("u1", "help"))
+        now = 2000
+        await store_draft(store, draft("u1", "I will pass you to Sales", agent="anna"))
+        now = 5000
+        case, _ = await store.write(cases.act, "u1", Act.GIVE, ANNA, team="sales", seen="anna")
+        assert await store.read(assignment.list_unassigned) == [("u1", "sales")]
+
+        now = 8000
+        for act, target in ((Act.TAKE, {}), (Act.GIVE, {"to": "ben"}), (Act.GIVE, {"team": "fr"})):
+            case, _ = await store.write(cases.act, "u1", act, ANNA, seen=case.assignee, **target)
+            assert case.waiting_since == iso_time(5000)
+
+        await store_draft(store, draft("u1", "hello", agent="ben"))
+        day = datetime.date(1970, 1, 1)
+        days = statistics.days_between(day, day, zoneinfo.ZoneInfo("UTC"))
+        numbers = await store.read(statistics.read, days, now)
+        assert (numbers.waiting, numbers.median_ms, numbers.most_ms) == (0, 1000, 3000)
