@@ -109,6 +109,7 @@ def test_pages_move_to_a_node_of_the_other_version(
 
 @pytest.mark.parametrize(("listed", "saved"), [("old", "old"), ("old", "new"), ("new", "old")])
 def test_saved_reply_keeps_languages_that_an_old_node_lacks(windows, entrances, listed, saved):
+    windows.expect_outage()  # browsers log rejected requests
     outcome = windows.customer(entrances["new"]).page.evaluate(
         """async ([listed, saved, name]) => {
             const { Api } = await import("/pages/net/api.js");

@@ -49,7 +49,7 @@ class ReplyChange(msgspec.Struct, rename="camel"):
     """A new or changed saved reply."""
 
     name: str
-    en: str | msgspec.UnsetType = msgspec.UNSET
+    en: str | msgspec.UnsetType | None = msgspec.UNSET
     zh: str | msgspec.UnsetType = msgspec.UNSET
     instead_of: str | None = None  # the reply's previous name
     texts: Annotated[replies.Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
@@ -171,7 +171,7 @@ def _reply_texts(body: ReplyChange) -> replies.Texts:
         texts[language] = text.strip()
     # `en` and `zh` take precedence, because older clients send `texts` back unchanged.
     for language, column in (("en", body.en), ("zh", body.zh)):
-        if column is not msgspec.UNSET:
+        if isinstance(column, str):
             texts[language] = column.strip()
     for text in texts.values():
         _check_length(text)
@@ -197,6 +197,9 @@ class RepliesHandler(ApiHandler):
 
         `texts` maps language tags to texts, and replaces all languages. A request with `en` or `zh`
         sets these two and keeps the others.
+
+        `en: null` is the same as omitting `en`, except that nodes too old to support `texts` reject
+        the request with `bad_json`. Send it with `texts` to avoid losing texts during an upgrade.
         """
         body = self.body(ReplyChange)
         reply = await self.services.store.write(

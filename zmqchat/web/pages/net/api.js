@@ -228,18 +228,15 @@ export class Api {
     const outdated = new Refused("the node is outdated", "reply_languages");
     // `texts` replaces all languages, including those that an older node did not list.
     if (hasOthers && this.#repliesArePartial) throw outdated;
-    const body = { ...reply, en, zh, texts: this.#repliesArePartial ? undefined : reply.texts };
-    const path = "/api/replies";
-    const { data } = await this.#withFailover(
-      (node) => this.#credentials.authFor(node),
-      async (node, auth) => {
-        // Check first: an older node deletes a reply that has neither English nor Chinese.
-        const [first] = hasOthers ? (await sendRequest(node, { path }, auth)).data : [];
-        if (first && !first.texts) throw outdated;
-        return sendRequest(node, { path, body }, auth);
-      },
-    );
-    if (hasOthers && !data.texts) throw outdated;
+    const texts = this.#repliesArePartial ? undefined : reply.texts;
+    // An older node would drop the other languages; `en: null` makes it reject the request.
+    const body = { ...reply, en: hasOthers ? null : en, zh, texts };
+    try {
+      await this.#request({ path: "/api/replies", body });
+    } catch (error) {
+      const isBadJson = error instanceof Refused && error.code === "bad_json";
+      throw isBadJson && error.message.includes("`$.en`") ? outdated : error;
+    }
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
