@@ -226,6 +226,17 @@ def test_wizard_rejects_empty_hours(windows, start):
     expect(field(page, "Opening hours")).to_contain_text("Enter both times")
 
 
+def test_stale_page_does_not_replace_a_new_key(windows, start):
+    staff = start(sites=[{"name": "shop"}])
+    page, stale = (open_as(windows, staff, name, "/settings/website") for name in ("Greta", "Ole"))
+    expect(stale.get_by_text("There is no key yet.")).to_be_visible()
+    click(page, "Create the key")
+    expect(page.get_by_role("button", name="Copy the key")).to_be_visible()
+    click(stale, "Create the key")
+    expect(stale.get_by_text("Another admin has just changed this.")).to_be_visible()
+    expect(stale.get_by_role("button", name="Replace the key")).to_be_visible()
+
+
 def test_mail_password_entered_first_is_saved_with_the_server(windows, start):
     page = open_as(windows, start(mail={"internal": True}), "Greta", "/settings/mail")
     enter(page, "Password", PASSWORD)

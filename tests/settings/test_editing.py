@@ -64,6 +64,15 @@ async def test_only_changes_of_the_same_value_conflict(tmp_path):
         assert data_of(await save("look.colour", "red"))["values"]["look.name"] == name
 
 
+async def test_secret_in_an_unexpected_state_is_kept(tmp_path):
+    async with admin_node(tmp_path) as admin:
+        first = data_of(await admin.post(f"{SHOP}/secret", expected="none"))
+        second = await admin.post(f"{SHOP}/secret", expected="none")
+        assert error_of(second) == (409, "setting_conflict")
+        assert (await admin.cards())[SHOP] == first["card"]
+        assert await admin.secret(SHOP, expected="stored") != first["secret"]
+
+
 async def test_rejected_changes_store_nothing(tmp_path):
     async with admin_node(tmp_path) as admin:
         before = await admin.cards()

@@ -115,15 +115,23 @@ def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
                 edit.change(routing, {"default_team": None})
 
 
-def set_secret(transactions: Transactions, editor: Editor, card_id: CardId, secret: str) -> Card:
+def set_secret(
+    transactions: Transactions,
+    editor: Editor,
+    card_id: CardId,
+    secret: str,
+    expected: SecretState | None = None,
+) -> Card:
     """Replace a card's secret, or delete the secret if ``secret`` is empty.
 
-    Raises `Refused` if the change is not allowed.
+    Raises `Refused` if the change is not allowed, or the secret's state is not ``expected``.
     """
     with _edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         if card.secret_state == SecretState.FILE:
             raise InvalidSetting([problem(card_id, "secret", "locked", _LOCKED)])
+        if expected not in (None, card.secret_state):
+            raise SettingConflict(card)
         if secret and card_id == MAIL and card.part.server is None:
             raise InvalidSetting(
                 [problem(MAIL, "server", "required", "enter it before the password")]

@@ -45,9 +45,10 @@ class CardChange(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class SecretChange(msgspec.Struct, forbid_unknown_fields=True):
-    """The password of the mail server; an empty one deletes it."""
+    """The mail password (an empty one deletes it), and the secret's expected state."""
 
     value: Annotated[str, msgspec.Meta(max_length=1000)] | None = None
+    expected: SecretState | None = None
 
 
 class ChangedSecret(msgspec.Struct, omit_defaults=True):
@@ -82,6 +83,10 @@ class CardsHandler(ApiHandler):
             )
             for card in cards
         ]
+
+    async def refuse_conflict(self, conflict: editing.SettingConflict) -> None:
+        (current,) = await self.describe(conflict.card)
+        self.refuse(conflict.code, conflict.text, {"card": current})
 
 
 class SettingsHandler(CardsHandler):
@@ -124,8 +129,7 @@ class SettingsCardHandler(CardsHandler):
                 editing.change, self.editor, check_id(section, item), body.changes, body.expected
             )
         except editing.SettingConflict as conflict:
-            (current,) = await self.describe(conflict.card)
-            self.refuse(conflict.code, conflict.text, {"card": current})
+            await self.refuse_conflict(conflict)
             return
         await self.services.settings.changed()
         (saved,) = await self.describe(card)
@@ -163,17 +167,24 @@ class SettingsSecretHandler(CardsHandler):
     async def post(self, section: str, item: str) -> None:
         """Generates the secret of a site or webhook, or stores the mail password.
 
-        A generated secret is returned only this once.
+        A generated secret is returned only this once. If `expected` differs from the card's
+        `secret`, the error is `setting_conflict`, with the current `card` in `data`.
         """
-        card_id, secret = check_id(section, item), self.body(SecretChange).value
-        generated = None
+        card_id, body = check_id(section, item), self.body(SecretChange)
+        secret, generated = body.value, None
         if section in ("site", "webhook") and secret is None:
             secret = generated = secrets.token_hex(32)
         elif card_id != MAIL or secret is None:
             raise Refused(
                 ErrorCode.BAD_ARGUMENT, "expected mail with a value, or a site or webhook without"
             )
-        card = await self.services.store.write(editing.set_secret, self.editor, card_id, secret)
+        try:
+            card = await self.services.store.write(
+                editing.set_secret, self.editor, card_id, secret, body.expected
+            )
+        except editing.SettingConflict as conflict:
+            await self.refuse_conflict(conflict)
+            return
         await self.services.settings.changed()
         (saved,) = await self.describe(card)
         self.respond(ChangedSecret(saved, generated))

@@ -4,6 +4,7 @@
  * @typedef {Record<string, any>} Values Setting values by dotted path.
  */
 
+import { Refused } from "../net/rest.js";
 import { setText } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { account, attempt, request, RETRY_MS } from "./api.js";
@@ -59,12 +60,20 @@ export class Card {
 
   /**
    * @param {string} [value] if omitted, the server generates a secret
+   * @param {Card["secret"]} [expected] the change is rejected if the secret is in another state
    * @returns {Promise<string>} the generated secret
    */
-  async setSecret(value) {
-    const { secret, card } = await request(`${this.url}/secret`, { value });
-    this.update(card);
-    return secret;
+  async setSecret(value, expected) {
+    try {
+      const { secret, card } = await request(`${this.url}/secret`, { value, expected });
+      this.update(card);
+      return secret;
+    } catch (error) {
+      if (error instanceof Refused && error.code === "setting_conflict") {
+        this.update(error.data.card);
+      }
+      throw error;
+    }
   }
 
   async delete() {

@@ -19,6 +19,7 @@ export function secretSection(card) {
   const output = make("div");
   const problem = liveRegion("problem", "alert");
   const action = button("", create);
+  let isPending = false;
   card.watch(() => {
     setText(state, t(STATES[card.secret]));
     setText(action, t(card.secret === "none" ? "secret.create" : "secret.replace"));
@@ -27,13 +28,17 @@ export function secretSection(card) {
   return { element: make("div", "form-stack", output, row(action, state), problem), create };
 
   async function create() {
+    if (isPending) return; // a double click would conflict with itself
+    const seen = card.secret;
     const answers = { yes: t("secret.replace"), no: t("form.cancel") };
-    if (card.secret === "stored" && !(await confirmDialog(t("secret.question"), answers))) return;
+    if (seen === "stored" && !(await confirmDialog(t("secret.question"), answers))) return;
+    isPending = true;
     await attempt(problem, async () => {
-      const code = codeBlock(await enqueue(() => card.setSecret()));
+      const code = codeBlock(await enqueue(() => card.setSecret(undefined, seen)));
       const copy = copyButton(t("secret.copy"), code);
       output.replaceChildren(panel(t("secret.once"), code, row(copy)));
       copy.focus();
     });
+    isPending = false;
   }
 }
