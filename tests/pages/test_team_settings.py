@@ -60,6 +60,7 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, shop):
     is_accessible(page)
 
     page.get_by_role("link", name="Back to all teams").click()
+    expect(page.get_by_text("Anna (lead)")).to_be_visible()
     page.get_by_label("If no rule matches").select_option(label="Français")
     page.get_by_label("Their teams' and their own").check()
     is_saved(page, "Agents see")

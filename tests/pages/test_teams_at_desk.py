@@ -63,10 +63,11 @@ def test_conversation_disappears_and_returns_with_its_draft(company, windows):
     late = []  # the response arrives after the HIDDEN event
     page.route("**/case", lambda route: late.append((route, route.fetch())))
     page.get_by_label("Give to…").select_option(label="Sales")
-    expect(notice).to_contain_text("Your draft")
+    expect(desk.person("Mia")).to_have_count(0)
     while not late:
         page.wait_for_timeout(20)
     late[0][0].fulfill(response=late[0][1])
+    expect(notice).to_contain_text("Given to Sales. Your draft")
     is_accessible(page)
     expect(page.locator("#all-count")).to_have_text("0")
     expect(page.locator(".message")).to_have_count(0)
@@ -129,6 +130,17 @@ def test_customers_are_routed_queued_and_assigned(company, windows):
     expect(desk.log).to_contain_text("Automatically assigned to Sara")
     expect(first.frame.locator("#queue")).to_be_empty()
     expect(second.frame.locator("#queue")).to_have_text("You're next in the queue")
+
+
+def test_single_topic_is_not_offered(company, windows):
+    company.save("team/support", offered=False)
+    company.save("routing/-", ask_customer=True)
+    visitor = sites.open_page(windows, company.shop.origin + company.shop.page())
+    visitor.launcher.click()
+    topics = visitor.frame.locator("#topics")
+    expect(topics.locator("label")).to_have_count(1)
+    visitor.page.frames[1].wait_for_load_state("networkidle")
+    expect(topics).to_be_hidden()
 
 
 def test_auditor_has_a_read_only_desk(company, windows):

@@ -229,7 +229,7 @@ const typingReporter = new TypingReporter({
 const navigation = new Navigation({ chat, lists, panes, search, select });
 /** @type {ErasureHandler} */
 const removal = new ErasureHandler(
-  { chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
+  { caseBar, chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
   { close: closeConversation, onChanged: render },
 );
 

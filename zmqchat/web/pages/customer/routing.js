@@ -37,9 +37,9 @@ export class Routing {
     if (this.#settings?.usesPages) this.#page = await hostPage.location();
   }
 
-  /** Show the question unless the conversation already exists. */
+  /** Show the question if there is a choice, and the conversation does not exist yet. */
   async connected() {
-    if (!this.#settings?.topics.length) return;
+    if ((this.#settings?.topics.length ?? 0) < 2) return;
     try {
       if ((await this.#readState()).lastSeq > 0) this.finish();
       this.#fieldset.hidden = this.#settings === null;

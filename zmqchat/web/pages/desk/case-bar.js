@@ -13,6 +13,7 @@ import { Refused, Unreachable } from "../net/rest.js";
 import { showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 
+const HANDOVER_MS = 5000; // how long a handover may take to hide its conversation
 const TEAM_PREFIX = " "; // marks team options; an account name cannot begin with a space
 
 export class CaseBar {
@@ -31,6 +32,8 @@ export class CaseBar {
   #case = null;
   #seq = 0; // seq of the newest known message
   #options = ""; // the rendered options, to detect changes
+  /** @type {Map<string, Promise<string>>} the recipients of recent handovers, by conversation */
+  #handovers = new Map();
 
   /**
    * @param {Api} api
@@ -138,6 +141,31 @@ export class CaseBar {
   }
 
   /**
+   * @param {string} conversation
+   * @returns {Promise<string>} the team or colleague that this agent just gave it to, or ""
+   */
+  async givenTo(conversation) {
+    const name = this.#handovers.get(conversation);
+    this.#handovers.delete(conversation);
+    return name ?? "";
+  }
+
+  /**
+   * @param {{to?: string, team?: string}} recipient
+   * @param {Promise<unknown>} request
+   */
+  #trackHandover({ to, team }, request) {
+    const conversation = this.#name;
+    const name = to ? this.#team?.getName(to) : this.#directory?.getName(team);
+    const result = request.then(() => name ?? "").catch(() => ""); // the caller reports errors
+    this.#handovers.set(conversation, result);
+    const expire = () => {
+      if (this.#handovers.get(conversation) === result) this.#handovers.delete(conversation);
+    };
+    result.then(() => setTimeout(expire, HANDOVER_MS));
+  }
+
+  /**
    * @param {string} act
    * @param {{to?: string, team?: string}} [recipient]
    */
@@ -145,8 +173,10 @@ export class CaseBar {
     if (this.#case === null) return;
     const [conversation, seq] = [this.#name, this.#seq];
     const body = { act, ...recipient, seen: this.#case.assignee, seq };
+    const request = this.#api.updateCase(conversation, body);
+    if (recipient) this.#trackHandover(recipient, request);
     try {
-      this.#onChanged({ conversation, ...(await this.#api.updateCase(conversation, body)) });
+      this.#onChanged({ conversation, ...(await request) });
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
       showError(describeError(error));

@@ -4,7 +4,7 @@
  */
 
 import { byId, setText } from "../ui/dom.js";
-import { showError } from "../ui/toasts.js";
+import { showError, showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 
 export class ErasureHandler {
@@ -14,6 +14,7 @@ export class ErasureHandler {
 
   /**
    * @param {object} components
+   * @param {import("./case-bar.js").CaseBar} components.caseBar
    * @param {import("../chat/chat.js").Chat} components.chat
    * @param {import("./inbox.js").Inbox} components.inbox
    * @param {import("./lists.js").Lists} components.lists
@@ -62,15 +63,29 @@ export class ErasureHandler {
    * @param {string} conversation
    */
   closeHidden(conversation) {
-    const { chat, noteForm } = this.#components;
+    const { caseBar, chat, noteForm } = this.#components;
     if (chat.name !== conversation) return;
     const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation);
-    const text = t(hasDraft ? "desk.hidden_with_draft" : "desk.hidden");
-    const notice = byId("hidden-notice", HTMLElement);
     this.#close();
-    setText(notice, text);
-    if (notice.offsetParent === null) showError(text); // a phone now shows only the lists
     this.#onChanged();
+    // The event that hides a conversation can arrive before the response to the handover.
+    caseBar.givenTo(conversation).then((name) => this.#explainHidden(name, hasDraft));
+  }
+
+  /**
+   * @param {string} name who this agent gave the conversation to, or ""
+   * @param {boolean} hasDraft
+   */
+  #explainHidden(name, hasDraft) {
+    const text = name
+      ? t(hasDraft ? "desk.given_with_draft" : "desk.given", { name })
+      : t(hasDraft ? "desk.hidden_with_draft" : "desk.hidden");
+    const notice = byId("hidden-notice", HTMLElement);
+    if (!this.#components.chat.name) setText(notice, text);
+    if (notice.offsetParent !== null) return;
+    // A phone now shows only the lists.
+    if (name) showToast(text, "good");
+    else showError(text);
   }
 
   /** @param {string[]} conversations the conversations that were removed from the roster */

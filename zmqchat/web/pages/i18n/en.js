@@ -162,6 +162,8 @@ export const phrases = Object.freeze({
   "desk.mentions": "({count} new for you)",
   "desk.assigned": "{agent} assigned {name} to you",
   "desk.auto_assigned": "{name} was assigned to you",
+  "desk.given": "Given to {name}.",
+  "desk.given_with_draft": "Given to {name}. Your draft is saved in case it comes back.",
   "desk.hidden": "You no longer have access to that conversation.",
   "desk.hidden_with_draft": "You no longer have access to that conversation. Your draft is saved in case it comes back.",
   "desk.read_only": "As an auditor, you have read-only access.",

@@ -365,6 +365,7 @@ export const phrases = Object.freeze({
   "members.all_added": "Everyone has been added",
   "members.add": "Add member",
   "members.remove": "Remove {name}",
+  "members.named_lead": "{name} (lead)",
   "members.lead": "Lead",
   "members.is_lead": "{name} is a lead",
   "members.none": "No active members, so all agents see this team's conversations.",

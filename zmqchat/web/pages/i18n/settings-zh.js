@@ -341,6 +341,7 @@ export const phrases = Object.freeze({
   "members.all_added": "已添加所有同事",
   "members.add": "添加成员",
   "members.remove": "移除 {name}",
+  "members.named_lead": "{name}（组长）",
   "members.lead": "组长",
   "members.is_lead": "{name} 是组长",
   "members.none": "没有可接待的成员，因此所有客服都能看到本团队对话。",

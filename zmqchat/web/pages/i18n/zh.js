@@ -156,6 +156,8 @@ export const phrases = Object.freeze({
   "desk.mentions": "（{count} 个与您有关的新会话）",
   "desk.assigned": "{agent}将{name}转交给您",
   "desk.auto_assigned": "{name}已分配给您",
+  "desk.given": "已转交给{name}。",
+  "desk.given_with_draft": "已转交给{name}。草稿已保存，对话转回后可继续编辑。",
   "desk.hidden": "您已无权查看该对话。",
   "desk.hidden_with_draft": "您已无权查看该对话。草稿已保存，对话转回后可继续编辑。",
   "desk.read_only": "您是审计员，只有查看权限。",

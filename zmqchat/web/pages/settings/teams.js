@@ -44,7 +44,9 @@ export function teamName(id) {
 function teamEntry(team, roster) {
   const members = hint();
   roster.watch(() => {
-    const names = roster.activeMembers(team.item).map(({ displayName }) => displayName);
+    const names = roster
+      .activeMembers(team.item)
+      .map(({ displayName: name, lead }) => (lead ? t("members.named_lead", { name }) : name));
     setText(members, names.join(", ") || t("members.none"));
   });
   const name = row(link(team.values["name"], `?team=${team.item}`));
