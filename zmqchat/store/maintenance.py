@@ -20,6 +20,7 @@ PICTURE_CLEANUP_INTERVAL_S = 3600.0
 
 
 MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
+MAX_UNDERESTIMATE_MS = 250  # limits the effect of a response that was delayed
 
 
 def describe_skew(behind_ms: int) -> str:
@@ -62,12 +63,18 @@ class StoreClock:
         """
         started_ms = self._wall_ms()
         database_ms = await self._store.time_ms()
-        self.ahead_ms = database_ms - (started_ms + self._wall_ms()) // 2
+        # The database read its clock at an unknown point during the query, so a sample only bounds
+        # the offset. Prefer a low estimate: clients skip messages older than the time they get.
+        min_ms, max_ms = database_ms - self._wall_ms(), database_ms - started_ms
+        if self.ahead_ms < min_ms:
+            self.ahead_ms = min_ms
+        elif self.ahead_ms > max_ms:
+            self.ahead_ms = max(min_ms, max_ms - MAX_UNDERESTIMATE_MS)
         was_skewed, self._is_skewed = self._is_skewed, abs(self.ahead_ms) > MAX_CLOCK_SKEW_MS
         if self._is_skewed and not was_skewed:
             log.warning("the system clock is %s: check NTP", describe_skew(self.ahead_ms))
         elif was_skewed and not self._is_skewed:
-            log.info("the system clock is in sync with the database's again")
+            log.info("the system clock is back in sync with the database clock")
 
 
 def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, ...]:
