@@ -347,7 +347,7 @@ def test_replaced_node_does_not_stop_others(start_up: StartUp, tmp_path: Path) -
         {"f1": "ready()"},
         {"n1": "sys.exit(3)", "n2": f"ready()\n{await_flag}\nsys.exit(3)"},
     )
-    up.expect(r"up \| \S+Z n1 was replaced, exit code 3; the other nodes continue")
+    up.expect(r"up \| \S+Z n1 was replaced, exit code 3; the other nodes keep running")
     up.expect(r"up \| customer .*\(n2\)")
     flag.touch()
     assert up.wait() == 3

@@ -56,7 +56,7 @@ def test_agents_see_each_other(windows: Windows, staff: Staff) -> None:
     expect(anna.page.locator("#typing")).to_have_text("Bob looking on")
     expect(bob.page.locator("#typing")).to_have_text("Anna looking on")
     expect(anna.person("Vincent")).to_contain_text("Bob looking on")
-    expect(anna.page.locator("#customer-doing")).to_have_text("Bob looking on")
+    expect(anna.page.locator("#colleague-activity")).to_have_text("Bob looking on")
     expect(customer.page.locator("#typing")).to_have_text("")
     bob.box.press_sequentially("I ")
     expect(anna.page.locator("#typing")).to_have_text("Bob answering…")

@@ -223,7 +223,7 @@ def check_clock(machine: str, behind_ms: int) -> Finding:
 
 def _check_disk(free: int, reserved: int) -> Finding:
     text = f"{free / 1e9:.1f} GB free for the database"
-    advice = "free disk space, or delete old data: zmqchat purge"
+    advice = "free up disk space, or delete old data: zmqchat purge"
     if free < reserved:
         return error_finding(
             "disk", f"{text}; uploads are rejected, to reserve space for messages", advice

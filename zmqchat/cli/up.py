@@ -205,7 +205,7 @@ class _ClusterRunner:
         others = next(stage for stage in self._stages if task in stage.values()).values()
         if code == EXIT_REPLACED and not all(other.done() for other in others):
             self._log(
-                f"{task.get_name()} {outcome}, {describe_exit(code)}; the other nodes continue"
+                f"{task.get_name()} {outcome}, {describe_exit(code)}; the other nodes keep running"
             )
             self._changed.set()
             return

@@ -1,4 +1,4 @@
-"""Daily deletion of data that is older than the retention periods, by the rules of `purge`.
+"""Daily deletion of data that is older than the retention periods, using the rules in `purge`.
 
 A run consists of short steps. Each step deletes and saves progress in one transaction, so any node
 can continue the run, and the audit log counts are exact. Each step uses the current periods, so
@@ -37,7 +37,7 @@ class _Run(msgspec.Struct):
 
 
 class RetentionPreview(msgspec.Struct, frozen=True, rename="camel"):
-    """The amount of data that retention periods would delete now."""
+    """How much data would be deleted if retention ran now."""
 
     conversations: int  # conversations that would lose some or all of their messages
     files: int

@@ -124,7 +124,7 @@ class FileUploadHandler(ApiHandler):
     def _file(self) -> File:
         incoming, upload = self._incoming, self._upload
         if incoming.file_type is None or upload is None:
-            raise Refused(ErrorCode.FILE_TYPE, "the file is empty without its metadata")
+            raise Refused(ErrorCode.FILE_TYPE, "the file contains only metadata")
         name = safe_file_name(self._requested_name(), incoming.file_type)
         return File(upload.id, name, incoming.file_type.mime, incoming.bytes)
 

@@ -196,8 +196,8 @@ function showTableHeaders() {
   /** @type {Key[]} */
   const sessionColumns = ["ops.user", "ops.role", "ops.node", "ops.since", "ops.bytes"];
   for (const [id, keys] of /** @type {[string, Key[]][]} */ ([
-    ["node-heads", nodeColumns],
-    ["session-heads", sessionColumns],
+    ["node-headers", nodeColumns],
+    ["session-headers", sessionColumns],
   ])) {
     const headers = keys.map((key) => {
       const header = make("th", "", t(key));

@@ -14,7 +14,7 @@ import { allowUnload } from "./compose/unload-guard.js";
 import { textControl } from "./forms/controls.js";
 import { IS_LOCAL } from "./forms/local-address.js";
 import { copyButton, hint, link, liveRegion, row } from "./forms/parts.js";
-import { addressesControl, showSighting } from "./settings/addresses.js";
+import { addressesControl, showLastSeen } from "./settings/addresses.js";
 import { attempt, poll, request } from "./settings/api.js";
 import { getCard, loadCards } from "./settings/cards.js";
 import { colourControl } from "./settings/colour.js";
@@ -125,7 +125,7 @@ function lastStep(site) {
     status.hidden = !addressLink.hidden;
   });
   poll(`/api/sites/${site.item}/status`, ({ sightings }) => {
-    showSighting(status, sightings[0], t("welcome.waiting"));
+    showLastSeen(status, sightings[0], t("welcome.waiting"));
   });
   const actions = row(copyButton(t("code.copy"), code, ""), developerLink(code));
   const parts = [...localAddressWarning(), make("p", "", t("code.hint")), code, actions];

@@ -43,7 +43,7 @@ export class CustomerPanel {
     this.#api = api;
     this.#sources = sources;
     this.#onChanged = onChanged;
-    byId("customer-face", HTMLElement).append(this.#avatar);
+    byId("customer-avatar", HTMLElement).append(this.#avatar);
   }
 
   /** @param {string | null} name the customer's account; null if none is selected */
@@ -58,11 +58,11 @@ export class CustomerPanel {
     const activity = typingText(colleagues, name);
     this.#loadOldest(name, summary);
     updateAvatar(this.#avatar, { account: name, displayName });
-    byId("customer-face", HTMLElement).dataset.presence = presence;
+    byId("customer-avatar", HTMLElement).dataset.presence = presence;
     setText(byId("customer-name", HTMLElement), displayName);
     setText(byId("customer-presence", HTMLElement), t(PRESENCE_KEYS[presence]));
     setText(byId("customer-account", HTMLElement), name);
-    setText(byId("customer-doing", HTMLElement), activity || t("customer.nobody_else"));
+    setText(byId("colleague-activity", HTMLElement), activity || t("customer.nobody_else"));
     this.#showMessageStats(summary);
   }
 

@@ -15,7 +15,7 @@ import { timeAgo } from "./formats.js";
  * @param {Sighting | undefined} sighting
  * @param {string} fallback
  */
-export function showSighting(line, sighting, fallback) {
+export function showLastSeen(line, sighting, fallback) {
   line.dataset["tone"] = sighting ? "good" : "";
   setText(line, sighting ? t("website.seen", { time: timeAgo(sighting.seenAt) }) : fallback);
 }
@@ -35,7 +35,7 @@ export function addressesControl() {
   const element = make("div", "", list, row(add));
   const getInputs = () => [...list.querySelectorAll("input")];
   const get = () => getInputs().map((box) => box.value.trim()).filter(Boolean);
-  return { element, get, set, showSightings };
+  return { element, get, set, showLastSeens };
 
   function addRow() {
     const box = input({ ...NO_AUTOCORRECT, inputMode: "url", placeholder: "www.shop.example" });
@@ -66,12 +66,12 @@ export function addressesControl() {
    * @param {string[]} origins the stored origins
    * @param {Sighting[]} sightings
    */
-  function showSightings(origins, sightings) {
+  function showLastSeens(origins, sightings) {
     const lines = list.querySelectorAll("p");
     getInputs().forEach(({ value }, index) => {
       const sighting = sightings.find(({ origin }) => origin === value);
       const unsaved = origins.length === 0 ? t("website.no_address") : "";
-      showSighting(lines[index], sighting, origins.includes(value) ? t("website.unseen") : unsaved);
+      showLastSeen(lines[index], sighting, origins.includes(value) ? t("website.unseen") : unsaved);
     });
   }
 }

@@ -56,7 +56,7 @@ function addressCard(site) {
   });
   /** @type {import("./addresses.js").Sighting[] | undefined} */
   let sightings;
-  const show = () => sightings && control.showSightings(site.values["origins"], sightings);
+  const show = () => sightings && control.showLastSeens(site.values["origins"], sightings);
   site.watch(show);
   poll(`/api/sites/${site.item}/status`, (status) => {
     sightings = status.sightings;

@@ -1,4 +1,4 @@
-/** Shows announcements on top of the page until the user closes them. */
+/** Shows announcements at the top of the page until the user closes them. */
 
 import { byId, make } from "./dom.js";
 import { t } from "../i18n.js";
