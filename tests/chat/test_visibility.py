@@ -11,7 +11,7 @@ import pytest
 from tests.chat.two_nodes import MANY, two_nodes
 from tests.support.client import DESK, identity_of, until
 from zmqchat.chat.event_filter import MAX_QUEUED
-from zmqchat.config import ReadLog, Routing, Team
+from zmqchat.config import ReadLog, Routing, TeamConfig
 from zmqchat.errors import CloseCode, ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Rating, Route
 from zmqchat.protocol.client_events import (
@@ -30,7 +30,7 @@ from zmqchat.store.models import ReadLogTable, fetch_rows
 
 CONFIG = msgspec.structs.replace(
     MANY,
-    teams=[Team(name, name) for name in ("sales", "support", "empty")],
+    teams=[TeamConfig(name, name) for name in ("sales", "support", "empty")],
     routing=Routing(visibility="teams", ask_customer=True),
     read_log=ReadLog(enabled=True),
 )

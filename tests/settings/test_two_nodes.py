@@ -16,7 +16,7 @@ from tests.store import test_retention
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, connected, data_of, visitor
 from tests.support.client import until
-from zmqchat.config import Node, ReadLog, Routing, Team
+from zmqchat.config import Node, ReadLog, Routing, TeamConfig
 from zmqchat.config.cards import DEFAULTS, CardId, editable_keys
 from zmqchat.protocol.client_events import Key
 from zmqchat.settings import editing, live
@@ -212,7 +212,7 @@ async def test_team_settings_reach_the_other_node(tmp_path):
         await first.change("webhook/crm", {"url": "https://crm.invalid", "teams": ["sales"]})
         await synchronized(first, second)
         settings = second.settings
-        assert settings.teams.by_id == {"sales": Team("sales", **TEAM_SETTINGS["team/sales"])}
+        assert settings.teams.by_id == {"sales": TeamConfig("sales", **TEAM_SETTINGS["team/sales"])}
         assert settings.teams.restricted
         assert settings.config.routing == Routing(**TEAM_SETTINGS["routing/-"])
         assert settings.config.read_log == ReadLog(**TEAM_SETTINGS["read_log/-"])

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.store.stores import TempMysql, draft, opened, send, store_draft
-from zmqchat.config import Routing, Team
+from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, AssignmentReason, Route
 from zmqchat.protocol.client_events import Role
@@ -19,14 +19,16 @@ from zmqchat.store.visibility import Viewer
 
 ANNA = ("anna", "Anna")
 TEAMS = [
-    Team("support", "Support"),
-    Team("internal", "Internal", offered=False),
-    Team("outlet", "Outlet", sites=["outlet"]),
-    Team("french", "Français", languages=["fr"]),
-    Team("quebec", "Québec", languages=["fr-CA"]),
-    Team("sales", "Sales", pages=["https://shop.example/pricing", "/café", "https://b2b.example"]),
-    Team("volume", "Volume", pages=["/pricing/volume"]),
-    Team("ventes", "Ventes", pages=["/pricing"], languages=["fr"]),
+    TeamConfig("support", "Support"),
+    TeamConfig("internal", "Internal", offered=False),
+    TeamConfig("outlet", "Outlet", sites=["outlet"]),
+    TeamConfig("french", "Français", languages=["fr"]),
+    TeamConfig("quebec", "Québec", languages=["fr-CA"]),
+    TeamConfig(
+        "sales", "Sales", pages=["https://shop.example/pricing", "/café", "https://b2b.example"]
+    ),
+    TeamConfig("volume", "Volume", pages=["/pricing/volume"]),
+    TeamConfig("ventes", "Ventes", pages=["/pricing"], languages=["fr"]),
 ]
 
 

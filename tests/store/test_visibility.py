@@ -3,7 +3,7 @@
 import itertools
 import random
 
-from zmqchat.config import Config, Routing, Team
+from zmqchat.config import Config, Routing, TeamConfig
 from zmqchat.protocol.client_events import Role
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store import teams
@@ -22,7 +22,7 @@ CASES = {
 
 def directory_with(existing, staff, in_use=frozenset(), visibility="teams"):
     directory = TeamDirectory()
-    configured = [Team(team, team) for team in existing]
+    configured = [TeamConfig(team, team) for team in existing]
     config = Config([], teams=configured, routing=Routing(visibility=visibility))
     directory.update(config, staff, in_use)
     return directory

@@ -16,15 +16,15 @@ from tests.settings.admin import admin_node
 from tests.support.accounts import data_of
 from tests.support.client import until
 from tests.system.support_day import DAY_S, REACTION_S, Agent, Customer
-from zmqchat.config import Node, Routing, Team
+from zmqchat.config import Node, Routing, TeamConfig
 from zmqchat.protocol.cases import AssignmentReason
 from zmqchat.protocol.client_events import Key
 
 TEAMS = [
-    Team("support", "Support"),
-    Team("sales", "Sales", pages=["/pricing"]),
-    Team("french", "Français", languages=["fr"]),
-    Team("billing", "Billing"),
+    TeamConfig("support", "Support"),
+    TeamConfig("sales", "Sales", pages=["/pricing"]),
+    TeamConfig("french", "Français", languages=["fr"]),
+    TeamConfig("billing", "Billing"),
 ]
 ROUTES = {
     "support": {},

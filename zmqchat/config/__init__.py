@@ -36,4 +36,4 @@ from zmqchat.config.secrets import (
     webhook_secrets,
 )
 from zmqchat.config.shop import Auth, ContactForm, Files, Hours, Look, Retention, SessionRules, Site
-from zmqchat.config.teams import ReadLog, Routing, Team
+from zmqchat.config.teams import ReadLog, Routing, TeamConfig

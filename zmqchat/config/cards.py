@@ -19,7 +19,7 @@ from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
 from zmqchat.config.shop import Auth, Files, Retention, Site, Support
-from zmqchat.config.teams import ReadLog, Routing, Team
+from zmqchat.config.teams import ReadLog, Routing, TeamConfig
 
 SINGLE = "-"  # the `CardId.item` value for sections that have only one card
 
@@ -32,7 +32,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "files": Files(),
     "mail": Mail(),
     "retention": Retention(),
-    "team": Team(id="", name=""),
+    "team": TeamConfig(id="", name=""),
     "routing": Routing(),
     "read_log": ReadLog(),
 }

@@ -22,7 +22,7 @@ from zmqchat.config.log import Log
 from zmqchat.config.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.shop import Auth, Files, Retention, SessionRules, Support
-from zmqchat.config.teams import ReadLog, Routing, Team
+from zmqchat.config.teams import ReadLog, Routing, TeamConfig
 
 
 class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -67,7 +67,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " request must be for localhost, an IP address, or the host of a node's url. A forwarded"
         " request is accepted only from a trusted proxy.",
     ] = msgspec.field(default_factory=lambda: ["127.0.0.1", "::1"])
-    teams: Annotated[list[Team], "Teams of agents; see docs/teams.md."] = []
+    teams: Annotated[list[TeamConfig], "Teams of agents; see docs/teams.md."] = []
     routing: Routing = Routing()
     read_log: ReadLog = ReadLog()
     files: Files = Files()

@@ -11,7 +11,7 @@ from zmqchat.config.formats import LABEL, LANGUAGE, PAGE_PREFIX, TEAM_ID, TITLE
 from zmqchat.config.key_specs import EDITABLE
 
 
-class Team(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A team of agents. A new conversation must match all of its non-empty rules."""
 
     id: Annotated[str, TEAM_ID, "Permanent identifier of the team.", Meta(examples=["sales"])]

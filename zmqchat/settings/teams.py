@@ -6,7 +6,7 @@ import logging
 from collections.abc import Callable, Mapping
 from typing import Protocol
 
-from zmqchat.config import Config, Team
+from zmqchat.config import Config, TeamConfig
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.teams import StaffMember
 from zmqchat.store.visibility import Viewer
@@ -28,7 +28,7 @@ class TeamDirectory:
     """Looks up membership and access without a database query."""
 
     def __init__(self) -> None:
-        self.by_id: dict[str, Team] = {}
+        self.by_id: dict[str, TeamConfig] = {}
         self.restricted = False  # teams exist, and routing.visibility is "teams"
         self.auditors: frozenset[str] = frozenset()
         self.staff: Mapping[str, StaffMember] = {}

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from zmqchat.config import Routing, Team
+from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
 from zmqchat.store import files, migrate, nodes, scheduled
 from zmqchat.store.dialects import dialect_from_url
@@ -148,7 +148,7 @@ class Store:
         self._transactions.events = events
         self._writer.events = events if receivers else None
 
-    def set_routing(self, teams: Sequence[Team], routing: Routing) -> None:
+    def set_routing(self, teams: Sequence[TeamConfig], routing: Routing) -> None:
         """Route new conversations by these settings, starting with the next batch."""
         self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from urllib.parse import unquote
 
-from zmqchat.config import Routing, Team
+from zmqchat.config import Routing, TeamConfig
 from zmqchat.protocol.cases import Route
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.dialects.base import Cursor, HeadRow, HeadUpdate, Statements
@@ -15,7 +15,7 @@ from zmqchat.store.records import Draft
 class Router:
     """Applies a snapshot of the routing settings to batches of messages."""
 
-    def __init__(self, teams: Sequence[Team], routing: Routing) -> None:
+    def __init__(self, teams: Sequence[TeamConfig], routing: Routing) -> None:
         self._teams = {team.id: team for team in sorted(teams, key=lambda team: team.id)}
         self._routing = routing
 
@@ -66,7 +66,7 @@ class Router:
             statements.unassign_closed(cursor, customers)
 
 
-def _specificity(team: Team, site: str, route: Route) -> tuple[int, int, int] | None:
+def _specificity(team: TeamConfig, site: str, route: Route) -> tuple[int, int, int] | None:
     """Rank a match by its number of rules, then page prefix length, then language tag length.
 
     Return None if the team has no rules, or if any of them does not match.
