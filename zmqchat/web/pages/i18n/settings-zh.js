@@ -1,5 +1,5 @@
 /**
- * Chinese strings for the settings and the setup wizard.
+ * Chinese strings for the settings and the setup wizard (machine-translated).
  *
  * @type {Readonly<Record<keyof typeof import("./settings-en.js").phrases, string>>}
  */

@@ -1,5 +1,5 @@
 /**
- * Chinese UI strings.
+ * Chinese UI strings (machine-translated).
  *
  * @type {Readonly<Record<keyof typeof import("./en.js").phrases, import("../i18n.js").Phrase>>}
  */
