@@ -14,7 +14,7 @@ from tests.tools.screenshots.story import TALKS, Story, stage
 
 FOLDER = Path(__file__).parents[3] / "docs/screenshots"
 PATIENCE_MS = 20_000
-WIDE = {"viewport": {"width": 1100, "height": 760}}
+WIDE = {"viewport": {"width": 1280, "height": 760}}
 PHONE = {"viewport": {"width": 390, "height": 760}, "has_touch": True, "is_mobile": True}
 
 # Each variant's file name suffix and browser settings.

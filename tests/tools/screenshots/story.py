@@ -90,7 +90,8 @@ class Story:
         yield "widget", self._on_the_site(name, asks)
         desk.goto(f"{self._urls[1]}/settings/website")
         desk.locator(".form-card").first.wait_for()
-        desk.wait_for_load_state("networkidle")  # the preview
+        if desk.locator("iframe").is_visible():  # narrow screens do not load the preview
+            desk.frame_locator("iframe").locator("#log .aside").first.wait_for(state="attached")
         yield "settings", desk
 
     def _open(self, address: str) -> Page:
