@@ -19,6 +19,7 @@ from tests.system.support_day import DAY_S, REACTION_S, Agent, Customer
 from zmqchat.config import Node, Routing, TeamConfig
 from zmqchat.protocol.cases import AssignmentReason
 from zmqchat.protocol.client_events import Key
+from zmqchat.store import accounts
 
 TEAMS = [
     TeamConfig("support", "Support"),
@@ -153,3 +154,24 @@ async def test_queue_positions(tmp_path):
         await nodes[0].change("routing/-", {"show_queue_position": False})
         await expect([0, None], [0, 0, None], [1, 0, None], [1, None])
         await asyncio.gather(*(customer.close() for customer in customers))
+
+
+@pytest.mark.long
+async def test_customer_follows_a_handover_and_returns_when_the_last_member_is_disabled(tmp_path):
+    routing = {"auto_assign": True, "visibility": "teams", "reaction_s": 600}
+    async with two_nodes(tmp_path, **routing) as (n1, n2):
+        ann, bob = await Agent.hire(n1, "ann", "support"), await Agent.hire(n2, "bob", "sales")
+        await asyncio.gather(n1.settings.reload(), n2.settings.reload())
+        await asyncio.gather(ann.connect(), bob.connect())
+        customer = await Customer.arrive(n2.url)
+        await customer.ask_question()
+        await until("the first assignment", lambda: ann.own_cases, str)
+        await ann.say("I will pass you to Sales", to=customer.user, client_id="1")
+        await ann.wait_for(Key.ACK)
+        handover = {"act": "give", "team": "sales", "seen": "ann"}
+        data_of(await ann.request(f"conversations/{customer.user}/case", handover))
+        await until("the handover", lambda: bob.own_cases and ann.of(Key.HIDDEN), str)
+        ann.cases.clear()
+        await n1.store.write(accounts.disable_user, "bob")
+        await until("the return", lambda: ann.own_cases, str)
+        await asyncio.gather(ann.close(), bob.close(), customer.close())
