@@ -76,12 +76,13 @@ def test_reply_is_mailed_to_a_customer_who_left(
         assert "Where is my order?" not in text
         opening, stopping = links(text)
 
-        stranger = windows.customer(cluster.urls[1])
+        stranger = windows.customer(opening.partition("/mail")[0])  # the node that sent it
         expect(stranger.box).to_be_visible()
         assert stranger.texts() == []
         page = stranger.page
         page.goto(opening)
         page.get_by_role("button", name="Open the conversation").click()
+        page.get_by_role("button", name="Open this one", exact=True).click()
         opened = CustomerPage(page)
         for said in ("Where is my order?", "It left today.", "It comes tomorrow."):
             opened.sees(said)
