@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from playwright.sync_api import Page, Request, WebSocketRoute
 
 from tests.support.browser.pages import ChatPage
+from tests.support.processes import PATIENCE_S
 
 SOCKETS = "**/websocket/**"
 MESSAGE, ACK, ERROR, READ, RESUME, PING, CASE = 3, 5, 6, 8, 9, 13, 14
@@ -96,6 +98,10 @@ class RequestLog:
         """All requested URLs that contain this part."""
         return [request.url for request in self._of(part)]
 
+    def await_responses(self, part: str) -> None:
+        for request in self._of(part):
+            request.response()
+
     def bodies(self, part: str) -> list[Any]:
         """The bodies posted to matching URLs."""
         return [request.post_data_json for request in self._of(part)]
@@ -114,6 +120,8 @@ class RequestLog:
 def wait_for(
     page: ChatPage, count: int, seen: Sequence[object] | Callable[[], Sequence[object]]
 ) -> None:
-    """Wait until this many were seen; bounded by the test timeout."""
+    """Wait until this many were seen."""
+    deadline = time.monotonic() + PATIENCE_S
     while len(seen() if callable(seen) else seen) < count:
+        assert time.monotonic() < deadline, f"expected {count} items"
         page.page.wait_for_timeout(20)
