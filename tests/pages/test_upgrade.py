@@ -136,11 +136,12 @@ def test_page_reloads_when_its_version_is_gone(windows: Windows, entrances: dict
     documents: list[str] = []
 
     def serve(route: Route) -> None:
+        documents.append(route.request.url)
+        if len(documents) > 1:  # Chromium blocks loopback WebSockets from a substituted document
+            route.continue_()
+            return
         response = route.fetch()
-        text = response.text()
-        if not documents:
-            text = re.sub("/pages/v[0-9a-f]{12}/", f"/pages/v{12 * '0'}/", text)
-        documents.append(text)
+        text = re.sub("/pages/v[0-9a-f]{12}/", f"/pages/v{12 * '0'}/", response.text())
         route.fulfill(response=response, body=text)
 
     def prepare(page: Page) -> None:
@@ -148,4 +149,5 @@ def test_page_reloads_when_its_version_is_gone(windows: Windows, entrances: dict
 
     page = windows.customer(entrances["new"], prepare=prepare)
     page.enter("back again")
+    expect(page.status).to_have_attribute("data-state", "online")
     assert len(documents) == 2
