@@ -236,7 +236,7 @@ async def test_erasure_notifies_pages_and_closes_sessions_on_all_nodes(tmp_path:
         await site.erase("u1")
         await wait_closed(customer, CloseCode.BANNED)
         assert erased(customer) == ["u1"]
-        await until("the desk is told", lambda: erased(desk) != [], lambda: desk.events)
+        await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         await site.rechecked()
         assert erased(desk) == ["u1"]
         assert (other.ended_with, erased(other), desk.ended_with) == (None, [], None)
@@ -257,7 +257,7 @@ async def test_erasure_of_an_unknown_name_makes_agents_reload(tmp_path: Path) ->
         await asyncio.sleep(0.005)  # createTime has millisecond resolution
         desk = await site.there.enter(DESK)
         await site.erase("u1")
-        await until("the desk is told", lambda: erased(desk) != [], lambda: desk.events)
+        await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         assert erased(desk) == [None]
 
 
@@ -318,7 +318,7 @@ async def test_late_frame_about_an_erased_user_is_dropped(tmp_path: Path) -> Non
         await site.here.say(customer, "one")
         await desk.shows(["one"])
         await site.erase("u1")
-        await until("the desk is told", lambda: erased(desk) != [], lambda: desk.events)
+        await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         for seq in (1, 2):
             site.there.delivery.on_chat(_chat("u1", seq))
         await site.rechecked()

@@ -111,7 +111,7 @@ async def test_new_node_syncs_existing_sessions(tmp_path: Path) -> None:
     first.open(USERS, "u0")
     first.open(USERS + 1, "marker")
     await until("the marker", lambda: second.shows("marker") is ONLINE, lambda: users)
-    await until("it is told", lambda: len(second.changes) >= 1, lambda: second.changes)
+    await until("a change", lambda: len(second.changes) >= 1, lambda: second.changes)
     assert [user for change in second.changes for user in change.closed] == []
     await close(first, second)
 
