@@ -137,16 +137,17 @@ def test_the_filter(windows: Windows, urls: list[str]) -> None:
 
 def test_customer_details(windows: Windows, urls: list[str]) -> None:
     """Account, first and last message, how many, and whether they are online: nothing more."""
-    hugo = windows.peers.customer(urls[1], "Hugo", "one", "two")
+    hugo = windows.peers.customer(urls[1], "Hugo", "one")
     desk = windows.desk(urls[0])
+    hugo.say("two")  # separately: messages that are stored in one batch have the same time
     desk.select("Hugo")
     known = desk.page.get_by_role("complementary", name="Customer")
     expect(known.locator("#customer-name")).to_have_text("Hugo")
     expect(known.locator("#customer-presence")).to_have_text("online")
     expect(known.locator("#customer-messages")).to_have_text("2")
     first, last = known.locator("#customer-first"), known.locator("#customer-last")
-    expect(first).to_have_attribute("datetime", re.compile("^20"))
-    assert str(first.get_attribute("datetime")) < str(last.get_attribute("datetime"))
+    expect(first).to_have_attribute("datetime", hugo.sees("one")["createTime"])
+    expect(last).to_have_attribute("datetime", hugo.sees("two")["createTime"])
     hugo.close()
     expect(known.locator("#customer-presence")).to_contain_text("offline")
 
