@@ -27,7 +27,7 @@ from tests.support.forkserver import Child, ForkServer
 from tests.support.resource import Resource
 
 # Timeout of every wait; generous, so that tests also pass on a slow machine.
-PATIENCE_S = 120.0
+PATIENCE_S = float(os.environ.get("ZMQCHAT_PATIENCE_S", "120"))
 POLL_S = 0.01
 SHOWN_CHARS = 5000  # how much of a log is shown when a test fails
 
