@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
+from zmqchat.config.alerts import Alerts
 from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
@@ -35,6 +36,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "team": TeamConfig(id="", name=""),
     "routing": Routing(),
     "read_log": ReadLog(),
+    "alerts": Alerts(),
 }
 LIST_SECTIONS = ("site", "webhook", "team")
 SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)

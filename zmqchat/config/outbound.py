@@ -99,7 +99,7 @@ class Mail(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         str | None,
         ORIGIN,
         EDITABLE,
-        "Base URL for links in e-mails. Defaults to the sending node's url.",
+        "Base URL for links in e-mails and alerts. Defaults to the sending node's url.",
     ] = None
     internal: Annotated[
         bool,

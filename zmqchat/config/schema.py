@@ -11,6 +11,7 @@ from typing import Annotated
 
 import msgspec
 
+from zmqchat.config.alerts import Alerts
 from zmqchat.config.formats import (
     DATABASE,
     LABEL,
@@ -70,6 +71,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     teams: Annotated[list[TeamConfig], "Teams of agents; see docs/teams.md."] = []
     routing: Routing = Routing()
     read_log: ReadLog = ReadLog()
+    alerts: Alerts = Alerts()
     files: Files = Files()
     retention: Retention = Retention()
     limits: Limits = Limits()

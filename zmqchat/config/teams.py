@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from zmqchat.config.formats import LABEL, LANGUAGE, PAGE_PREFIX, TEAM_ID, TITLE
+from zmqchat.config.formats import EMAIL, LABEL, LANGUAGE, PAGE_PREFIX, TEAM_ID, TITLE
 from zmqchat.config.key_specs import EDITABLE
 
 
@@ -17,6 +17,9 @@ class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     id: Annotated[str, TEAM_ID, "Permanent identifier of the team.", Meta(examples=["sales"])]
     name: Annotated[str, TITLE, EDITABLE, "Name shown to agents.", Meta(examples=["Sales"])]
     label: Annotated[dict[str, str], EDITABLE, "Name shown to customers; defaults to name."] = {}
+    email: Annotated[
+        str | None, EMAIL, EDITABLE, "Address for alerts; overrides alerts.team.email."
+    ] = None
     offered: Annotated[
         bool, EDITABLE, "Let customers choose this team if routing.ask_customer is enabled."
     ] = True

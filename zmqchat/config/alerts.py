@@ -1,0 +1,58 @@
+"""The ``alerts`` section of nodes.yaml; see `schema`."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.formats import EMAIL, LANGUAGE
+from zmqchat.config.key_specs import EDITABLE
+
+_Delay = Annotated[int, Meta(ge=0, le=86_400), "Seconds from the start of the alert to this step."]
+_Push = Annotated[bool, "Send a push notification to each agent's devices."]
+_Email = Annotated[bool, "Send an e-mail to each agent."]
+
+
+class AssigneeStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Immediately alerts the assigned agent, or all agents on duty if there is none."""
+
+    push: _Push = True
+    email: _Email = False
+
+
+class OnDutyStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Alerts all agents on duty in the conversation's team."""
+
+    after_s: _Delay = 120
+    push: _Push = True
+    email: _Email = True
+
+
+class TeamStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Alerts the team's e-mail address and chat channels."""
+
+    after_s: _Delay = 600
+    email: Annotated[
+        str | None, EMAIL, "Address to alert, unless the conversation's team has its own."
+    ] = None
+
+
+class Alerts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Alerts about customers who wait while no agent is at the desk; see docs/alerts.md."""
+
+    assignee: Annotated[AssigneeStep, EDITABLE] = AssigneeStep()
+    on_duty: Annotated[OnDutyStep, EDITABLE] = OnDutyStep()
+    team: Annotated[TeamStep, EDITABLE] = TeamStep()
+    show_content: Annotated[
+        bool,
+        EDITABLE,
+        "Include the customer's first words in all alerts, and their name in push notifications.",
+    ] = False
+    morning_email: Annotated[
+        bool, EDITABLE, "At opening time, e-mail a list of the customers who wrote while closed."
+    ] = True
+    language: Annotated[
+        str, LANGUAGE, EDITABLE, "Language of alerts to team addresses and chat channels."
+    ] = "en"
