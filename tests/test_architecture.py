@@ -33,6 +33,7 @@ LAYERS = (
     ("chat",),
     ("outbound",),
     ("web",),
+    ("running_node",),
     ("node",),
     ("cli",),
     ("__main__",),
@@ -176,7 +177,8 @@ def private_names(class_: type) -> set[str]:
     sorted(
         name
         for name in MODULES
-        if package_of(name) in ("web", "node") and not name.startswith(TORNADO_INTERNALS_PACKAGE)
+        if package_of(name) in ("web", "running_node", "node")
+        and not name.startswith(TORNADO_INTERNALS_PACKAGE)
     ),
 )
 def test_private_names_of_tornado_are_used_in_one_place(module: str) -> None:

@@ -7,7 +7,6 @@ import contextlib
 import gc
 import logging
 import os
-import random
 import signal
 import socket
 import sys
@@ -15,40 +14,23 @@ from collections.abc import AsyncIterator
 
 from tornado.netutil import bind_sockets
 
-from zmqchat.chat.chat import Chat
-from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
-from zmqchat.errors import CloseCode, DatabaseDown, NodeReplaced, StartError, StoreUnavailable
+from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavailable
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.outbound.outbound import Outbound
-from zmqchat.process import BEAT_S, file_limit, notify, raise_file_limit, sighup_handler
+from zmqchat.process import BEAT_S, notify, raise_file_limit, sighup_handler
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import Announced
-from zmqchat.protocol.tokens import Tokens
+from zmqchat.running_node import RunningNode
 from zmqchat.settings.editing import reencrypt_secrets
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store import accounts, cases, nodes
 from zmqchat.store.database import Store
-from zmqchat.store.maintenance import StoreClock, maintenance_tasks
-from zmqchat.store.read_log import read_log_expiry_job
 from zmqchat.store.records import NodeRecord
-from zmqchat.store.retention import retention_job
-from zmqchat.store.timed_worker import TimedWorker
-from zmqchat.tasks import Tasks
-from zmqchat.web.app import make_app
-from zmqchat.web.auth.access import make_access
-from zmqchat.web.limits.limiter import Limiter
-from zmqchat.web.metrics import make_registry
-from zmqchat.web.node_status import NodeMonitor
-from zmqchat.web.open_sockets import OpenSockets
-from zmqchat.web.server.http import Server
-from zmqchat.web.server.proxies import Proxies
 from zmqchat.web.server.tls import Certificate, load_certificate
-from zmqchat.web.services import Services
 
 try:  # about 20% faster for small messages
     from uvloop import new_event_loop
@@ -58,7 +40,6 @@ except ImportError:  # not available on every platform
 log = logging.getLogger(__name__)
 
 DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is down
-RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
 # Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
 # Python's default of 700, scanning them took a fifth of the time of a connect, and more frequent
 # full collections delayed 10,000 clients by 100 ms.
@@ -161,55 +142,18 @@ async def running(
         store = await _open_store(config, stopping if wait_for_db else None)
         stack.push_async_callback(store.close)
         port = listeners[0].getsockname()[1]
-        http = str(node.http_address._replace(port=port))
-        newer = await store.read(
-            nodes.find_replacement,
-            node.name,
-            http=http,
-            host=socket.gethostname(),
-            now_ms=await store.time_ms(),
-        )
-        if newer is not None:
-            raise NodeReplaced(f"{_describe_replacement(newer)}; stop that one first")
-        record = await store.register(
-            node.name,
-            http=http,
-            url=node.public_url(port, secure=config.tls.in_use),
-            mesh="",  # set by `announce`: the bus needs the incarnation first
-        )
+        record = await _register(store, config, node, port)
         try:
-            codec = Codec(config.cluster, record.number, record.incarnation)
-            bus = await asyncio.to_thread(_make_bus, config, node, codec)
-            stack.callback(bus.close)
-            if bus.endpoint:
-                await store.write(
-                    nodes.announce,
-                    record.number,
-                    record.incarnation,
-                    http=record.http,
-                    mesh=bus.endpoint,
-                )
-            if config.auth.mode == "accounts":
-                desk = config.support.account
-                await store.write(accounts.ensure_desk_account, desk, desk)
+            bus = await stack.enter_async_context(_open_bus(store, config, node, record))
             secret = external_secret or await store.write(nodes.cluster_secret)
             sources = SettingsSources(config, file_secrets, SecretCipher(secret))
             if external_secret:
                 await store.write(reencrypt_secrets, sources)
             settings = LiveSettings(sources, store, lambda: bus.publish_control(Announced()))
             await settings.reload()
-            epoch = await store.write(nodes.database_epoch)
-            await store.write(cases.mark_waiting)
+            epoch = await _prepare_database(store, config)
             instance = RunningNode(
-                config,
-                record,
-                store,
-                bus,
-                secret,
-                settings,
-                epoch,
-                certificate,
-                stopping,
+                config, record, store, bus, secret, settings, epoch, certificate, stopping
             )
             await instance.start(listeners)
         except BaseException:
@@ -220,6 +164,53 @@ async def running(
             yield instance
         finally:
             await instance.stop()
+
+
+async def _register(store: Store, config: Config, node: Node, port: int) -> NodeRecord:
+    """Register a new incarnation; raise `NodeReplaced` if a newer instance is running."""
+    http = str(node.http_address._replace(port=port))
+    newer = await store.read(
+        nodes.find_replacement,
+        node.name,
+        http=http,
+        host=socket.gethostname(),
+        now_ms=await store.time_ms(),
+    )
+    if newer is not None:
+        raise NodeReplaced(f"{_describe_replacement(newer)}; stop that one first")
+    return await store.register(
+        node.name,
+        http=http,
+        url=node.public_url(port, secure=config.tls.in_use),
+        mesh="",  # set by `announce`: the bus needs the incarnation first
+    )
+
+
+@contextlib.asynccontextmanager
+async def _open_bus(
+    store: Store, config: Config, node: Node, record: NodeRecord
+) -> AsyncIterator[Bus]:
+    """Open the mesh sockets, and store their endpoint for the other nodes."""
+    codec = Codec(config.cluster, record.number, record.incarnation)
+    with contextlib.closing(await asyncio.to_thread(_make_bus, config, node, codec)) as bus:
+        if bus.endpoint:
+            await store.write(
+                nodes.announce,
+                record.number,
+                record.incarnation,
+                http=record.http,
+                mesh=bus.endpoint,
+            )
+        yield bus
+
+
+async def _prepare_database(store: Store, config: Config) -> str:
+    """Create the rows that a node depends on, and return the database's epoch."""
+    if config.auth.mode == "accounts":
+        desk = config.support.account
+        await store.write(accounts.ensure_desk_account, desk, desk)
+    await store.write(cases.mark_waiting)
+    return await store.write(nodes.database_epoch)
 
 
 async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
@@ -250,130 +241,6 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
             if is_waiting:
                 log.info("%s is reachable, starting", store.where)
             return store
-
-
-class RunningNode:
-    """A running node's components, from the mesh to the web server."""
-
-    def __init__(
-        self,
-        config: Config,
-        record: NodeRecord,
-        store: Store,
-        bus: Bus,
-        secret: bytes,
-        settings: LiveSettings,
-        database_epoch: str,
-        certificate: Certificate | None,
-        stopping: asyncio.Event,
-    ) -> None:
-        self.record = record
-        self.failed = asyncio.Event()  # an essential background task has failed
-        self._loops = Tasks(self.failed.set)
-        self._maintenance = Tasks()  # not essential for chat
-        self._rng = random.Random()  # nosec B311 # noqa: S311 - only for load balancing
-        self._bus = bus
-        self._certificate = certificate
-        self._sockets = OpenSockets()
-        cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
-        chat = Chat(settings, store, bus, cluster, secret, self._rng)
-        clock, tasks = StoreClock(store), Tasks()
-        jobs = [
-            chat.assigner.job,
-            retention_job(store, lambda: settings.config.retention, clock.now_ms),
-            read_log_expiry_job(store, lambda: settings.config.read_log.days, clock.now_ms),
-        ]
-        self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
-        proxies = Proxies(config.trusted_proxies)
-        connections = max(1, file_limit() - RESERVED_FILES)
-        limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
-        tokens = Tokens(secret, config.cluster)
-        self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
-        monitor = NodeMonitor(
-            config, store, clock, chat, bus, self._outbound, certificate, settings.teams
-        )
-        self.services = Services(
-            settings=settings,
-            store=store,
-            database_epoch=database_epoch,
-            clock=clock,
-            cluster=cluster,
-            chat=chat,
-            outbound=self._outbound,
-            access=make_access(settings, store, cluster, proxies, limiter, tokens, tasks, clock),
-            limiter=limiter,
-            registry=make_registry(
-                bus, store, chat, self._sockets, limiter, monitor, self._outbound
-            ),
-            tasks=tasks,
-            monitor=monitor,
-            tokens=tokens,
-            stopping=stopping,
-        )
-        self._server = Server(make_app(self.services, self._sockets), limiter, certificate)
-
-    @property
-    def replaced(self) -> asyncio.Event:
-        """Set when another instance of this node has started."""
-        return self.services.cluster.peers.replaced
-
-    @property
-    def replaced_by(self) -> NodeRecord | None:
-        return self.services.cluster.peers.replaced_by
-
-    @property
-    def ready_line(self) -> str:
-        names = ", ".join(forwarder.name for forwarder in self.services.config.forwarders)
-        mesh = self._bus.endpoint or f"through {names}"
-        return f"{self.record.name} ready: {self.record.url} mesh {mesh}"
-
-    async def start(self, listeners: list[socket.socket]) -> None:
-        """Connect to the peers and start serving read-only requests."""
-        services = self.services
-        await services.clock.measure()
-        await services.chat.announcements.start()
-        await services.cluster.peers.refresh()
-        self._bus.start(services.chat)
-        services.cluster.start()
-        for task in (
-            services.clock.sync_task,
-            services.cluster.peers.refresh_task,
-            services.settings.recheck,
-            *services.chat.periodic_tasks,
-            self._sockets.ping_task,
-        ):
-            self._loops.spawn(task.run())
-        self._loops.spawn(services.monitor.run())
-        for task in (
-            *maintenance_tasks(services.store, services.settings.file),
-            self._timed_worker.poll_task,
-            *self._outbound.periodic_tasks,
-        ):
-            self._maintenance.spawn(task.run())
-        if self._certificate is not None:
-            self._certificate.expiry_check_task.run_soon()
-            self._maintenance.spawn(self._certificate.expiry_check_task.run())
-        self._server.add_sockets(listeners)
-
-    async def join(self) -> None:
-        await self.services.cluster.join()
-
-    async def stop(self) -> None:
-        services, cluster = self.services, self.services.cluster
-        self._server.stop()
-        cluster.drain()
-        await self._sockets.drain(cluster.peers.random_peer, self._rng)
-        await self._loops.cancel()
-        await self._maintenance.cancel()
-        await self._outbound.stop()
-        await services.tasks.finish()
-        await services.chat.stop()
-        await cluster.peers.unregister()
-        await services.store.close()
-        alone = cluster.peers.random_peer() is None
-        await self._sockets.close_all(CloseCode.SERVICE_RESTART if alone else CloseCode.DRAINING)
-        cluster.leave()
-        await self._server.close_all_connections()
 
 
 def _listen(node: Node) -> list[socket.socket]:

@@ -14,12 +14,12 @@ from tests.web.auth.test_rights import signed, world
 from tests.web.one_node import one_node
 from zmqchat.config import Config
 from zmqchat.config.outbound import Mail
-from zmqchat.node import RunningNode
 from zmqchat.outbound import smtp
 from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.sender import DEFERRED
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.protocol.webhooks import Event, EventKind
+from zmqchat.running_node import RunningNode
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import MAIL, SettingsSources
 from zmqchat.store import customer_profile

@@ -12,7 +12,8 @@ import msgspec
 from tests.store.templates import copy_template
 from tests.support.processes import NO_LIMITS
 from zmqchat.config import Auth, Config, Limits, Node
-from zmqchat.node import RunningNode, running
+from zmqchat.node import running
+from zmqchat.running_node import RunningNode
 from zmqchat.web.server.tls import load_certificate
 
 GENEROUS = msgspec.convert(NO_LIMITS, Limits)

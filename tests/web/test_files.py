@@ -19,7 +19,7 @@ from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
 from tests.web.uploads.test_incoming_file import JPEG, PNG
 from zmqchat.config import Auth, Files, Limits
-from zmqchat.node import RunningNode
+from zmqchat.running_node import RunningNode
 
 MIB = 1024 * 1024
 

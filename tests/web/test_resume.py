@@ -22,7 +22,8 @@ from zmqchat.chat import resume
 from zmqchat.chat.hub import Hub
 from zmqchat.config import Node
 from zmqchat.errors import CloseCode, StoreUnavailable
-from zmqchat.node import RunningNode, running
+from zmqchat.node import running
+from zmqchat.running_node import RunningNode
 from zmqchat.store import conversations, privacy
 from zmqchat.store.records import Draft
 from zmqchat.store.transactions import open_database

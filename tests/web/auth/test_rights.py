@@ -29,9 +29,9 @@ from tests.support.accounts import (
 from tests.support.client import DESK, V1Client, until
 from tests.web.one_node import GENEROUS, one_node
 from zmqchat.config import Auth, Site
-from zmqchat.node import RunningNode
 from zmqchat.protocol.client_events import Key, Role
 from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
+from zmqchat.running_node import RunningNode
 from zmqchat.store import accounts, audit_log, bots, models, nodes, passwords
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import open_database

@@ -27,7 +27,7 @@ from tests.web.server.test_frames import frame
 from zmqchat.chat.hub import PAGE_EVENTS
 from zmqchat.config import Limits
 from zmqchat.errors import CloseCode
-from zmqchat.node import RunningNode
+from zmqchat.running_node import RunningNode
 from zmqchat.web.limits import half_open
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server import http
@@ -43,7 +43,7 @@ def rate_clock(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
     """Freeze the limiter's clock, so that buckets refill only when the test advances ``now``."""
     clock = SimpleNamespace(now=1000.0)
     monkeypatch.setattr(
-        "zmqchat.node.Limiter",
+        "zmqchat.running_node.Limiter",
         lambda rules, proxies, _, total: Limiter(rules, proxies, lambda: clock.now, total),
     )
     return clock

@@ -24,7 +24,7 @@ from tests.web.one_node import one_node
 from zmqchat.client import Client, Name
 from zmqchat.config import Limits, Tls
 from zmqchat.errors import ConfigError
-from zmqchat.node import RunningNode
+from zmqchat.running_node import RunningNode
 from zmqchat.web.server import tls as tls_module
 from zmqchat.web.server.tls import Certificate, load_certificate, parse_validity
 

@@ -1,0 +1,160 @@
+"""Connects the components of a node, and starts and stops them in order."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import socket
+
+from zmqchat.chat.chat import Chat
+from zmqchat.cluster.cluster import Cluster
+from zmqchat.config import Config
+from zmqchat.errors import CloseCode
+from zmqchat.mesh.bus import Bus
+from zmqchat.outbound.outbound import Outbound
+from zmqchat.process import file_limit
+from zmqchat.protocol.tokens import Tokens
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store.database import Store
+from zmqchat.store.maintenance import StoreClock, maintenance_tasks
+from zmqchat.store.read_log import read_log_expiry_job
+from zmqchat.store.records import NodeRecord
+from zmqchat.store.retention import retention_job
+from zmqchat.store.timed_worker import TimedWorker
+from zmqchat.tasks import Tasks
+from zmqchat.web.app import make_app
+from zmqchat.web.auth.access import make_access
+from zmqchat.web.limits.limiter import Limiter
+from zmqchat.web.metrics import make_registry
+from zmqchat.web.node_status import NodeMonitor
+from zmqchat.web.open_sockets import OpenSockets
+from zmqchat.web.server.http import Server
+from zmqchat.web.server.proxies import Proxies
+from zmqchat.web.server.tls import Certificate
+from zmqchat.web.services import Services
+
+RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
+
+
+class RunningNode:
+    """A running node's components, from the mesh to the web server."""
+
+    def __init__(
+        self,
+        config: Config,
+        record: NodeRecord,
+        store: Store,
+        bus: Bus,
+        secret: bytes,
+        settings: LiveSettings,
+        database_epoch: str,
+        certificate: Certificate | None,
+        stopping: asyncio.Event,
+    ) -> None:
+        self.record = record
+        self.failed = asyncio.Event()  # an essential background task has failed
+        self._loops = Tasks(self.failed.set)
+        self._maintenance = Tasks()  # not essential for chat
+        self._rng = random.Random()  # nosec B311 # noqa: S311 - only for load balancing
+        self._bus = bus
+        self._certificate = certificate
+        self._sockets = OpenSockets()
+        cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
+        chat = Chat(settings, store, bus, cluster, secret, self._rng)
+        clock, tasks = StoreClock(store), Tasks()
+        jobs = [
+            chat.assigner.job,
+            retention_job(store, lambda: settings.config.retention, clock.now_ms),
+            read_log_expiry_job(store, lambda: settings.config.read_log.days, clock.now_ms),
+        ]
+        self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
+        proxies = Proxies(config.trusted_proxies)
+        connections = max(1, file_limit() - RESERVED_FILES)
+        limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
+        tokens = Tokens(secret, config.cluster)
+        self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
+        monitor = NodeMonitor(
+            config, store, clock, chat, bus, self._outbound, certificate, settings.teams
+        )
+        self.services = Services(
+            settings=settings,
+            store=store,
+            database_epoch=database_epoch,
+            clock=clock,
+            cluster=cluster,
+            chat=chat,
+            outbound=self._outbound,
+            access=make_access(settings, store, cluster, proxies, limiter, tokens, tasks, clock),
+            limiter=limiter,
+            registry=make_registry(
+                bus, store, chat, self._sockets, limiter, monitor, self._outbound
+            ),
+            tasks=tasks,
+            monitor=monitor,
+            tokens=tokens,
+            stopping=stopping,
+        )
+        self._server = Server(make_app(self.services, self._sockets), limiter, certificate)
+
+    @property
+    def replaced(self) -> asyncio.Event:
+        """Set when another instance of this node has started."""
+        return self.services.cluster.peers.replaced
+
+    @property
+    def replaced_by(self) -> NodeRecord | None:
+        return self.services.cluster.peers.replaced_by
+
+    @property
+    def ready_line(self) -> str:
+        names = ", ".join(forwarder.name for forwarder in self.services.config.forwarders)
+        mesh = self._bus.endpoint or f"through {names}"
+        return f"{self.record.name} ready: {self.record.url} mesh {mesh}"
+
+    async def start(self, listeners: list[socket.socket]) -> None:
+        """Connect to the peers and start serving read-only requests."""
+        services = self.services
+        await services.clock.measure()
+        await services.chat.announcements.start()
+        await services.cluster.peers.refresh()
+        self._bus.start(services.chat)
+        services.cluster.start()
+        for task in (
+            services.clock.sync_task,
+            services.cluster.peers.refresh_task,
+            services.settings.recheck,
+            *services.chat.periodic_tasks,
+            self._sockets.ping_task,
+        ):
+            self._loops.spawn(task.run())
+        self._loops.spawn(services.monitor.run())
+        for task in (
+            *maintenance_tasks(services.store, services.settings.file),
+            self._timed_worker.poll_task,
+            *self._outbound.periodic_tasks,
+        ):
+            self._maintenance.spawn(task.run())
+        if self._certificate is not None:
+            self._certificate.expiry_check_task.run_soon()
+            self._maintenance.spawn(self._certificate.expiry_check_task.run())
+        self._server.add_sockets(listeners)
+
+    async def join(self) -> None:
+        await self.services.cluster.join()
+
+    async def stop(self) -> None:
+        services, cluster = self.services, self.services.cluster
+        self._server.stop()
+        cluster.drain()
+        await self._sockets.drain(cluster.peers.random_peer, self._rng)
+        await self._loops.cancel()
+        await self._maintenance.cancel()
+        await self._outbound.stop()
+        await services.tasks.finish()
+        await services.chat.stop()
+        await cluster.peers.unregister()
+        await services.store.close()
+        alone = cluster.peers.random_peer() is None
+        await self._sockets.close_all(CloseCode.SERVICE_RESTART if alone else CloseCode.DRAINING)
+        cluster.leave()
+        await self._server.close_all_connections()
