@@ -1,4 +1,4 @@
-"""E-mails to customers and to the team, as plain text and HTML, in English and Chinese.
+"""E-mails to customers and to the team, as plain text and HTML.
 
 They contain no text from customers, not even a name: a customer can enter another person's address,
 and must not be able to send them messages in the name of the desk.
@@ -16,6 +16,7 @@ from email.message import EmailMessage
 from email.policy import SMTP
 from typing import Literal, NamedTuple
 
+from zmqchat.outbound.texts import Translator
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import clean_name
 
@@ -26,42 +27,6 @@ _MIN_CONTRAST = 4.5  # contrast ratio, as defined by WCAG 2
 # RFC 2045 allows 76 characters in a line of an encoded text, RFC 2047 75 in an encoded word.
 _LINE_CHARS = 76
 _POLICY = SMTP.clone(max_line_length=_LINE_CHARS, cte_type="7bit", refold_source="none")
-
-TRANSLATIONS = {
-    "en": {
-        "desk": "Customer service",
-        "subject": "{name}: you have a new reply",
-        "intro": "You have an answer:",
-        "open": "Open the conversation",
-        "note": "The link works for a week. Replies to this e-mail are not read.",
-        "stop": "No more e-mails like this",
-        "test.subject": "{name}: test e-mail",
-        "test.intro": "Your chat can send e-mail.",
-        "test.open": "Open the e-mail settings",
-        "test.note": "If this link does not work, the links in e-mails to customers won't either.",
-        "reset.subject": "{name}: reset your password",
-        "reset.intro": "We received a request to reset the password of your account {user}.",
-        "reset.open": "Choose a new password",
-        "reset.note": "The link works once, for {minutes} minutes."
-        " If you didn't ask for it, ignore this e-mail.",
-    },
-    "zh": {
-        "desk": "在线客服",
-        "subject": "{name}：您有新的回复",
-        "intro": "我们回复了您：",
-        "open": "打开对话",
-        "note": "链接一周内有效。请勿直接回复此邮件。",
-        "stop": "不再接收此类邮件",
-        "test.subject": "{name}：测试邮件",
-        "test.intro": "您的在线客服可以正常发送邮件。",
-        "test.open": "打开邮件设置",
-        "test.note": "如果此链接无法打开，发给客户的邮件中的链接也将无法打开。",
-        "reset.subject": "{name}：重置密码",
-        "reset.intro": "我们收到了重置账号 {user} 密码的请求。",
-        "reset.open": "设置新密码",
-        "reset.note": "链接在 {minutes} 分钟内有效，且只能使用一次。如非本人操作，请忽略此邮件。",
-    },
-}
 
 _HTML = """\
 <!doctype html>
@@ -116,9 +81,8 @@ def build_email(
 
     ``sender`` and ``to`` must already be encoded with `smtp_address`.
     """
-    strings = _strings(language, branding)
-    subject = strings["subject"].format(name=strings["name"])
-    mail = _new_mail(strings["name"], sender, to, subject, message_id)
+    strings = _strings("answer", language, branding, {})
+    mail = _new_mail(strings["name"], sender, to, strings["subject"], message_id)
     if links.one_click_stop.startswith("https:"):  # required by RFC 8058
         mail.set_raw("List-Unsubscribe", f"<{links.one_click_stop}>")
         mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
@@ -152,22 +116,25 @@ def build_notice(
     url: str,
 ) -> EmailMessage:
     """Build an e-mail with one link for a team member; ``values`` fill the placeholders."""
-    strings = _strings(language, branding)
-    for key in ("subject", "intro", "open", "note"):
-        strings[key] = strings[f"{kind}.{key}"].format(name=strings["name"], **values)
+    strings = _strings(kind, language, branding, values)
     mail = _new_mail(strings["name"], sender, to, strings["subject"], secrets.token_hex(16))
     mail.set_content(f"{strings['intro']}\n\n{strings['open']}: {url}\n{strings['note']}\n")
     mail.add_alternative(_render_html(strings, url), subtype="html")
     return mail
 
 
-def _strings(language_tag: str, branding: Branding) -> dict[str, str]:
+def _strings(
+    kind: str, language: str, branding: Branding, values: Mapping[str, str]
+) -> dict[str, str]:
     """Return the translations and the appearance, as unescaped values for the templates."""
-    language = "zh" if language_tag.lower().startswith("zh") else "en"
+    t = Translator(language)
+    name = clean_name(branding.name or "") or t("mail.desk")
     colour = branding.colour or DEFAULT_COLOUR
-    return TRANSLATIONS[language] | {
-        "language": language,
-        "name": clean_name(branding.name or "") or TRANSLATIONS[language]["desk"],
+    keys = ("subject", "intro", "open", "note")
+    return {key: t(f"{kind}_mail.{key}", name=name, **values) for key in keys} | {
+        "stop": t("mail.stop"),
+        "language": t.language,
+        "name": name,
         "colour": colour,
         "on_colour": _text_colour(colour),
         "logo_url": branding.logo or "",
