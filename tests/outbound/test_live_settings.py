@@ -23,7 +23,7 @@ from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from tests.web.auth.test_rights import World, world
 from zmqchat.outbound import addresses, sender, webhooks
-from zmqchat.store import customer_profile, deliveries, event_queue, restore_hold
+from zmqchat.store import customer_profile, deliveries, event_queue, leases, restore_hold
 
 
 @pytest.fixture(autouse=True)
@@ -32,7 +32,7 @@ def local_network(monkeypatch: pytest.MonkeyPatch) -> None:
     resolve = socket.getaddrinfo
     monkeypatch.setattr(socket, "getaddrinfo", lambda _, *a, **k: resolve("127.0.0.1", *a, **k))
     monkeypatch.setattr(sender, "POLL_INTERVAL_S", 0.05)
-    monkeypatch.setattr(sender, "RENEW_AFTER_S", 0.2)
+    monkeypatch.setattr(leases, "RENEW_AFTER_S", 0.2)
     monkeypatch.setattr(sender, "COUNT_INTERVAL_S", 0)
 
 

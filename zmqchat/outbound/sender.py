@@ -19,7 +19,6 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.store import event_queue, leases, restore_hold
 from zmqchat.store.database import Store
 from zmqchat.store.event_queue import DeliveryFailure, QueuedEvent
-from zmqchat.store.leases import LEASE_MS
 from zmqchat.tasks import PeriodicTask, Tasks
 
 log = logging.getLogger(__name__)
@@ -27,7 +26,6 @@ log = logging.getLogger(__name__)
 MAX_CONCURRENT = 32  # conversations per receiver
 POLL_INTERVAL_S = 0.5
 MIN_PAUSE_S = 0.02  # minimum pause between polls, to batch more results
-RENEW_AFTER_S = LEASE_MS / 1000 / 3
 DISCARD_INTERVAL_S = 60.0
 COUNT_INTERVAL_S = 10.0
 STOP_TIMEOUT_S = 1.0  # how long to wait for events in flight at shutdown
@@ -85,14 +83,15 @@ class Sender:
     ) -> None:
         self.channel = channel
         self._poll_task = PeriodicTask(
-            f"read events for {self.label}", self._poll, lambda: POLL_INTERVAL_S, min_s=MIN_PAUSE_S
+            f"read events for {self.label}", self._poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
         )
         self._poller = Tasks()
+        self._pause_s = POLL_INTERVAL_S
+        self._is_stopping = False
         self._retry_requested = False
         self._store = store
         self._receiver = receiver
-        self._lease = leases.RECEIVER_PREFIX + receiver
-        self._owner = owner
+        self._lease = leases.Lease(store, leases.RECEIVER_PREFIX + receiver, owner)
         self._now_ms = now_ms
         self._tasks = Tasks()
         self._busy: set[int] = set()  # conversations in flight or with an unsaved result
@@ -100,8 +99,6 @@ class Sender:
         self._delivered: list[int] = []  # rows of delivered events
         self._failures: list[DeliveryFailure] = []
         # Timestamps from time.monotonic:
-        self._lease_until = 0.0
-        self._renew_at = 0.0
         self._discard_at = 0.0
         self._count_at = 0.0
         # For the metrics.
@@ -130,8 +127,7 @@ class Sender:
 
     async def _poll(self) -> None:
         await self._store_results()
-        await self._renew_lease()
-        if not self._has_lease():
+        if not await self._hold_lease():
             self.waiting, self._failing_since = 0, None
             return
         if time.monotonic() >= self._count_at:
@@ -162,7 +158,7 @@ class Sender:
     async def _deliver(self, conversation: int) -> None:
         try:
             events = await self._store.read(event_queue.read_oldest, self._receiver, conversation)
-            while events and self._has_lease() and not self.channel.paused:
+            while events and self._may_send():
                 if (done := await self._try_to_send(events)) <= 0:
                     row, tries = events[0].row, events[0].tries + 1
                     if done == DEFERRED:
@@ -207,23 +203,16 @@ class Sender:
                 raise
         self._busy.difference_update(finished)
 
-    # The lease.
+    def _may_send(self) -> bool:
+        return self._lease.is_held and not self._is_stopping and not self.channel.paused
 
-    def _has_lease(self) -> bool:
-        return time.monotonic() < self._lease_until
-
-    async def _renew_lease(self) -> None:
-        now = time.monotonic()
-        if now < self._renew_at:
-            return
-        self._renew_at = now + RENEW_AFTER_S
-        had_lease = self._has_lease()
-        if await self._store.write(leases.acquire, self._lease, self._owner):
-            self._lease_until = now + LEASE_MS / 1000
-            if not had_lease:
-                log.info("this node is now delivering events to %s", self.label)
-        else:
-            self._lease_until = 0.0
+    async def _hold_lease(self) -> bool:
+        was_held = self._lease.is_held
+        is_held = await self._lease.hold()
+        if is_held and not was_held:
+            log.info("this node is now delivering events to %s", self.label)
+        self._pause_s = POLL_INTERVAL_S if is_held else leases.RENEW_AFTER_S
+        return is_held
 
     async def _discard_expired(self) -> None:
         self._discard_at = time.monotonic() + DISCARD_INTERVAL_S
@@ -239,12 +228,11 @@ class Sender:
     async def stop(self) -> None:
         """Finish sending and release the lease."""
         await self._poller.cancel()
-        had_lease, self._lease_until = self._has_lease(), 0.0
+        self._is_stopping = True
         await self._tasks.finish(STOP_TIMEOUT_S)
         try:
             await self._store_results()
-            if had_lease:
-                await self._store.write(leases.release, self._lease, self._owner)
+            await self._lease.release()
         except StoreUnavailable as error:
             log.warning(
                 "cannot record deliveries to %s, some may be sent twice: %s", self.label, error

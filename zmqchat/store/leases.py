@@ -2,12 +2,44 @@
 
 from __future__ import annotations
 
+import math
+import time
+
 from zmqchat.store import settings
+from zmqchat.store.database import Store
 from zmqchat.store.transactions import Transactions
 
 LEASE_MS = 10_000
+RENEW_AFTER_S = LEASE_MS / 1000 / 3
 FREE = "- 0"
 RECEIVER_PREFIX = "delivers_"  # followed by the event receiver's name
+
+
+class Lease:
+    """One node's view of a lease; ``owner`` identifies the node."""
+
+    def __init__(self, store: Store, key: str, owner: str) -> None:
+        self._store = store
+        self._key = key
+        self._owner = owner
+        self._renewed_at = -math.inf  # time.monotonic()
+
+    @property
+    def is_held(self) -> bool:
+        return time.monotonic() < self._renewed_at + LEASE_MS / 1000
+
+    async def hold(self) -> bool:
+        """Take the lease, or renew it if that is due; return False while another node holds it."""
+        now = time.monotonic()
+        if now >= self._renewed_at + RENEW_AFTER_S:
+            acquired = await self._store.write(acquire, self._key, self._owner)
+            self._renewed_at = now if acquired else -math.inf
+        return self.is_held
+
+    async def release(self) -> None:
+        if self.is_held:
+            self._renewed_at = -math.inf
+            await self._store.write(release, self._key, self._owner)
 
 
 def acquire(transactions: Transactions, key: str, owner: str) -> bool:

@@ -21,7 +21,6 @@ log = logging.getLogger(__name__)
 LEASE = "timed_worker"
 POLL_INTERVAL_S = 1.0
 MIN_PAUSE_S = 0.01
-RENEW_AFTER_S = leases.LEASE_MS / 1000 / 3
 RETRY_AFTER_S = 600.0  # after an unexpected error
 
 
@@ -44,13 +43,10 @@ class TimedWorker:
         self.poll_task = PeriodicTask(
             "run timed jobs", self.poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
         )
-        self._store = store
-        self._owner = owner
+        self._lease = leases.Lease(store, LEASE, owner)
         self._jobs = jobs
         self._pause_s = POLL_INTERVAL_S
-        # time.monotonic() timestamps:
-        self._renew_at = 0.0
-        self._retry_at: dict[str, float] = {}
+        self._retry_at: dict[str, float] = {}  # time.monotonic(), by job name
 
     async def poll(self) -> None:
         """Run one step of each due job, then pause for as long as it took to let others write."""
@@ -62,7 +58,7 @@ class TimedWorker:
 
     async def _run(self, job: TimedJob) -> bool:
         try:
-            if await job.is_due() and await self._hold_lease():
+            if await job.is_due() and await self._lease.hold():
                 await job.step()
                 return True
         except StoreUnavailable:
@@ -71,9 +67,3 @@ class TimedWorker:
             log.exception("timed job %s failed, will retry in %d s", job.name, RETRY_AFTER_S)
             self._retry_at[job.name] = time.monotonic() + RETRY_AFTER_S
         return False
-
-    async def _hold_lease(self) -> bool:
-        now = time.monotonic()
-        if now >= self._renew_at and await self._store.write(leases.acquire, LEASE, self._owner):
-            self._renew_at = now + RENEW_AFTER_S
-        return now < self._renew_at
