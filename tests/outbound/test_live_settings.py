@@ -22,7 +22,7 @@ from tests.support.certificates import make_authority
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from tests.web.auth.test_rights import World, world
-from zmqchat.outbound import addresses, sender, webhooks
+from zmqchat.outbound import addresses, http, sender
 from zmqchat.store import customer_profile, deliveries, event_queue, leases, restore_hold
 
 
@@ -60,7 +60,7 @@ async def test_webhook_is_added_changed_paused_and_deleted(
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     tls.load_cert_chain(tmp_path / "crm.pem", tmp_path / "crm.key")
     trusting = functools.partial(HTTPRequest, ca_certs=str(tmp_path / "crm.pem"))
-    monkeypatch.setattr(webhooks, "HTTPRequest", trusting)
+    monkeypatch.setattr(http, "HTTPRequest", trusting)
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 600_000)
     hook, card = Hook(tmp_path), "settings/webhook/crm"
     hook.response_body = b"thanks"

@@ -19,7 +19,7 @@ from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.processes import ClusterProcesses
 from tests.web.one_node import one_node
 from zmqchat.config import Webhook
-from zmqchat.outbound import webhooks
+from zmqchat.outbound import http
 from zmqchat.outbound.addresses import CheckedResolver, is_public
 from zmqchat.store import event_queue, restore_hold
 from zmqchat.web import node_status
@@ -72,7 +72,7 @@ async def test_hanging_receiver_blocks_nothing_else(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Other conversations and webhooks continue; a redirect counts as a failure."""
-    monkeypatch.setattr(webhooks, "REQUEST_TIMEOUT_S", 3)
+    monkeypatch.setattr(http, "REQUEST_TIMEOUT_S", 3)
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 100)
     (tmp_path / "other").mkdir()
     hook, other = Hook(tmp_path), Hook(tmp_path / "other")

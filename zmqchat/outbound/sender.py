@@ -42,13 +42,14 @@ class NotSent(enum.StrEnum):
     NOT_PUBLIC = "not_public"
 
 
-class SendResult(msgspec.Struct, frozen=True):
-    """The response of a webhook or a mail server."""
+class SendResult(msgspec.Struct, frozen=True, rename="camel"):
+    """The response of an HTTP server or a mail server."""
 
     ok: bool
     status: int | None  # HTTP status or SMTP reply code; None without a response
     response: str
     reason: NotSent | None = None
+    retry_after_s: int | None = None  # the delay that the server asked for
 
     @classmethod
     def not_sent(cls, reason: NotSent, text: str) -> SendResult:

@@ -1,7 +1,4 @@
-"""Posts events to a webhook, in order within each conversation.
-
-Each connection checks its address, see `addresses`, and redirects are not followed.
-"""
+"""Posts events to a webhook, in order within each conversation."""
 
 from __future__ import annotations
 
@@ -10,16 +7,11 @@ import secrets
 import time
 from collections import deque
 from collections.abc import Callable, Sequence
-from http.client import responses
 from urllib.parse import urlsplit
 
-from tornado.httpclient import HTTPRequest
-from tornado.simple_httpclient import SimpleAsyncHTTPClient
-
-from zmqchat import __version__
 from zmqchat.config import Webhook
-from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
-from zmqchat.outbound.sender import MAX_CONCURRENT, NotSent, SendResult
+from zmqchat.outbound.http import CheckedHttpClient
+from zmqchat.outbound.sender import SendResult
 from zmqchat.protocol.cases import Case, Rating, Status
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.webhooks import Event, EventKind, Rated, encode_event, signature_headers
@@ -29,9 +21,6 @@ from zmqchat.store.event_queue import QueuedEvent
 from zmqchat.store.events import Receiver
 
 log = logging.getLogger(__name__)
-
-CONNECT_TIMEOUT_S = 5.0
-REQUEST_TIMEOUT_S = 10.0  # includes the time to connect
 
 
 def make_receiver(item: str, webhook: Webhook) -> Receiver:
@@ -55,12 +44,7 @@ class WebhookClient:
         self.paused = webhook.paused
         self._webhook = webhook
         self._secret = secret
-        self._resolver = CheckedResolver(internal=webhook.internal)
-        self._client = SimpleAsyncHTTPClient(
-            force_instance=True,
-            max_clients=MAX_CONCURRENT + 1,  # one extra slot for a test event
-            resolver=self._resolver,
-        )
+        self._client = CheckedHttpClient(internal=webhook.internal)
 
     def update(self, webhook: Webhook, secret: bytes) -> bool:
         """Use these settings for further requests; return whether they have changed."""
@@ -103,33 +87,12 @@ class WebhookClient:
         return result
 
     async def _request(self, event: Event) -> SendResult:
-        excerpt = bytearray()
-
-        def on_chunk(chunk: bytes) -> None:
-            if event.test:  # the response to a real event may quote customer data
-                excerpt.extend(chunk[: MAX_RESPONSE_CHARS - len(excerpt)])
-
         body = encode_event(event)
         signature = signature_headers(self._secret, event.id, int(time.time()), body)
-        request = HTTPRequest(
-            self._webhook.url,
-            method="POST",
-            headers={"Content-Type": "application/json", **signature},
-            body=body,
-            user_agent=f"zmqchat/{__version__}",
-            follow_redirects=False,
-            connect_timeout=CONNECT_TIMEOUT_S,
-            request_timeout=REQUEST_TIMEOUT_S,
-            streaming_callback=on_chunk,
-        )
-        try:
-            response = await self._client.fetch(request, raise_error=False)
-        except NotPublicError as error:
-            return SendResult.not_sent(NotSent.NOT_PUBLIC, str(error))
-        except Exception as error:  # noqa: BLE001 - a server may return anything
-            return SendResult(ok=False, status=None, response=str(error) or type(error).__name__)
-        text = excerpt.decode(errors="replace").strip() or responses.get(response.code, "")
-        return SendResult(deliveries.is_accepted(response.code), response.code, text)
+        headers = {"Content-Type": "application/json", **signature}
+        # The response to a real event may quote customer data.
+        max_response_bytes = MAX_RESPONSE_CHARS if event.test else 0
+        return await self._client.post(self._webhook.url, body, headers, max_response_bytes)
 
     def _set_problem(self, problem: str) -> None:
         if problem and not self.problem:
@@ -142,7 +105,6 @@ class WebhookClient:
         """Accept no more events; requests in progress continue."""
         self.paused = True
         self._client.close()
-        self._resolver.close()
 
 
 def sample_event(kind: EventKind, desk: str, now_ms: int) -> Event:
