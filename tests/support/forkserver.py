@@ -136,7 +136,7 @@ def _warm_up() -> None:
 
     default_config("127.0.0.1:0", {})
     for entry in ("customer.js", "desk.js", "framed.js", "sign-in.js"):
-        bundle.page_script(entry, static.version())
+        bundle.page_scripts(entry, static.version())
     gc.freeze()  # or each child's collector would copy all inherited memory pages
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from zmqchat.web.bundle import bundle, page_script
+from zmqchat.web.bundle import bundle, page_scripts
 from zmqchat.web.static import version
 
 ENTRIES = ("customer.js", "desk.js", "framed.js", "sign-in.js", "no-site.js")
@@ -19,7 +19,9 @@ MODULES = {
     "main.js": (
         'import{first}from"./one.js";import{second as other}from"./two.js";import"./deep/aside.js";'
         'console.log(first(),other,new(await import("./late.js")).Late().name);'
+        'const load=()=>import("./rare.js");console.log((await load()).rare,(await load()).rare);'
     ),
+    "rare.js": 'import{count}from"./count.js";export const rare=`rarely ${count()}`',
     "one.js": (
         'import{count}from"./count.js";console.log("one");export function first(){return count()}'
     ),
@@ -56,9 +58,21 @@ def test_bundle_behaves_like_its_modules(tmp_path: Path) -> None:
     for name, text in MODULES.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)
-    (tmp_path / "whole.js").write_text(bundle("main.js", MODULES.__getitem__))
+    scripts = bundle("main.js", MODULES.__getitem__)
+    assert b"rarely" not in scripts.main
+    assert b"number" not in scripts.lazy
+    (tmp_path / "whole.js").write_bytes(scripts.main)
+    (tmp_path / "lazy-main.js").write_bytes(scripts.lazy)
     apart = run(tmp_path, "main.js")
-    assert apart.splitlines() == ["count", "one", "two", "aside", "late", "2 1 late 3"]
+    assert apart.splitlines() == [
+        "count",
+        "one",
+        "two",
+        "aside",
+        "late",
+        "2 1 late 3",
+        "rarely 4 rarely 4",
+    ]
     assert run(tmp_path, "whole.js") == apart
 
 
@@ -71,10 +85,10 @@ def test_modules_that_import_each_other_are_refused() -> None:
 
 @pytest.mark.parametrize("entry", ENTRIES)
 def test_each_page_has_a_complete_bundle(entry: str, tmp_path: Path) -> None:
-    """Only translations are loaded separately."""
+    """Only translations and lazy modules are loaded separately."""
     served = tmp_path / "served.mjs"
-    served.write_bytes(page_script(entry, version()))
+    served.write_bytes(b"".join(page_scripts(entry, version())))
     checked = subprocess.run([node(), "--check", served], capture_output=True, text=True)
     assert checked.returncode == 0, checked.stderr
     left = re.findall(r"\bimport\b.{0,9}", served.read_text())
-    assert set(left) <= {'import("./i18n/'}
+    assert set(left) <= {"import(`./i18n/", 'import("./lazy-'}

@@ -37,6 +37,7 @@ async def test_files_are_cached_until_the_version_changes(tmp_path: Path) -> Non
             assert (file.code, file.headers["Cache-Control"]) == (200, "no-cache")
         gone = await fetch(f"{url}/pages/v{12 * '0'}/page-desk.js")
         assert b"location.reload()" in gone.body  # for a page that has them
+        assert (await fetch(f"{url}/pages/v{12 * '0'}/lazy-desk.js")).code == 404
 
 
 async def test_nodes_that_change_version_do_not_forward_in_a_loop(
@@ -92,4 +93,7 @@ async def test_page_references_one_translation(tmp_path: Path) -> None:
         for accepted, language in (("zh-TW,en;q=0.5", "zh"), ("de, EN-gb", "en"), ("x", "en")):
             headers = {"Accept-Language": accepted}
             page = await fetch(f"{node.record.url}/desk", **headers)
-            assert re.findall(r"/i18n/(.*?)\.js", page.body.decode()) == [language]
+            assert re.findall(r"/i18n/(.*?)\.js", page.body.decode()) == [
+                language,
+                f"desk-{language}",
+            ]

@@ -28,7 +28,7 @@ from zmqchat.web.static import (
 _PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"
 PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
 
-PAGE_SCRIPT = _PAGES + r"page-([a-z-]+\.js)"
+PAGE_SCRIPT = _PAGES + r"(page|lazy)-([a-z-]+\.js)"
 
 OPEN_MODE_PAGES = {"/desk": "desk.html", "/look": "look.html"}
 ACCOUNTS_MODE_PAGES = {

@@ -7,6 +7,9 @@ Each module becomes a function that is called on first import and returns the ex
 modules run once and in order. This supports only the forms that the modules use: named imports by a
 relative path; functions, classes and constants exported where they are declared; no circular
 imports. The texts in ``i18n/`` are left out: a browser loads only those of its language.
+
+A module that is only imported as ``() => import("./module.js")`` is lazy. The lazy modules of a
+page form a second script, which is loaded on first use; see ``ui/on-demand.js``.
 """
 
 from __future__ import annotations
@@ -17,6 +20,7 @@ import posixpath
 import re
 from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 import rcssmin
 import rjsmin
@@ -28,7 +32,7 @@ ASSET_SUFFIXES = (*_MINIFY, ".svg")
 
 _MODULE = r'"(?P<module>\.{1,2}/(?!i18n/)(?:[\w-]+/)?[\w-]+\.js)"'
 _IMPORT = re.compile(rf"import(?:\{{(?P<names>[^}}]*)\}}from)?{_MODULE};?")
-_DYNAMIC_IMPORT = re.compile(rf"\bimport\({_MODULE}\)")
+_DYNAMIC_IMPORT = re.compile(rf"(?P<lazy>\(\)=>)?\bimport\({_MODULE}\)")
 _EXPORT = re.compile(r"\bexport (?=(?:async )?(?:function|class|const) (?P<name>\w+))")
 
 _WIDGET = (
@@ -38,13 +42,28 @@ _WIDGET = (
     "widget/settings.js",
     "widget.js",
 )
+# Browsers may cache a failed import, so each retry has its own URL.
 _BUNDLE = """\
 const $cache={{}},$use=(name)=>$cache[name]??=$modules[name]();
+let $retry="";
+const $lazy=async(name)=>{{
+if(!$modules[name])try{{
+Object.assign($modules,(await import("./lazy-{entry}"+$retry)).default($use,$lazy))
+}}catch(error){{$retry="?"+Date.now();throw error}}
+return $use(name)}};
 const $modules={{
 {modules}
 }};
 await $use("{entry}");
 """
+_LAZY_BUNDLE = "export default($use,$lazy)=>({{\n{modules}\n}});\n"
+
+
+class PageScripts(NamedTuple):
+    """The script that starts a page, and the script with its lazy modules."""
+
+    main: bytes
+    lazy: bytes
 
 
 def read_minified(path: Path) -> bytes:
@@ -60,8 +79,8 @@ def _minify_cached(path: Path, _changed_ns: int) -> bytes:
 
 
 @functools.lru_cache(maxsize=128)  # large enough to cache every module
-def page_script(entry: str, _version: str) -> bytes:
-    return bundle(entry, lambda name: read_minified(PAGES_DIR / name).decode()).encode()
+def page_scripts(entry: str, _version: str) -> PageScripts:
+    return bundle(entry, lambda name: read_minified(PAGES_DIR / name).decode())
 
 
 @functools.lru_cache(maxsize=1)  # requested on every page of an embedding site
@@ -72,25 +91,41 @@ def widget_script(_version: str) -> str:
     return f"(()=>{{{parts}}})();".replace('"{{style}}"', json.dumps(style))
 
 
-def bundle(entry: str, read: Callable[[str], str]) -> str:
-    """Return one script for a module and all its imports; ``read`` returns a minified module."""
-    modules: dict[str, str] = {}
-    _add_module(entry, read, modules, ())
-    return _BUNDLE.format(entry=entry, modules=",\n".join(modules.values()))
+def bundle(entry: str, read: Callable[[str], str]) -> PageScripts:
+    """Bundle a module and all its imports; ``read`` returns a minified module."""
+    main = _collect(entry, read, with_lazy=False)
+    lazy = [name for name in _collect(entry, read, with_lazy=True) if name not in main]
+
+    def define(names: list[str]) -> str:
+        return ",\n".join(
+            f'"{name}":async()=>{{{_as_function(name, read(name))}}}' for name in names
+        )
+
+    return PageScripts(
+        _BUNDLE.format(entry=entry, modules=define(main)).encode(),
+        _LAZY_BUNDLE.format(modules=define(lazy)).encode(),
+    )
 
 
-def _add_module(
-    name: str, read: Callable[[str], str], modules: dict[str, str], importers: tuple[str, ...]
-) -> None:
-    if name in importers:
-        raise ValueError(f"circular import of {name} through {', '.join(importers)}")
-    if name in modules:
-        return
-    text = read(name)
-    for pattern in (_IMPORT, _DYNAMIC_IMPORT):
-        for imported in pattern.finditer(text):
-            _add_module(_resolve(name, imported["module"]), read, modules, (*importers, name))
-    modules[name] = f'"{name}":async()=>{{{_as_function(name, text)}}}'
+def _collect(entry: str, read: Callable[[str], str], *, with_lazy: bool) -> list[str]:
+    """Return the names of a module and of its direct and indirect imports."""
+    names: list[str] = []
+
+    def visit(name: str, importers: tuple[str, ...]) -> None:
+        if name in importers:
+            raise ValueError(f"circular import of {name} through {', '.join(importers)}")
+        if name in names:
+            return
+        text = read(name)
+        dynamic = (
+            match for match in _DYNAMIC_IMPORT.finditer(text) if with_lazy or not match["lazy"]
+        )
+        for match in (*_IMPORT.finditer(text), *dynamic):
+            visit(_resolve(name, match["module"]), (*importers, name))
+        names.append(name)
+
+    visit(entry, ())
+    return names
 
 
 def _resolve(importer: str, module: str) -> str:
@@ -104,7 +139,8 @@ def _as_function(name: str, text: str) -> str:
         return f'{binding}await $use("{_resolve(name, match["module"])}");'
 
     def use_dynamic(match: re.Match[str]) -> str:
-        return f'$use("{_resolve(name, match["module"])}")'
+        call = "()=>$lazy" if match["lazy"] else "$use"
+        return f'{call}("{_resolve(name, match["module"])}")'
 
     exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
     text = _DYNAMIC_IMPORT.sub(use_dynamic, _IMPORT.sub(use, text))

@@ -23,7 +23,7 @@ from tornado.web import HTTPError, StaticFileHandler
 import zmqchat.web.bundle
 from zmqchat.errors import Limited
 from zmqchat.web.auth.origins import Origins
-from zmqchat.web.bundle import ASSET_SUFFIXES, PAGES_DIR, page_script, read_minified
+from zmqchat.web.bundle import ASSET_SUFFIXES, PAGES_DIR, page_scripts, read_minified
 from zmqchat.web.handler import ReadHandler, set_asset_headers, set_security_headers
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.other_versions import PEER_HEADER, OtherVersions
@@ -112,6 +112,8 @@ class OtherVersionHandler(_AssetHandler):
             self.set_header("Content-Type", SCRIPT_TYPE)
             self.set_header("Cache-Control", "no-store")
             self.finish(_RELOAD)
+        elif name.startswith("lazy-"):  # this node's modules would not fit the running page
+            raise HTTPError(404)
         else:
             self.set_header("Cache-Control", "no-store")
             self.redirect(f"/pages/{name}")
@@ -151,14 +153,15 @@ class PageFileHandler(_AssetHandler, StaticFileHandler):
 
 
 class PageScriptHandler(_AssetHandler):
-    """Serves all modules of a page as one script, named after its entry module."""
+    """Serves the bundled modules of a page, named after its entry module."""
 
-    async def get(self, entry: str) -> None:
+    async def get(self, kind: str, entry: str) -> None:
         if not (PAGES_DIR / entry).is_file():
             raise HTTPError(404)
         self.set_header("Content-Type", SCRIPT_TYPE)
         self.set_header("Cache-Control", _cache_control(self.request.path))
-        self.finish(page_script(entry, version()))
+        scripts = page_scripts(entry, version())
+        self.finish(scripts.lazy if kind == "lazy" else scripts.main)
 
 
 def _cache_control(path: str) -> str:

@@ -9,13 +9,15 @@
 import { byId, make } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { watchComposition } from "../ui/ime.js";
+import { onDemand } from "../ui/on-demand.js";
 import { matcher } from "../ui/search-text.js";
 import { t } from "../i18n.js";
 import { fillPlaceholders } from "./placeholders.js";
-import { editReplies } from "./reply-editor.js";
 import { chooseText } from "./reply-language.js";
 
 const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
+
+const loadEditor = onDemand(() => import("./reply-editor.js"));
 
 export class ReplyPicker {
   #api;
@@ -61,7 +63,8 @@ export class ReplyPicker {
   }
 
   async edit() {
-    await editReplies(this.#api);
+    const editor = await loadEditor();
+    await editor?.editReplies(this.#api);
     this.#field.focus();
     this.#field.setSelectionRange(0, 0); // the dialog took the caret, which blocks typing
   }

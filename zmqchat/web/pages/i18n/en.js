@@ -186,6 +186,7 @@ export const phrases = Object.freeze({
   "desk.nobody_online": "Nobody is online.",
   "desk.nobody_wrote": "Nobody has written yet.",
   "desk.total": { one: "{count} customer online", other: "{count} customers online" },
+  "desk.not_loaded": "This part of the page could not be loaded. Try again, or reload the page.",
   "desk.bot": "{name} (bot)",
   "desk.sign_out": "Sign out",
   "desk.sign_out_anyway": "Sign out anyway",

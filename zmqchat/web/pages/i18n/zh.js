@@ -174,6 +174,7 @@ export const phrases = Object.freeze({
   "desk.nobody_online": "当前无人在线。",
   "desk.nobody_wrote": "还没有人发来消息。",
   "desk.total": "{count} 位客户在线",
+  "desk.not_loaded": "无法加载页面的这一部分。请重试或刷新页面。",
   "desk.bot": "{name}（机器人）",
   "desk.sign_out": "退出登录",
   "desk.sign_out_anyway": "仍然退出",

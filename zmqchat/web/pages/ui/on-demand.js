@@ -1,0 +1,25 @@
+/** Loads rarely used modules after the page has started; see web/bundle.py. */
+
+import { t } from "../i18n.js";
+import { showError } from "./toasts.js";
+
+/**
+ * Defer a module until it is needed, or until the user first interacts with the page. Loading it
+ * any later would be risky: a page stays open for days, and its node may stop or be upgraded.
+ * @template T
+ * @param {() => Promise<T>} load an arrow function that only imports a module without side effects
+ * @returns {() => Promise<T | null>} returns the module, or shows an error and returns null
+ */
+export function onDemand(load) {
+  const tryLoad = () =>
+    load().catch((error) => {
+      if (error instanceof TypeError) return null; // the script could not be fetched
+      throw error;
+    });
+  for (const type of ["pointerdown", "keydown"]) addEventListener(type, tryLoad, { once: true });
+  return async () => {
+    const module = await tryLoad();
+    if (module === null) showError(t("desk.not_loaded"));
+    return module;
+  };
+}
