@@ -13,11 +13,15 @@ from tests.pages.templates import HTML, PAGES
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 from zmqchat.errors import CloseCode, ErrorCode, may_reconnect
+from zmqchat.web.bundle import page_scripts
+from zmqchat.web.static import version
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 WORDS = PAGES / "i18n"
 LANGUAGES = sorted(WORDS.glob("*.js"))
+PREFIXES = [path.name.removesuffix("en.js") for path in sorted(WORDS.glob("*en.js"))]
+KEY = re.compile(r'"([a-z]\w*\.\w+)"')
 WIDGET = PAGES / "widget/i18n.js"  # standalone, since it runs on third-party pages
 SAMPLES = PAGES / "settings/code-samples.js"  # source code, the same in every language
 SCRIPTS = sorted(
@@ -50,12 +54,16 @@ def entries(path: Path) -> dict[str, str]:
     return dict(ENTRY.findall(path.read_text(encoding="utf-8")))
 
 
+def keys_in(prefixes: list[str]) -> list[str]:
+    return [key for prefix in prefixes for key in entries(WORDS / f"{prefix}en.js")]
+
+
 def places(phrase: str) -> set[str]:
     """Return the placeholders of a phrase."""
     return set(re.findall(r"\{(\w+)\}", phrase))
 
 
-@pytest.mark.parametrize("prefix", ["", "settings-"])
+@pytest.mark.parametrize("prefix", PREFIXES)
 def test_languages_have_the_same_keys(prefix: str) -> None:
     """Every phrase is non-empty and has the same placeholders in every language."""
     english, chinese = entries(WORDS / f"{prefix}en.js"), entries(WORDS / f"{prefix}zh.js")
@@ -86,13 +94,20 @@ def test_every_phrase_is_used() -> None:
     asked = set()
     html = "\n".join(HTML.values())
     for text in (html, *(path.read_text(encoding="utf-8") for path in SCRIPTS)):
-        asked |= set(re.findall(r'"([a-z]\w*\.\w+)"', text))
-    common, settings = entries(WORDS / "en.js").keys(), entries(WORDS / "settings-en.js").keys()
-    assert common & settings == set()
-    keys = common | settings
+        asked |= set(KEY.findall(text))
+    keys = set(keys_in(PREFIXES))
+    assert sorted(keys) == sorted(keys_in(PREFIXES))  # no duplicates
     assert set(re.findall(r'data-i18n[\w-]*="(.*?)"', html)) <= keys
     composed = {key for key in keys if key.startswith(("refused.", "closed.", "invalid."))}
     assert keys - asked - composed == set()
+
+
+@pytest.mark.parametrize("page", HTML)
+def test_page_loads_the_catalogues_that_it_uses(page: str) -> None:
+    scripts = b"".join(page_scripts(page.replace(".html", ".js"), version())).decode()
+    used = set(KEY.findall(HTML[page] + scripts)).intersection(keys_in(PREFIXES))
+    assert used
+    assert used <= set(keys_in(re.findall(r"/i18n/(.*?)en\.js", HTML[page])))
 
 
 class Texts(HTMLParser):

@@ -4,10 +4,13 @@
  * The language is the user's saved choice, or else the browser's first supported language. When
  * the language changes, the HTML is translated again, and modules that render text are notified.
  *
- * Only the current language is loaded. The server guesses the language and preloads its dictionary.
+ * Only the current language is loaded. The server guesses the language and preloads its catalogues:
+ * the common one, and those that the page names in `<link data-texts>`.
  *
  * @typedef {string | {one?: string, other: string}} Phrase
  * @typedef {keyof typeof import("./i18n/en.js").phrases
+ *   | keyof typeof import("./i18n/desk-en.js").phrases
+ *   | keyof typeof import("./i18n/staff-en.js").phrases
  *   | keyof typeof import("./i18n/settings-en.js").phrases} Key
  * @typedef {Readonly<Record<string, Phrase>>} Phrases
  * @typedef {Record<string, string | number>} Values
@@ -17,16 +20,7 @@ import { browserStorage } from "./ui/storage.js";
 
 const STORAGE_KEY = "zmqchat-language";
 
-/** @type {Readonly<Record<string, () => Promise<{phrases: Phrases}>>>} */
-const DICTIONARIES = Object.freeze({
-  zh: () => import("./i18n/zh.js"),
-  en: () => import("./i18n/en.js"),
-});
-/** @type {typeof DICTIONARIES} only for pages that include settings-head.html */
-const SETTINGS_DICTIONARIES = Object.freeze({
-  zh: () => import("./i18n/settings-zh.js"),
-  en: () => import("./i18n/settings-en.js"),
-});
+const LANGUAGES = ["zh", "en"];
 const DEFAULT_LANGUAGE = "en";
 const UNTRANSLATED_CLASS = "unfilled"; // hides the page until it is translated
 
@@ -46,7 +40,7 @@ await loadLanguage(initialLanguage());
 
 /** @returns {Record<string, string>} the native name of each language */
 export function languages() {
-  const entries = Object.keys(DICTIONARIES).map((code) => {
+  const entries = LANGUAGES.map((code) => {
     return [code, new Intl.DisplayNames(code, { type: "language" }).of(code)];
   });
   return Object.fromEntries(entries);
@@ -130,12 +124,13 @@ export async function chooseLanguage(code) {
 /** @param {string} code */
 async function loadLanguage(code) {
   requested = code;
-  const [common, settings] = await Promise.all([
-    DICTIONARIES[code](),
-    document.getElementById("settings-texts") && SETTINGS_DICTIONARIES[code](),
-  ]);
+  const links = [...document.querySelectorAll("link[data-texts]")];
+  const prefixes = ["", ...links.map((link) => `${link.getAttribute("data-texts")}-`)];
+  const catalogues = await Promise.all(
+    prefixes.map((prefix) => import(`./i18n/${prefix}${code}.js`)),
+  );
   if (requested !== code) return; // another language was chosen in the meantime
-  phrases = { ...common.phrases, ...settings?.phrases };
+  phrases = Object.assign({}, ...catalogues.map((catalogue) => catalogue.phrases));
   language = code;
   locale = navigator.languages.find((tag) => baseLanguage(tag) === code) ?? fallbackLocale(code);
   pluralRules = new Intl.PluralRules(code);
@@ -157,7 +152,7 @@ function fallbackLocale(code) {
 
 function initialLanguage() {
   const codes = [browserStorage.get(STORAGE_KEY), ...navigator.languages.map(baseLanguage)];
-  return codes.find((code) => code in DICTIONARIES) ?? DEFAULT_LANGUAGE;
+  return codes.find((code) => LANGUAGES.includes(code)) ?? DEFAULT_LANGUAGE;
 }
 
 /** @param {string} tag */
