@@ -5,6 +5,8 @@ from __future__ import annotations
 import peewee
 
 from zmqchat.store.models import (
+    AlertStepTable,
+    AlertThrottleTable,
     AnnouncementTable,
     AuditTable,
     CaseEntryTable,
@@ -18,6 +20,7 @@ from zmqchat.store.models import (
     LoginTable,
     MessageTable,
     NodeTable,
+    NotificationTable,
     PictureTable,
     ReadLogTable,
     ReplyTranslationTable,
@@ -49,6 +52,12 @@ COLUMNS_WITHOUT_NAMES = frozenset(
         EndedWaitTable.site,
         EventTable.receiver,
         EventTable.kind,
+        EventTable.target,
+        NotificationTable.kind,
+        NotificationTable.text,
+        AlertStepTable.step,
+        AlertThrottleTable.medium,
+        AlertThrottleTable.target,
         CustomerDetailsTable.told,
         SavedReplyTable.name,
         SavedReplyTable.en,

@@ -18,6 +18,7 @@ from zmqchat.store.models.accounts import (
     SignOutTable,
     UserTable,
 )
+from zmqchat.store.models.alerts import AlertStepTable, AlertThrottleTable, NotificationTable
 from zmqchat.store.models.base import Table, fetch_rows, tables
 from zmqchat.store.models.cluster import NodeTable, SettingTable
 from zmqchat.store.models.conversations import (
@@ -56,6 +57,8 @@ __all__ = [
     "AUDITOR_DISABLED_AT",
     "KIND_FILE",
     "KIND_TEXT",
+    "AlertStepTable",
+    "AlertThrottleTable",
     "AnnouncementTable",
     "AuditTable",
     "CaseEntryTable",
@@ -70,6 +73,7 @@ __all__ = [
     "LoginTable",
     "MessageTable",
     "NodeTable",
+    "NotificationTable",
     "PictureTable",
     "ReadLogTable",
     "ReplyTranslationTable",

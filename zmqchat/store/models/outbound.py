@@ -17,10 +17,11 @@ class EventTable(Table):
     receiver = peewee.CharField(32)
     conversation = peewee.ForeignKeyField(ConversationTable, index=False)
     kind = peewee.CharField(16)
-    about = peewee.BigIntegerField(null=True)  # id of the message or rating entry
+    about = peewee.BigIntegerField(null=True)  # id of the message, rating entry or notification
     at = peewee.BigIntegerField()
     due_at = peewee.BigIntegerField()  # when to deliver it
     tries = peewee.BigIntegerField()  # failed attempts
+    target = peewee.CharField(64, null=True)  # for notifications; see `notifications.Medium`
 
     class Meta:
         indexes = (

@@ -1,0 +1,98 @@
+"""Loads the content of an alert at delivery time, so that no ended or hidden case is reported."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from zmqchat.protocol.names import get_customer_site
+from zmqchat.store import accounts, conversations, customer_profile, unattended
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, MessageTable, NotificationTable
+from zmqchat.store.notifications import NotificationKind
+from zmqchat.store.unattended import UnattendedCase
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
+
+MAX_LISTED = 50
+MAX_QUOTED_MESSAGES = 5
+MAX_QUOTED_CHARS = 200
+
+
+class WaitingCustomer(NamedTuple):
+    """A customer in an alert. The name, page and words are untrusted text."""
+
+    account: str
+    name: str
+    since_ms: int
+    page: str = ""  # the URL
+    page_title: str = ""
+    site: str = ""
+    words: str = ""  # the start of the unanswered messages; senders check ``show_content``
+
+
+class Alert(NamedTuple):
+    """A notification about waiting customers, ready to be rendered."""
+
+    id: int
+    kind: NotificationKind
+    at_ms: int
+    agent: str | None  # None for the team
+    customers: Sequence[WaitingCustomer]  # 1 to `MAX_LISTED`, longest wait first
+    total: int
+    email: str = ""  # the agent's address
+    language: str = ""  # the agent's language, if known
+
+
+def load(database: Database, row: int, viewer_for: Callable[[str], Viewer]) -> Alert | None:
+    """Return the alert for a notification id, or None if there is nothing left to deliver."""
+    found = NotificationTable.select().where(NotificationTable.id == row).bind(database).first()
+    if found is None:
+        return None
+    agent, viewer, email, language = found.agent_id, UNRESTRICTED, "", ""
+    if agent is not None:
+        account = accounts.find(database, agent)
+        if account is None or account.disabled or account.auditor or not account.role.is_agent:
+            return None
+        viewer, email = viewer_for(agent), account.email or ""
+    cases = _remaining_cases(database, found, viewer)
+    if not cases:
+        return None
+    customers = [_describe(database, case) for case in cases[:MAX_LISTED]]
+    kind = NotificationKind(found.kind)
+    return Alert(row, kind, found.at, agent, customers, len(cases), email, language)
+
+
+def _remaining_cases(database: Database, notification: Any, viewer: Viewer) -> list[UnattendedCase]:
+    if notification.kind == NotificationKind.WAITING:
+        where = visible(viewer) & (ConversationTable.id == notification.conversation_id)
+        cases = unattended.read(database, notification.at, where)
+        return [case for case in cases if case.since_ms == notification.about]
+    teams = json.loads(notification.text)
+    cases = unattended.read(database, notification.at, visible(viewer))
+    return [case for case in cases if case.steps and case.team in teams]
+
+
+def _describe(database: Database, case: UnattendedCase) -> WaitingCustomer:
+    account = accounts.find(database, case.customer)
+    visit = customer_profile.find(database, case.customer).visit
+    return WaitingCustomer(
+        account=case.customer,
+        name=case.customer if account is None else account.display_name,
+        since_ms=case.waiting_since_ms,
+        page=visit.address,
+        page_title=visit.title,
+        site=get_customer_site(case.customer),
+        words=_first_words(database, case),
+    )
+
+
+def _first_words(database: Database, case: UnattendedCase) -> str:
+    table = MessageTable
+    own = (table.conversation == case.row) & (table.author == case.customer)
+    unanswered = own & (table.create_time >= case.waiting_since_ms)
+    rows = conversations.message_rows(database, unanswered, table.seq, MAX_QUOTED_MESSAGES)
+    messages = [row.to_message() for row in rows]
+    texts = [message.msg or (message.file.name if message.file else "") for message in messages]
+    words = " ".join(" ".join(texts).split())
+    return words if len(words) <= MAX_QUOTED_CHARS else words[: MAX_QUOTED_CHARS - 1] + "…"

@@ -1,0 +1,47 @@
+"""Tables for notifications and alerts. Their rows are deleted with the account or conversation."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.accounts import UserTable
+from zmqchat.store.models.base import Table
+from zmqchat.store.models.conversations import ConversationTable
+
+
+class NotificationTable(Table):
+    """A notification for an agent, or for the team if ``agent`` is null."""
+
+    id = peewee.BigAutoField()  # never reused
+    agent = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
+    kind = peewee.CharField(16)  # a `NotificationKind`, which defines ``about`` and ``text``
+    conversation = peewee.ForeignKeyField(ConversationTable, on_delete="CASCADE")
+    about = peewee.BigIntegerField(null=True)
+    author = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
+    text = peewee.TextField()
+    at = peewee.BigIntegerField(index=True)
+    read_at = peewee.BigIntegerField(null=True)
+
+
+class AlertStepTable(Table):
+    """An escalation step that has been decided."""
+
+    id = peewee.BigAutoField()
+    conversation = peewee.ForeignKeyField(ConversationTable, index=False, on_delete="CASCADE")
+    waiting_since = peewee.BigIntegerField()  # see `UnattendedCase.since_ms`
+    step = peewee.CharField(16)
+    at = peewee.BigIntegerField(index=True)
+
+    class Meta:
+        indexes = ((("conversation", "waiting_since", "step"), True),)
+
+
+class AlertThrottleTable(Table):
+    """The latest alert that an agent, team address or channel got through one medium."""
+
+    id = peewee.BigAutoField()
+    medium = peewee.CharField(16)
+    agent = peewee.ForeignKeyField(UserTable, UserTable.name, null=True, on_delete="CASCADE")
+    target = peewee.CharField(64)  # a team or channel id
+    at = peewee.BigIntegerField()
+    conversation = peewee.BigIntegerField(null=True)  # null if the alert was a list

@@ -1,0 +1,81 @@
+"""Notifications for agents and teams; their deliveries are rows of the event queue."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, EventTable, NotificationTable, fetch_rows
+
+RECEIVER = "alerts"  # in the event queue; nodes of the previous release ignore its rows
+
+
+class NotificationKind(enum.StrEnum):
+    """What a notification reports. For lists, ``text`` holds the teams that they cover, as JSON."""
+
+    WAITING = "waiting"  # one customer; ``about`` is `UnattendedCase.since_ms`
+    SUMMARY = "summary"  # a list of waiting customers
+    MORNING = "morning"  # the same list, at opening time
+
+
+class Medium(enum.StrEnum):
+    """How a notification is delivered; stored as the kind of the queued event."""
+
+    PUSH = "push"  # the target is a device id
+    MAIL = "mail"  # the target is a team id; "" for an agent or the default team address
+    CHANNEL = "channel"  # the target is a channel id
+
+
+class Notification(NamedTuple):
+    """A notification to be stored."""
+
+    agent: str | None  # None for the team
+    kind: NotificationKind
+    conversation: int  # the row id; for a list, that of one of its conversations
+    about: int | None = None
+    author: str | None = None
+    text: str = ""
+
+
+def add(
+    database: Database,
+    now_ms: int,
+    notification: Notification,
+    targets: Iterable[tuple[Medium, str]] = (),
+) -> int:
+    """Store a notification and queue its deliveries inside a transaction; return its id."""
+    values = notification._asdict() | {"kind": notification.kind.value, "at": now_ms}
+    row = int(NotificationTable.insert(values).execute(database))
+    for medium, target in targets:
+        EventTable.insert(
+            receiver=RECEIVER,
+            conversation=notification.conversation,
+            kind=medium.value,
+            about=row,
+            target=target,
+            at=now_ms,
+            due_at=now_ms,
+            tries=0,
+        ).execute(database)
+    return row
+
+
+def _involves(name: str) -> Any:
+    table = NotificationTable
+    own = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
+    return (table.agent == name) | (table.author == name) | table.conversation.in_(own)
+
+
+def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+    """Yield the notifications for, by and about a person."""
+    table = NotificationTable
+    query = table.select(ConversationTable.customer, table.kind, table.at).join(ConversationTable)
+    for customer, kind, at in fetch_rows(database, query.where(_involves(name)).order_by(table.id)):
+        yield {"conversation": customer, "type": kind, "createTime": iso_time(at)}
+
+
+def delete_for_person(database: Database, name: str) -> int:
+    return int(NotificationTable.delete().where(_involves(name)).execute(database))

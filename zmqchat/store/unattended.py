@@ -1,0 +1,108 @@
+"""Reads the cases that alerts are about: the customer is waiting, and nobody has taken the case."""
+
+from __future__ import annotations
+
+import enum
+from typing import Any, NamedTuple
+
+from peewee import JOIN, SQL
+
+from zmqchat.protocol.cases import Act
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import (
+    AlertStepTable,
+    CaseEntryTable,
+    ConversationTable,
+    MessageTable,
+    fetch_rows,
+)
+
+MAX_AGE_MS = 30 * 24 * 3600 * 1000  # older waits cause no alerts
+_HANDLING_ACTS = [str(act) for act in (Act.TAKE, Act.GIVE, Act.GIVE_BACK, Act.REOPEN, Act.WAIT)]
+_ALL = SQL("1 = 1")
+
+
+class EscalationStep(enum.StrEnum):
+    """A step of an alert; the first three are named after their settings."""
+
+    ASSIGNEE = "assignee"
+    ON_DUTY = "on_duty"
+    TEAM = "team"
+    MORNING = "morning"
+
+
+class UnattendedCase(NamedTuple):
+    """A waiting customer, with the steps of their alert so far."""
+
+    row: int
+    customer: str
+    team: str | None
+    assignee: str | None
+    waiting_since_ms: int
+    wrote_at_ms: int  # the time of the latest message
+    # Identifies the alert. It is the start of the wait, unless the case has since been handed over
+    # or reopened, or the customer has written again after it was taken.
+    since_ms: int
+    steps: dict[EscalationStep, int]  # when each was decided
+
+
+def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedCase]:
+    """List the unattended cases that match a condition, longest wait first."""
+    table, message = ConversationTable, MessageTable
+    waiting = (table.waiting_since >= now_ms - MAX_AGE_MS) & where
+    latest = (message.conversation == table.id) & (message.seq == table.last_seq)
+    columns = (table.customer, table.team, table.assignee, table.waiting_since, message.create_time)
+    rows = _join(database, waiting, message, latest, *columns)
+    if not rows:
+        return []
+    handled, steps = _last_actions(database, waiting), _steps(database, waiting)
+    cases = []
+    for row, customer, team, assignee, waiting_since, wrote_at in rows:
+        since, taker = handled.get(row, (waiting_since, None))
+        if taker is not None and taker == assignee:
+            if (wrote_at or 0) <= since:
+                continue
+            since = _next_message_ms(database, row, since)
+        times = (waiting_since, wrote_at or 0, since)
+        decided = steps.get((row, since), {})
+        cases.append(UnattendedCase(row, customer, team, assignee, *times, decided))
+    return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
+
+
+def _join(
+    database: Database, waiting: Any, other: Any, on: Any, *columns: Any
+) -> list[tuple[Any, ...]]:
+    """Use an outer join, which makes the database start with the few waiting cases."""
+    query = ConversationTable.select(ConversationTable.id, *columns)
+    return fetch_rows(database, query.join(other, JOIN.LEFT_OUTER, on=on).where(waiting))
+
+
+def _last_actions(database: Database, waiting: Any) -> dict[int, tuple[int, str | None]]:
+    """Return when each case was last handled during its wait, and who took it, if anybody."""
+    entry, table = CaseEntryTable, ConversationTable
+    in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
+    manual = in_this_wait & entry.reason.is_null()
+    columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.given_to)
+    rows = _join(database, waiting, entry, manual, *columns)
+    return {
+        row: (at, author if kind == Act.TAKE or given_to == author else None)
+        for row, _, kind, at, author, given_to in sorted(rows)
+        if kind in _HANDLING_ACTS
+    }
+
+
+def _steps(database: Database, waiting: Any) -> dict[tuple[int, int], dict[EscalationStep, int]]:
+    step, table = AlertStepTable, ConversationTable
+    in_this_wait = (step.conversation == table.id) & (step.waiting_since >= table.waiting_since)
+    rows = _join(database, waiting, step, in_this_wait, step.waiting_since, step.step, step.at)
+    steps: dict[tuple[int, int], dict[EscalationStep, int]] = {}
+    for row, since, name, at in rows:
+        if name is not None:
+            steps.setdefault((row, since), {})[EscalationStep(name)] = at
+    return steps
+
+
+def _next_message_ms(database: Database, conversation: int, after_ms: int) -> int:
+    later = (MessageTable.conversation == conversation) & (MessageTable.create_time > after_ms)
+    query = MessageTable.select(MessageTable.create_time).where(later).order_by(MessageTable.seq)
+    return int(query.limit(1).bind(database).scalar() or after_ms)
