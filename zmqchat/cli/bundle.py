@@ -143,12 +143,14 @@ def _stored_secrets(merged: MergedSettings) -> Iterator[bytes]:
     for card in merged.cards.values():
         yield card.secret or b""
         if isinstance(card.part, config.Webhook):
-            yield _secret_path(card.part)
+            yield _secret_path(card.part.url)
+    for channel in merged.channel_secrets.values():
+        yield from (_secret_path(channel.url), channel.signing_secret.encode())
 
 
-def _secret_path(webhook: config.Webhook) -> bytes:
+def _secret_path(url: str) -> bytes:
     """Return the part of a webhook's URL that may be a secret."""
-    return urlsplit(webhook.url)._replace(scheme="", netloc="").geturl().encode()
+    return urlsplit(url)._replace(scheme="", netloc="").geturl().encode()
 
 
 def _file_secrets(file: Path | None) -> Iterator[bytes]:
@@ -156,9 +158,10 @@ def _file_secrets(file: Path | None) -> Iterator[bytes]:
         yield os.fsencode(os.environ.get(variable, ""))
     with suppress(ConfigError):
         settings = load(file)
-        yield from map(_secret_path, settings.webhooks)
+        yield from (_secret_path(webhook.url) for webhook in settings.webhooks)
         files = [site.secret_file for site in settings.auth.sites]
         files += [webhook.secret_file for webhook in settings.webhooks]
+        files += [channel.secret_file for channel in settings.channels]
         files.append(settings.mail.password_file)
         for path in filter(None, files):
             with suppress(OSError):

@@ -96,6 +96,7 @@ def _secret_files(settings: config.Config, file: Path) -> Iterator[Path]:
         settings.tls.key,
         settings.mail.password_file,
         *(site.secret_file for site in settings.auth.sites),
+        *(channel.secret_file for channel in settings.channels),
         *(webhook.secret_file for webhook in settings.webhooks),
         config.sqlite_path(settings.database),
     ]

@@ -7,6 +7,7 @@ combinations of values.
 from __future__ import annotations
 
 from zmqchat.config.alerts import Alerts
+from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.formats import parse_address, sqlite_path
 from zmqchat.config.limits import AgentLimits, CustomerLimits, Limits
 from zmqchat.config.loading import NODE_VARIABLE, default_config, effective_log, join, load
@@ -26,6 +27,7 @@ from zmqchat.config.secrets import (
     KEYS_VARIABLE,
     SECRET_VARIABLE,
     append_key,
+    channel_secrets,
     check_files,
     check_secrets,
     fingerprint,

@@ -1,6 +1,6 @@
 """Cards: the groups of configuration keys that admins can set in the browser.
 
-A card is a section of nodes.yaml, or one site, webhook or team. Its values are addressed by dotted
+A card is a section of nodes.yaml, or one item of a list in it. Its values are addressed by dotted
 paths such as ``look.colour``. To add a setting, mark its key `EDITABLE`; to add a card,
 list it here.
 """
@@ -16,6 +16,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from zmqchat.config.alerts import Alerts
+from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
@@ -28,6 +29,7 @@ SINGLE = "-"  # the `CardId.item` value for sections that have only one card
 DEFAULTS: dict[str, msgspec.Struct] = {
     "site": Site(name=""),
     "webhook": Webhook(url="", secret_file=""),  # nosec B106
+    "channel": ChannelConfig(id="", secret_file=""),  # nosec B106
     "support": Support(),
     "auth": Auth(),
     "files": Files(),
@@ -38,7 +40,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "read_log": ReadLog(),
     "alerts": Alerts(),
 }
-LIST_SECTIONS = ("site", "webhook", "team")
+LIST_SECTIONS = ("site", "webhook", "team", "channel")
 SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)
 
 Values = dict[str, Any]  # keyed by dotted path
@@ -46,7 +48,7 @@ _Section = TypeVar("_Section", bound=msgspec.Struct)
 
 
 class CardId(NamedTuple):
-    """Identifies a card by its section and, where needed, a site name, webhook id or team id."""
+    """Identifies a card by its section and, where needed, a site's name or an item's id."""
 
     section: str
     item: str = SINGLE
@@ -99,5 +101,6 @@ def file_cards(config: Config) -> dict[CardId, msgspec.Struct]:
         **{CardId("site", site.name): site for site in config.auth.sites},
         **{CardId("webhook", webhook_id(hook.url)): hook for hook in config.webhooks},
         **{CardId("team", team.id): team for team in config.teams},
+        **{CardId("channel", channel.id): channel for channel in config.channels},
         **{CardId(section): getattr(config, section) for section in SINGLE_SECTIONS},
     }

@@ -16,6 +16,7 @@ from typing import Any, Literal, TypeVar, get_args, get_origin
 import msgspec
 
 from zmqchat.config import database_url
+from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.formats import DATABASE, LANGUAGE, TEXT, sqlite_path
 from zmqchat.config.key_specs import KeySpec, keys
 from zmqchat.config.log import Log
@@ -38,7 +39,7 @@ _SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
 
 _LANGUAGE_TAG, _TRANSLATION = KeySpec(str, LANGUAGE), KeySpec(str, TEXT)
 
-_WithSecret = TypeVar("_WithSecret", Site, Webhook)
+_WithSecret = TypeVar("_WithSecret", Site, Webhook, ChannelConfig)
 
 
 def load(path: str | Path, environ: Mapping[str, str] = os.environ) -> Config:
@@ -72,11 +73,19 @@ def _build_config(raw: object, path: Path, environ: Mapping[str, str]) -> Config
     sites = _resolve_secret_files(path, config.auth.sites)
     auth = msgspec.structs.replace(config.auth, sites=sites)
     webhooks = _resolve_secret_files(path, config.webhooks)
+    channels = _resolve_secret_files(path, config.channels)
     password_file = _resolve_path(path, config.mail.password_file)
     mail = msgspec.structs.replace(config.mail, password_file=password_file)
     log = effective_log(config.log, environ)
     config = msgspec.structs.replace(
-        config, mesh=mesh, tls=tls, auth=auth, webhooks=webhooks, mail=mail, log=log
+        config,
+        mesh=mesh,
+        tls=tls,
+        auth=auth,
+        webhooks=webhooks,
+        channels=channels,
+        mail=mail,
+        log=log,
     )
     _raise_if_any(rule_violations(config))
     key, url = "database", config.database

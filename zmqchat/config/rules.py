@@ -183,6 +183,12 @@ def _check_webhooks(config: Config) -> Iterator[str]:
             yield f"webhooks[{index}].url: must use https:// unless internal is true"
 
 
+def _check_channels(config: Config) -> Iterator[str]:
+    yield from _find_duplicates(
+        (f"channels[{index}].id", channel.id) for index, channel in enumerate(config.channels)
+    )
+
+
 def _check_mail(config: Config) -> Iterator[str]:
     mail = config.mail
     if mail.server is None:
@@ -212,6 +218,7 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
     _check_file_limits,
     _check_proxies,
     _check_webhooks,
+    _check_channels,
     _check_mail,
 )
 

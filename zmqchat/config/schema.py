@@ -12,6 +12,7 @@ from typing import Annotated
 import msgspec
 
 from zmqchat.config.alerts import Alerts
+from zmqchat.config.channels import ChannelConfig
 from zmqchat.config.formats import (
     DATABASE,
     LABEL,
@@ -56,6 +57,9 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         list[Webhook], "URLs that receive conversation events; see docs/webhooks.md."
     ] = []
     mail: Mail = Mail()
+    channels: Annotated[
+        list[ChannelConfig], "Group chats that receive alerts; see docs/channels.md."
+    ] = []
     tls: Tls = Tls()
     trusted_proxies: Annotated[
         list[Annotated[str, NETWORK]],

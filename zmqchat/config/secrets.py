@@ -1,4 +1,4 @@
-"""Reads secrets: mesh keys, the cluster secret, and site, webhook and mail secrets.
+"""Reads secrets: mesh keys, the cluster secret, and site, webhook, channel and mail secrets.
 
 A mesh key is the secret half of a CURVE key pair, shared by all nodes and forwarders. It is written
 as 64 hexadecimal digits, not in ZeroMQ's Z85, whose $, %, #, & and quotes are special in shells,
@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 from zmqchat.config import text_file
+from zmqchat.config.channels import ChannelSecret, ChannelSecretError
 from zmqchat.config.formats import MESH_KEY
 from zmqchat.config.network import Mesh
 from zmqchat.config.schema import Config
@@ -131,6 +132,19 @@ def webhook_secrets(config: Config) -> list[bytes]:
     ]
 
 
+def channel_secrets(config: Config) -> dict[str, bytes]:
+    """Read and validate the secret of each channel, by id. Raises `ConfigError` on failure."""
+    found = {}
+    for index, channel in enumerate(config.channels):
+        key = f"channels[{index}].secret_file"
+        found[channel.id] = _read(key, Path(channel.secret_file))
+        try:
+            ChannelSecret.parse(found[channel.id], internal=channel.internal)
+        except ChannelSecretError as error:
+            raise ConfigError(f"{key}: {channel.secret_file}: {error}") from None
+    return found
+
+
 def mail_password(config: Config) -> str | None:
     """Read the SMTP password, if configured. Raises `ConfigError` if the file is unreadable."""
     path = config.mail.password_file
@@ -145,6 +159,7 @@ def check_secrets(config: Config) -> None:
         read_cluster_secret,
         lambda: site_secrets(config),
         lambda: webhook_secrets(config),
+        lambda: channel_secrets(config),
         lambda: mail_password(config),
     )
 

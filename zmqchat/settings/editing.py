@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 import msgspec
 
 from zmqchat.config.cards import LIST_SECTIONS, CardId, Values, without_defaults
+from zmqchat.config.channels import ChannelSecret, ChannelSecretError
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.merging import (
@@ -35,6 +36,7 @@ from zmqchat.store.transactions import OPERATOR, Transactions
 
 MAX_CARDS = 200
 _LOGO = "look.logo"
+_INTERNAL = "addresses in the internal network must be allowed in nodes.yaml"
 _LOCKED = "is set in nodes.yaml"
 
 
@@ -96,7 +98,7 @@ def change_all(
 
 
 def delete(transactions: Transactions, editor: Editor, card_id: CardId) -> None:
-    """Delete a site, webhook or team, or reset any other card.
+    """Delete a site, webhook, channel or team, or reset any other card.
 
     The card's secret is deleted too. Raises `Refused` if the card cannot be deleted.
     """
@@ -136,9 +138,23 @@ def set_secret(
             raise InvalidSetting(
                 [problem(MAIL, "server", "required", "enter it before the password")]
             )
+        if card_id.section == "channel":
+            _check_channel_secret(card_id, secret, edit.merged)
         edit.save(card, {})
         edit.set_secret(card, secret)
     return edit.card(card_id)
+
+
+def _check_channel_secret(card_id: CardId, secret: str, merged: MergedSettings) -> None:
+    try:
+        url = ChannelSecret.parse(secret.encode()).url
+    except ChannelSecretError as error:
+        raise InvalidSetting([problem(card_id, "secret", error.reason, str(error))]) from None
+    if _is_internal(url):
+        raise InvalidSetting([problem(card_id, "secret", "internal_address", _INTERNAL)])
+    if url in (other.url for item, other in merged.channel_secrets.items() if item != card_id.item):
+        text = "another channel has this address"
+        raise InvalidSetting([problem(card_id, "secret", "duplicate", text)])
 
 
 def reencrypt_secrets(transactions: Transactions, sources: SettingsSources) -> None:
@@ -208,7 +224,7 @@ class _Edit:
 
     def save(self, card: Card, changes: Values) -> None:
         if card.id not in self.merged.cards and len(self.merged.cards) >= MAX_CARDS:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites, webhooks and teams")
+            raise Refused(ErrorCode.BAD_ARGUMENT, "too many sites, webhooks, channels and teams")
         # Keep the keys of a newer release, and the safe values that replace corrupt values.
         stored = (decode_values(card.row) or {}) | card.stored
         values = {path: value for path, value in stored.items() if path not in changes}
@@ -246,15 +262,14 @@ class _Edit:
             )
 
     def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        text = "addresses in the internal network must be allowed in nodes.yaml"
         if card.id.section == "webhook" and (url := changes.get("url")):
             if any(hook.url == url for hook in self.merged.webhooks.values()):
                 yield duplicate_url(card.id)
             elif _is_internal(url):
-                yield problem(card.id, "url", "internal_address", text)
+                yield problem(card.id, "url", "internal_address", _INTERNAL)
         server = changes.get("server") if card.id == MAIL else None
         if server and not card.part.internal and _is_internal(f"//{server}"):
-            yield problem(MAIL, "server", "internal_address", text)
+            yield problem(MAIL, "server", "internal_address", _INTERNAL)
 
 
 def _locked_values(card: Card, values: Values) -> Iterator[SettingProblem]:

@@ -17,6 +17,7 @@ from zmqchat.config import (
     Config,
     Mail,
     Webhook,
+    channel_secrets,
     mail_password,
     parse_address,
     read_cluster_secret,
@@ -35,6 +36,7 @@ from zmqchat.config.cards import (
     with_values,
     without_defaults,
 )
+from zmqchat.config.channels import ChannelSecret, ChannelSecretError
 from zmqchat.config.formats import SHIFTS
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.parsing import (
@@ -75,6 +77,7 @@ def read_file_secrets(file: Config) -> dict[CardId, bytes]:
     secrets = {CardId("site", name): secret for name, secret in site_secrets(file).items()}
     for hook, secret in zip(file.webhooks, webhook_secrets(file), strict=True):
         secrets[CardId("webhook", webhook_id(hook.url))] = secret
+    secrets |= {CardId("channel", item): secret for item, secret in channel_secrets(file).items()}
     # This password must not be sent to a server that an admin enters.
     if (password := mail_password(file)) is not None and file.mail.server is not None:
         secrets[MAIL] = password.encode(errors="surrogateescape")
@@ -127,7 +130,7 @@ class Card:
 
 
 def new_card(card_id: CardId) -> Card:
-    key = {"site": "name", "team": "id"}.get(card_id.section)
+    key = {"site": "name", "team": "id", "channel": "id"}.get(card_id.section)
     return Card(card_id, with_values(DEFAULTS[card_id.section], {key: card_id.item} if key else {}))
 
 
@@ -142,7 +145,7 @@ def decode_values(row: CardRow) -> Values | None:
 class MergedSettings:
     """A snapshot of the cards, with the configuration and secrets that result from them.
 
-    ``config`` omits webhooks and a mail server that are incomplete or violate a rule.
+    ``config`` omits webhooks, channels and a mail server that are incomplete or violate a rule.
     ``problems`` describes all stored values that cannot be used, without secrets.
     """
 
@@ -171,6 +174,7 @@ class MergedSettings:
             for card in self._section("site")
             if card.secret and self.cards[AUTH].part.identity != "off"
         }
+        self.channel_secrets = dict(self._channel_secrets())
         mail = self.cards[MAIL]
         password = mail.secret if mail.part.user is not None else None
         self.mail_password = None if password is None else password.decode(errors="surrogateescape")
@@ -180,6 +184,9 @@ class MergedSettings:
             | {
                 "auth.sites": [card.part for card in self._section("site")],
                 "webhooks": [card.part for card in hooks if card.secret],
+                "channels": [
+                    self.cards[CardId("channel", item)].part for item in self.channel_secrets
+                ],
                 "teams": [
                     replace(card.part, name=card.part.name or card.id.item)
                     for card in self._section("team")
@@ -190,6 +197,15 @@ class MergedSettings:
 
     def _section(self, section: str) -> list[Card]:
         return [card for card in self.cards.values() if card.id.section == section]
+
+    def _channel_secrets(self) -> Iterator[tuple[str, ChannelSecret]]:
+        for card in self._section("channel"):
+            if card.secret is None:
+                continue
+            try:
+                yield card.id.item, ChannelSecret.parse(card.secret, internal=card.part.internal)
+            except ChannelSecretError as error:
+                self.problems.append(f"{card.id}: {error}")
 
     def _add_row(self, card_id: CardId, row: CardRow) -> Card:
         stored = dict(self._valid_values(card_id, row))

@@ -62,7 +62,7 @@ def is_valid_id(card: CardId) -> bool:
         return card.section in SINGLE_SECTIONS and card.item == SINGLE
     if card.section == "site":
         return formats.LABEL.is_valid(card.item)
-    if card.section == "team":
+    if card.section in ("team", "channel"):
         return formats.TEAM_ID.is_valid(card.item)
     return _WEBHOOK_ID.fullmatch(card.item) is not None
 

@@ -29,8 +29,8 @@ def to_yaml(settings: MergedSettings) -> str:
         elif section == "webhook":
             if values and card.part.url:
                 document.setdefault("webhooks", []).append({"url": card.part.url} | values)
-        elif section == "team" and card.row.version:
-            document.setdefault("teams", []).append({"id": item} | values)
+        elif section in ("team", "channel") and card.row.version:
+            document.setdefault(f"{section}s", []).append({"id": item} | values)
         elif values:
             document.setdefault(section, {}).update(values)
     return _HEADER + yaml.safe_dump(document, allow_unicode=True)
@@ -55,10 +55,12 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
     sections = _expect_mapping("the file", document)
     hooks = _expect_list("webhooks", sections.pop("webhooks", []))
     teams = _expect_list("teams", sections.pop("teams", []))
+    channels = _expect_list("channels", sections.pop("channels", []))
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
     sites = _expect_list("auth.sites", sections["auth"].pop("sites", []))
     cards = {check_id(name, SINGLE): _expect_mapping(name, part) for name, part in sections.items()}
     cards |= _by_key("auth.sites", "site", "name", sites) | _by_key("teams", "team", "id", teams)
+    cards |= _by_key("channels", "channel", "id", channels)
     items = {hook.url: item for item, hook in settings.webhooks.items()}
     for index, hook in enumerate(hooks):
         url = parse_changes(CardId("webhook"), {"url": hook.get("url")})["url"]

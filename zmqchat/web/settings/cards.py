@@ -9,7 +9,7 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings import editing
-from zmqchat.settings.merging import MAIL, Card, SecretState
+from zmqchat.settings.merging import Card, SecretState
 from zmqchat.settings.parsing import check_id
 from zmqchat.store import accounts
 from zmqchat.web.auth.rights import Right
@@ -45,7 +45,7 @@ class CardChange(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class SecretChange(msgspec.Struct, forbid_unknown_fields=True):
-    """The mail password (an empty one deletes it), and the secret's expected state."""
+    """A channel's secret or the mail password (empty to delete it), and the expected state."""
 
     value: Annotated[str, msgspec.Meta(max_length=1000)] | None = None
     expected: SecretState | None = None
@@ -118,7 +118,7 @@ class SettingsCardHandler(CardsHandler):
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Creates the site, webhook or team if necessary. `null` resets a value.
+        """Creates the site, webhook, channel or team if necessary. `null` resets a value.
 
         The error `invalid_setting` lists `problems` in `data`. If a value to change differs from
         the one in `expected`, the error is `setting_conflict`, with the current `card` in `data`.
@@ -142,7 +142,7 @@ class SettingsDeleteHandler(CardsHandler):
     @operation(
         "/api/settings/{section}/{item}/delete",
         Right.ADMIN,
-        "Delete a site, webhook or team, or reset a section",
+        "Delete a site, webhook, channel or team, or reset a section",
         response=None,
         accounts_only=True,
     )
@@ -165,8 +165,9 @@ class SettingsSecretHandler(CardsHandler):
         accounts_only=True,
     )
     async def post(self, section: str, item: str) -> None:
-        """Generates the secret of a site or webhook, or stores the mail password.
+        """Generates the secret of a site or webhook, or stores that of a channel or mail server.
 
+        A channel's `value` is its URL, optionally followed by a line with the signing secret.
         A generated secret is returned only this once. If `expected` differs from the card's
         `secret`, the error is `setting_conflict`, with the current `card` in `data`.
         """
@@ -174,9 +175,10 @@ class SettingsSecretHandler(CardsHandler):
         secret, generated = body.value, None
         if section in ("site", "webhook") and secret is None:
             secret = generated = secrets.token_hex(32)
-        elif card_id != MAIL or secret is None:
+        elif section not in ("mail", "channel") or secret is None:
             raise Refused(
-                ErrorCode.BAD_ARGUMENT, "expected mail with a value, or a site or webhook without"
+                ErrorCode.BAD_ARGUMENT,
+                "expected mail or a channel with a value, or a site or webhook without",
             )
         try:
             card = await self.services.store.write(

@@ -1,0 +1,116 @@
+"""The ``channels`` section of nodes.yaml, and the secret that holds a channel's address."""
+
+from __future__ import annotations
+
+import dataclasses
+import enum
+import re
+from typing import Annotated
+from urllib.parse import urlsplit
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.formats import FILE, HTTP_URL, TEAM_ID, TITLE
+from zmqchat.config.key_specs import EDITABLE
+
+
+class ChannelConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A group chat that receives alerts through an incoming webhook; see docs/channels.md."""
+
+    id: Annotated[str, TEAM_ID, "Permanent identifier of the channel.", Meta(examples=["shop"])]
+    secret_file: Annotated[
+        str,
+        FILE,
+        "File containing the webhook's URL and, on a second line, the signing secret of a Feishu or"
+        " DingTalk bot. The path is relative to nodes.yaml.",
+        Meta(examples=["channel.secret"]),
+    ]
+    name: Annotated[str | None, TITLE, EDITABLE, "Name shown in the settings."] = None
+    enabled: Annotated[bool, EDITABLE, "Send alerts to this channel."] = True
+    teams: Annotated[
+        list[Annotated[str, TEAM_ID]],
+        EDITABLE,
+        "Send alerts only for conversations of these teams. If empty, all alerts are sent.",
+    ] = []
+    internal: Annotated[
+        bool, "Allow http://, and hosts on this machine or in a private network."
+    ] = False
+
+    def receives(self, team: str | None) -> bool:
+        """Whether the channel gets alerts for a conversation of this team."""
+        return self.enabled and (not self.teams or team in self.teams)
+
+
+class ChatService(enum.StrEnum):
+    """The product that hosts a channel."""
+
+    SLACK = "slack"
+    MATTERMOST = "mattermost"
+    ROCKET_CHAT = "rocket_chat"
+    DISCORD = "discord"
+    TEAMS = "teams"
+    FEISHU = "feishu"
+    DINGTALK = "dingtalk"
+    WECOM = "wecom"
+    OTHER = "other"  # assumed to accept Slack's format
+
+
+# Host names differ between regions, tenants and self-hosted installations; paths do not.
+_PATH_ENDINGS = {
+    ChatService.SLACK: r"/services/T\w+/B\w+/\w+",
+    ChatService.MATTERMOST: r"/hooks/[a-z0-9]{26}",
+    ChatService.ROCKET_CHAT: r"/hooks/\w{17,24}/[^/]+",
+    ChatService.DISCORD: r"/api(/v\d+)?/webhooks/\d+/[^/]+(/slack)?",
+    ChatService.TEAMS: r"/(webhookb2|workflows/[^/]+/triggers)/.+",
+    ChatService.FEISHU: r"/open-apis/bot/v2/hook/[^/]+",
+    ChatService.DINGTALK: r"/robot/send",
+    ChatService.WECOM: r"/cgi-bin/webhook/send",
+}
+
+
+class ChannelSecretError(ValueError):
+    """A channel's secret is unusable; ``reason`` is a stable code."""
+
+    def __init__(self, reason: str, text: str) -> None:
+        super().__init__(text)
+        self.reason = reason
+
+
+@dataclasses.dataclass(frozen=True, repr=False)
+class ChannelSecret:
+    """A channel's credentials. The URL is one of them, since it contains an access token."""
+
+    url: str
+    signing_secret: str = ""
+
+    @classmethod
+    def parse(cls, secret: bytes, *, internal: bool = False) -> ChannelSecret:
+        """Parse a URL and an optional signing secret; raise `ChannelSecretError` on failure."""
+        parts = secret.decode(errors="replace").split()
+        if len(parts) not in (1, 2) or not _is_url(parts[0]):
+            raise ChannelSecretError(
+                "invalid", f"expected {HTTP_URL.expected}, optionally followed by a signing secret"
+            )
+        parsed = cls(*parts)
+        if parsed.url.startswith("http:") and not internal:
+            raise ChannelSecretError(
+                "https_required", "the URL must use https:// unless internal is true in nodes.yaml"
+            )
+        signs = parsed.service in (ChatService.FEISHU, ChatService.DINGTALK)
+        if parsed.signing_secret and not signs:
+            raise ChannelSecretError("unsigned", "only Feishu and DingTalk use a signing secret")
+        return parsed
+
+    @property
+    def service(self) -> ChatService:
+        path = urlsplit(self.url).path
+        matches = (name for name, end in _PATH_ENDINGS.items() if re.search(f"{end}/?$", path))
+        return next(matches, ChatService.OTHER)
+
+
+def _is_url(text: str) -> bool:
+    try:
+        return HTTP_URL.is_valid(text) and bool((urlsplit(text).hostname or "").encode("idna"))
+    except ValueError:
+        return False
