@@ -55,6 +55,8 @@ export const phrases = Object.freeze({
   "invalid.server": "Enter the server and its port, such as smtp.shop.example:587.",
   "invalid.sender": "Enter an e-mail address, such as chat@shop.example.",
   "invalid.url": "Enter a web address, such as https://shop.example.",
+  "invalid.secret": "Paste the complete webhook address, starting with https://.",
+  "invalid.unsigned": "This service doesn't use a signing secret. Leave that field empty.",
   "invalid.locked":
     "This is fixed on the server (in nodes.yaml). Ask the person who installed the chat to change it.",
   "invalid.required": "This can't be empty.",
@@ -262,6 +264,25 @@ export const phrases = Object.freeze({
   "test.accepted": "The server accepted it.",
   "test.failed": "It could not be delivered.",
   "test.unsaved": "Check the fields that aren't saved first.",
+
+  "channels.add": "Add a channel",
+  "channels.edit": "Edit {name}",
+  "channels.unnamed": "Team channel",
+  "channels.no_address": "{name} (address missing)",
+  "channels.name": "Name",
+  "channels.name_example": "#shop on Slack",
+  "channels.url": "Webhook address",
+  "channels.url_hint":
+    "Create an incoming webhook in Slack, Microsoft Teams, Discord, Mattermost, Rocket.Chat, Feishu, DingTalk or WeCom, and paste its address here.",
+  "channels.url_stored": "Saved. Leave empty to keep it.",
+  "channels.secret": "Signing secret (optional)",
+  "channels.secret_hint":
+    "Only for Feishu and DingTalk. Always enter it together with the address.",
+  "channels.teams_hint": "If none is ticked, this channel receives all alerts.",
+  "channels.save": "Save",
+  "channels.test": "Save and test",
+  "channels.close": "Close",
+  "channels.delete_question": "Delete {name}? It will no longer receive alerts.",
 
   "webhooks.new": "New webhook",
   "webhooks.hint":

@@ -103,9 +103,14 @@ export async function loadCards(problem) {
   return true;
 }
 
+/** @param {Card} card a card that was created on this page */
+export function addCard(card) {
+  cards.push(card);
+}
+
 /** @param {string} section */
 export function getCards(section) {
-  return cards.filter((card) => card.section === section);
+  return cards.filter((card) => card.section === section && !card.isDeleted);
 }
 
 /** @param {string} section a section that always has exactly one card */

@@ -38,6 +38,16 @@ export function teamName(id) {
 }
 
 /**
+ * List the options of a team filter. Deleted teams stay, because an empty filter matches everything.
+ * @param {string[]} selected
+ * @returns {import("../forms/controls.js").Options}
+ */
+export function teamOptions(selected) {
+  const ids = new Set([...getCards("team").map(({ item }) => item), ...selected]);
+  return [...ids].map((id) => [id, teamName(id)]);
+}
+
+/**
  * @param {Card} team
  * @param {Roster} roster
  */

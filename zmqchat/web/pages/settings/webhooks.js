@@ -19,7 +19,7 @@ import { Card, getCards } from "./cards.js";
 import { deliveryResult, describeProblem } from "./problems.js";
 import { secretSection } from "./secret.js";
 import { saveAll, settingField } from "./setting.js";
-import { teamName } from "./teams.js";
+import { teamOptions } from "./teams.js";
 
 /** @type {Record<string, import("../i18n.js").Key>} */
 const EVENTS = {
@@ -110,10 +110,9 @@ function webhookCard(card, nextFocus) {
 
 /** @param {Card} card */
 function teamFilter(card) {
-  // Deleted teams stay in the filter, because an empty filter would send everything.
-  const ids = [...new Set([...getCards("team").map(({ item }) => item), ...card.values["teams"]])];
-  if (ids.length === 0) return "";
-  const teams = checklistControl(ids.map((id) => [id, teamName(id)]));
+  const options = teamOptions(card.values["teams"]);
+  if (options.length === 0) return "";
+  const teams = checklistControl(options);
   const help = t("webhooks.teams_hint");
   return settingField(card, "teams", t("webhooks.teams"), teams, { help });
 }
