@@ -18,7 +18,7 @@ from zmqchat.errors import CloseCode, ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Message, Role, Send
 from zmqchat.protocol.client_frames import encode_message
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
-from zmqchat.store import access_checks, accounts, audit_log, privacy
+from zmqchat.store import accounts, audit_log, devices, privacy
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.records import AuditEntry
 from zmqchat.store.transactions import Transactions, open_database
@@ -180,7 +180,7 @@ async def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> 
         copies = [await node.enter("Ann", agent=True, sign_in="first") for node in halves]
         elsewhere = await site.there.enter("Ann", agent=True, sign_in="second")
         visitor = await site.there.enter("u1")
-        await site.here.store.write(access_checks.sign_out, "first")
+        await site.here.store.write(devices.sign_out, "first")
         for node in halves:
             node.revocation.recheck.run_soon()
         for client in copies:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.store.stores import TempDatabase, opened
-from zmqchat.store import access_checks
+from zmqchat.store import access_checks, devices
 from zmqchat.store.access_checks import SIGN_OUT_RETENTION_MS
 from zmqchat.store.database import Store
 from zmqchat.web.auth.authentication import COOKIE_TTL_S, RENEWAL_TTL_S
@@ -21,7 +21,7 @@ async def test_sign_out_is_idempotent_and_visible_to_all_nodes(db: TempDatabase)
     async with opened(db, "n1") as one, opened(db, "n2") as other:
         before_ms = await other.time_ms()
         for _ in range(2):
-            await one.write(access_checks.sign_out, "a")
+            await one.write(devices.sign_out, "a")
         assert await ended(other, "a", "A", "b", "") == ["a"]
         assert await other.read(access_checks.signed_out_since, before_ms) == {"a"}
         assert (
@@ -33,10 +33,10 @@ async def test_sign_out_is_retained_until_tokens_expire(db: TempDatabase) -> Non
     assert 1000 * (max(COOKIE_TTL_S, RENEWAL_TTL_S) + 60) < SIGN_OUT_RETENTION_MS
     now_ms = SIGN_OUT_RETENTION_MS
     async with opened(db, clock=lambda: now_ms) as store:
-        await store.write(access_checks.sign_out, "a")
+        await store.write(devices.sign_out, "a")
         now_ms += SIGN_OUT_RETENTION_MS
-        await store.write(access_checks.sign_out, "b")
+        await store.write(devices.sign_out, "b")
         assert await ended(store, "a") == ["a"]
         now_ms += 1
-        await store.write(access_checks.sign_out, "c")
+        await store.write(devices.sign_out, "c")
         assert await ended(store, "a", "b", "c") == ["b", "c"]

@@ -145,6 +145,7 @@ async def test_erasure_removes_all_customer_data(db: TempDatabase) -> None:
         rows = erase(db, "u1")
         expected = {"login": 1, "message": 2, "conversation": 1, "account": 1}
         expected |= {"case entry": 1, "wait": 1, "details": 1}
+        expected |= {"device": 0, "alert preference": 0, "open desk": 0}
         expected |= {"read log entry": 0, "team membership": 0}
         unused = ("audit", "scheduled message", "file", "event", "picture", "setting")
         assert rows == expected | dict.fromkeys(unused, 0)
@@ -287,6 +288,7 @@ async def test_agent_erased_during_writes_leaves_no_name(db: TempDatabase) -> No
 
 # A minimal row for each place where a name can occur.
 PLANTED = {
+    "looking": "INSERT INTO looking (node, agent, expires_at) VALUES (1, 'u1', 0)",
     "team_member": "INSERT INTO team_member (team, agent, is_lead) VALUES ('t', 'u1', 0)",
     "read_log": "INSERT INTO read_log (at, agent, kind) VALUES (0, 'u1', 'searched')",
     "picture": "INSERT INTO picture (`key`, type, data, uploader, created_at)"

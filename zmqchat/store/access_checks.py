@@ -11,9 +11,8 @@ from zmqchat.store.models import SignOutTable
 from zmqchat.store.paging import batched
 from zmqchat.store.records import Access, TokenStatus
 from zmqchat.store.rows import ACCOUNT_ROW, account_from_row
-from zmqchat.store.transactions import Transactions
 
-SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than any cookie or renewal token is valid
+SIGN_OUT_RETENTION_MS = 24 * 3600 * 1000  # longer than ordinary cookies and renewal tokens last
 
 
 # Nearly every request runs one of these. They are plain SQL, because peewee takes longer to build a
@@ -57,13 +56,16 @@ def read_customer_access(database: Database, names: Mapping[str, str]) -> dict[s
     return access
 
 
-def sign_out(transactions: Transactions, sign_in: str) -> None:
-    database = transactions.database
-    with transactions.write() as now_ms:
-        SignOutTable.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)
-        SignOutTable.delete().where(SignOutTable.at < now_ms - SIGN_OUT_RETENTION_MS).execute(
-            database
-        )
+def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) -> None:
+    """Revoke a sign-in, inside a transaction.
+
+    ``until_ms`` is the expiry of a long-lived cookie. The row is postdated to it, since nodes of
+    the previous release also delete rows after `SIGN_OUT_RETENTION_MS`.
+    """
+    table = SignOutTable
+    table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)
+    table.update(at=until_ms).where(table.sign_in == sign_in, table.at < until_ms).execute(database)
+    table.delete().where(table.at < now_ms - SIGN_OUT_RETENTION_MS).execute(database)
 
 
 def signed_out_since(database: Database, since_ms: int) -> set[str]:

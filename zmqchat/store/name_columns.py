@@ -5,6 +5,7 @@ from __future__ import annotations
 import peewee
 
 from zmqchat.store.models import (
+    AlertPreferenceTable,
     AlertStepTable,
     AlertThrottleTable,
     AnnouncementTable,
@@ -13,6 +14,7 @@ from zmqchat.store.models import (
     ConversationTable,
     CustomerDetailsTable,
     DetailsWordTable,
+    DeviceTable,
     EndedWaitTable,
     ErasureTable,
     EventTable,
@@ -112,6 +114,15 @@ COLUMNS_WITHOUT_NAMES = frozenset(
         ReadLogTable.detail,
         ErasureTable.name_hash,
         SignOutTable.sign_in,
+        DeviceTable.key,
+        DeviceTable.sign_in,
+        DeviceTable.label,
+        DeviceTable.language,
+        DeviceTable.endpoint,
+        DeviceTable.p256dh,
+        DeviceTable.auth,
+        AlertPreferenceTable.quiet_hours,
+        AlertPreferenceTable.language,
     }
 )
 

@@ -16,24 +16,30 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.customer_profile import Details
 from zmqchat.store import (
     accounts,
+    alert_preferences,
     audit_log,
     conversations,
     customer_profile,
+    devices,
     event_queue,
     files,
     logins,
+    looking,
     pictures,
     scheduled,
 )
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.ids import format_id
 from zmqchat.store.models import (
+    AlertPreferenceTable,
     AuditTable,
     CaseEntryTable,
     ConversationTable,
     CustomerDetailsTable,
+    DeviceTable,
     EndedWaitTable,
     LoginTable,
+    LookingTable,
     MessageTable,
     PictureTable,
     ReadLogTable,
@@ -322,6 +328,16 @@ def _delete_by(column: Any) -> Callable[[Database, Person], int]:
     return erase
 
 
+def _delete_owned(model: Any) -> Callable[[Database, Person], int]:
+    """Return a function that deletes the rows whose owner is the person's account."""
+
+    def erase(database: Database, person: Person) -> int:
+        account = UserTable.select(UserTable.id).where(UserTable.name == person.name)
+        return int(model.delete().where(model.owner.in_(account)).execute(database))
+
+    return erase
+
+
 # Listed in export order. Erasure runs in reverse, because messages refer to their conversation.
 PERSONAL_DATA = (
     PersonalData("account", _export_account, _delete_by(UserTable.name)),
@@ -341,6 +357,11 @@ PERSONAL_DATA = (
     PersonalData("setting", _export_settings, _erase_settings),
     PersonalData("team membership", _export_memberships, _delete_by(TeamMemberTable.agent)),
     PersonalData("read log entry", _export_reads, _erase_reads),
+    PersonalData("device", devices.export_for_person, _delete_owned(DeviceTable)),
+    PersonalData(
+        "alert preference", alert_preferences.export_for_person, _delete_owned(AlertPreferenceTable)
+    ),
+    PersonalData("open desk", looking.export_for_person, _delete_by(LookingTable.agent)),
     PersonalData("login", _export_login, _delete_by(LoginTable.user)),
     PersonalData("audit", _export_audit, _erase_audit),
 )

@@ -106,4 +106,4 @@ class PasswordHandler(AuthHandler):
         account = await sign_ins.check_credentials(self.caller.user, body.current_password, request)
         identity = await sign_ins.replace_password(account, body.password, "password_set", request)
         self.services.chat.account_changed()
-        self.complete_sign_in(identity)
+        await self.complete_sign_in(identity)

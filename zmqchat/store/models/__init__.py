@@ -38,6 +38,7 @@ from zmqchat.store.models.desk import (
     ReplyTranslationTable,
     SavedReplyTable,
 )
+from zmqchat.store.models.devices import AlertPreferenceTable, DeviceTable, LookingTable
 from zmqchat.store.models.outbound import EventTable, WebhookDeliveryTable
 from zmqchat.store.models.search import (
     DetailsWordTable,
@@ -57,6 +58,7 @@ __all__ = [
     "AUDITOR_DISABLED_AT",
     "KIND_FILE",
     "KIND_TEXT",
+    "AlertPreferenceTable",
     "AlertStepTable",
     "AlertThrottleTable",
     "AnnouncementTable",
@@ -65,12 +67,14 @@ __all__ = [
     "ConversationTable",
     "CustomerDetailsTable",
     "DetailsWordTable",
+    "DeviceTable",
     "EndedWaitTable",
     "ErasureTable",
     "EventTable",
     "FileChunkTable",
     "FileTable",
     "LoginTable",
+    "LookingTable",
     "MessageTable",
     "NodeTable",
     "NotificationTable",

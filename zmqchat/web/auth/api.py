@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 from typing import Any
 from urllib.parse import quote
 
@@ -9,17 +11,22 @@ import msgspec
 from tornado.web import stream_request_body
 
 from zmqchat.chat.permissions import Identity
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.tokens import Purpose
+from zmqchat.store import devices
 from zmqchat.store.accounts import LINK_MINUTES
+from zmqchat.store.devices import Device, DeviceUpdate
 from zmqchat.web.auth.authentication import COOKIE_TTL_S, DEVICE_TTL_S
+from zmqchat.web.auth.device_label import device_label
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import cookie_name
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import Only, operation
+
+RECORD_USE_TIMEOUT_S = 2.0  # pages must load even while the database rejects writes
 
 
 class Credentials(msgspec.Struct):
@@ -92,12 +99,38 @@ class AuthHandler(ApiHandler):
         attributes = {"path": "/", "httponly": True, "samesite": "Lax", "secure": secure}
         return cookie_name(purpose, secure=secure), attributes
 
-    def complete_sign_in(self, identity: Identity) -> None:
+    async def use_device(self, identity: Identity, update: DeviceUpdate) -> Device:
+        """Record the use of a team member's device, and renew its cookie if that is due."""
+        if identity.role is Role.BOT or not identity.sign_in:
+            raise Refused(ErrorCode.FORBIDDEN, "requires a sign-in by password or link")
+        label = device_label(self.request.headers.get("User-Agent", ""))
+        device = await self.services.store.write(
+            devices.record_use,
+            identity.user,
+            identity.sign_in,
+            identity.password_version,
+            update._replace(label=label),
+        )
+        self.renew_cookie(device.sign_in, (device.expires_at_ms - device.used_at_ms) // 1000)
+        return device
+
+    def renew_cookie(self, sign_in: str, lifetime_s: int) -> None:
         authenticator = self.sign_ins.authenticator
-        cookie, xsrf = authenticator.cookie(identity)
+        cookie = authenticator.read_sign_in_cookie(self.request)
+        if cookie and cookie.jti == sign_in and authenticator.needs_renewal(cookie, lifetime_s):
+            renewed = authenticator.cookie(cookie, lifetime_s)
+            self.set_auth_cookie(Purpose.COOKIE, renewed, lifetime_s)
+
+    async def complete_sign_in(self, identity: Identity) -> None:
+        authenticator = self.sign_ins.authenticator
+        sign_in = authenticator.new_sign_in(identity)
+        if identity.agent:
+            with contextlib.suppress(StoreUnavailable):  # the link or old password is already spent
+                await self.use_device(identity._replace(sign_in=sign_in.jti), DeviceUpdate())
+        cookie = authenticator.cookie(sign_in, COOKIE_TTL_S)
         self.set_auth_cookie(Purpose.COOKIE, cookie, COOKIE_TTL_S)
         self.set_auth_cookie(Purpose.DEVICE, authenticator.device_cookie(identity), DEVICE_TTL_S)
-        self.respond_with_account(identity, xsrf)
+        self.respond_with_account(identity, authenticator.xsrf(sign_in))
 
     def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
         fields = (identity.user, identity.role, identity.display_name, identity.has_password)
@@ -127,7 +160,7 @@ class SignInHandler(AuthHandler):
             identity = await self.sign_ins.by_password(name, password, self.request)
         else:
             raise Refused(ErrorCode.BAD_JSON, "request body: expected name and password, or link")
-        self.complete_sign_in(identity)
+        await self.complete_sign_in(identity)
 
 
 class SignOutHandler(AuthHandler):
@@ -154,12 +187,14 @@ class MeHandler(AuthHandler):
         accounts_only=True,
     )
     async def get(self) -> None:
-        """A cookie past half its lifetime is renewed."""
+        """A cookie that is more than six hours old is renewed."""
         authenticator, identity = self.sign_ins.authenticator, self.caller
         cookie = authenticator.read_sign_in_cookie(self.request)
-        if cookie is not None and authenticator.needs_renewal(cookie):
-            renewed, _ = authenticator.cookie(identity, replaces=cookie)
-            self.set_auth_cookie(Purpose.COOKIE, renewed, COOKIE_TTL_S)
+        self.renew_cookie(identity.sign_in, COOKIE_TTL_S)
+        if cookie is not None and identity.agent:
+            with contextlib.suppress(StoreUnavailable, TimeoutError):
+                async with asyncio.timeout(RECORD_USE_TIMEOUT_S):
+                    await self.use_device(identity, DeviceUpdate())
         self.respond_with_account(identity, None if cookie is None else authenticator.xsrf(cookie))
 
     @operation(
@@ -180,7 +215,7 @@ class MeHandler(AuthHandler):
         identity = await self.sign_ins.set_first_password(
             self.caller, body.password, body.display_name, body.email, self.request
         )
-        self.complete_sign_in(identity)
+        await self.complete_sign_in(identity)
 
 
 class IdentitiesHandler(AuthHandler):

@@ -13,11 +13,12 @@ from tornado.httputil import HTTPServerRequest
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
+from zmqchat.store.devices import SHORT_TTL_MS
 from zmqchat.store.records import NodeRecord
 
 # Lifetimes of renewal tokens, sign-in cookies and device cookies.
 RENEWAL_TTL_S = 12 * 3600
-COOKIE_TTL_S = 12 * 3600
+COOKIE_TTL_S = SHORT_TTL_MS // 1000
 DEVICE_TTL_S = 365 * 24 * 3600
 
 

@@ -172,7 +172,7 @@ class PasswordResetCompletionHandler(ResetLinkHandler):
             await self.account_for(body), body.password, "password_reset", self.request
         )
         self.services.chat.account_changed()
-        self.complete_sign_in(identity)
+        await self.complete_sign_in(identity)
 
 
 def _state_claims(account: AccountRecord) -> tuple[int, str]:

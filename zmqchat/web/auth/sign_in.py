@@ -28,7 +28,7 @@ from zmqchat.protocol.names import (
     parse_name,
 )
 from zmqchat.protocol.tokens import BadToken, Purpose, SiteTokens, UserToken
-from zmqchat.store import access_checks, accounts, customer_profile, profiles
+from zmqchat.store import accounts, customer_profile, devices, profiles
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import check_password, hash_password, verify_password
 from zmqchat.store.records import AccountRecord
@@ -145,7 +145,7 @@ class SignIns:
     async def sign_out(self, identity: Identity, request: HTTPServerRequest) -> None:
         """Revoke the sign-in and all tokens issued for it."""
         if identity.sign_in:
-            await self._store.write(access_checks.sign_out, identity.sign_in)
+            await self._store.write(devices.sign_out, identity.sign_in)
             self.audit_trail.note("sign_out", identity.user, request)
 
     def _audit_failure(self, request: HTTPServerRequest, name: str, reason: str) -> None:

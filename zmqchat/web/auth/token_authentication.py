@@ -227,20 +227,21 @@ class TokenAuthenticator:
         token = self._claims(identity, lifetime_s)
         return self._tokens.make(Purpose.IDENTITY, token), token.exp * 1000
 
-    def cookie(self, identity: Identity, *, replaces: UserToken | None = None) -> tuple[str, str]:
-        """Return a cookie and its XSRF token. A renewed cookie keeps the same XSRF token."""
-        jti = secrets.token_hex(NONCE_BYTES) if replaces is None else replaces.jti
-        claims = self._claims(identity, COOKIE_TTL_S, jti)
-        if replaces is not None:
-            claims = msgspec.structs.replace(claims, iat=replaces.iat)
-        return self._tokens.make(Purpose.COOKIE, claims), self._tokens.xsrf(jti)
+    def new_sign_in(self, identity: Identity) -> UserToken:
+        return self._claims(identity, COOKIE_TTL_S, secrets.token_hex(NONCE_BYTES))
+
+    def cookie(self, sign_in: UserToken, lifetime_s: int) -> str:
+        """Return a new or renewed cookie. All cookies of a sign-in share one XSRF token."""
+        claims = msgspec.structs.replace(sign_in, exp=self._now_ms() // 1000 + lifetime_s)
+        return self._tokens.make(Purpose.COOKIE, claims)
 
     def device_cookie(self, identity: Identity) -> str:
         device = self._claims(identity, DEVICE_TTL_S, secrets.token_hex(NONCE_BYTES))
         return self._tokens.make(Purpose.DEVICE, device)
 
-    def needs_renewal(self, cookie: UserToken) -> bool:
-        return (cookie.exp - COOKIE_TTL_S // 2) * 1000 < self._now_ms()
+    def needs_renewal(self, cookie: UserToken, lifetime_s: int) -> bool:
+        """Whether a renewal would extend the cookie by more than half of `COOKIE_TTL_S`."""
+        return (cookie.exp - lifetime_s + COOKIE_TTL_S // 2) * 1000 < self._now_ms()
 
     def is_fresh(self, cookie: UserToken, within_s: int) -> bool:
         """Whether the last sign-in was at most ``within_s`` ago. Cookie renewals do not count."""

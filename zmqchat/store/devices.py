@@ -1,0 +1,213 @@
+"""Team members' devices: one per sign-in, each with an optional push subscription.
+
+Nodes of the previous release revoke sign-ins without deleting their devices. So every read checks
+that the sign-in is still valid, and `remove_invalid` runs periodically.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from peewee import fn
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import Role, iso_time
+from zmqchat.store import access_checks
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import AUDITOR_DISABLED_AT, DeviceTable, SignOutTable, UserTable
+from zmqchat.store.transactions import Transactions
+
+# How long a sign-in lasts after its last use.
+SHORT_TTL_MS = 12 * 3600 * 1000
+LONG_TTL_MS = 30 * 24 * 3600 * 1000  # if the desk is installed or receives push notifications
+USE_PRECISION_MS = 5 * 60_000
+_NO_SUBSCRIPTION = {"endpoint": None, "p256dh": None, "auth": None}
+
+
+class PushSubscription(NamedTuple):
+    """A browser's push URL, and its keys in base64url."""
+
+    endpoint: str
+    p256dh: str
+    auth: str
+
+
+class Device(NamedTuple):
+    """A browser or installed desk in which a team member is signed in."""
+
+    id: str
+    user: str
+    sign_in: str
+    label: str
+    is_installed: bool
+    used_at_ms: int
+    expires_at_ms: int
+    language: str  # "" if unknown
+    subscription: PushSubscription | None
+
+    @property
+    def is_long_lived(self) -> bool:
+        return self.expires_at_ms > self.used_at_ms + SHORT_TTL_MS
+
+
+class DeviceUpdate(NamedTuple):
+    """What a request reveals about its device. The defaults leave the stored values unchanged."""
+
+    label: str = ""
+    installed: bool = False  # never reset: browser tabs can share the installed desk's cookie
+    language: str = ""
+    subscription: PushSubscription | None = None
+
+    def apply(self, device: Device) -> Device:
+        return device._replace(
+            label=device.label or self.label,
+            is_installed=self.installed or device.is_installed,
+            language=self.language or device.language,
+            subscription=self.subscription or device.subscription,
+        )
+
+
+def find(database: Database, device_id: str, now_ms: int) -> Device | None:
+    return next(iter(_read(database, _is_valid(now_ms), DeviceTable.key == device_id)), None)
+
+
+def list_for_user(database: Database, user: str, now_ms: int) -> list[Device]:
+    """List a user's devices, most recently used first."""
+    return _read(database, _is_valid(now_ms), UserTable.name == user)
+
+
+def list_subscribed(database: Database, now_ms: int) -> list[Device]:
+    return _read(database, _is_valid(now_ms), DeviceTable.endpoint.is_null(False))
+
+
+def record_use(
+    transactions: Transactions, user: str, sign_in: str, password_version: int, update: DeviceUpdate
+) -> Device:
+    """Create or update the device of a sign-in, and extend its lifetime.
+
+    Raises `Refused` if the sign-in has been revoked.
+    """
+    database, is_this = transactions.database, DeviceTable.sign_in == sign_in
+    recently_ms = transactions.now_ms() - USE_PRECISION_MS
+    for device in _read(transactions.reader, is_this, _is_signed_in()):
+        if device.used_at_ms > recently_ms and update.apply(device) == device:
+            return device  # the usual case, without a write transaction
+    with transactions.exclusive() as now_ms:
+        if not _read(database, is_this):
+            _create(database, now_ms, user, sign_in, password_version)
+        found = _read(database, is_this, _is_signed_in())
+        if not found:
+            raise Refused(ErrorCode.UNAUTHENTICATED, "this session was signed out")
+        if update.subscription is not None:  # it may belong to the browser's previous sign-in
+            _unsubscribe(database, DeviceTable.endpoint == update.subscription.endpoint)
+        DeviceTable.update(_columns(update.apply(found[0]), now_ms)).where(is_this).execute(
+            database
+        )
+        return _read(database, is_this)[0]
+
+
+def _create(database: Database, now_ms: int, user: str, sign_in: str, version: int) -> None:
+    owner = UserTable.select(UserTable.id).where(UserTable.name == user).scalar(database)
+    if owner is None:
+        raise Refused(ErrorCode.UNAUTHENTICATED, "no such account")
+    times = {"created_at": now_ms, "used_at": now_ms, "expires_at": now_ms}
+    DeviceTable.insert(
+        key=secrets.token_hex(16), owner=owner, sign_in=sign_in, password_version=version, **times
+    ).execute(database)
+
+
+def _columns(device: Device, now_ms: int) -> dict[str, Any]:
+    subscription = device.subscription
+    ttl_ms = LONG_TTL_MS if device.is_installed or subscription else SHORT_TTL_MS
+    return {
+        "label": device.label,
+        "language": device.language,
+        "is_installed": device.is_installed,
+        "used_at": now_ms,
+        "expires_at": max(device.expires_at_ms, now_ms + ttl_ms),  # covers every issued cookie
+        **(subscription._asdict() if subscription else {}),
+    }
+
+
+def unsubscribe(transactions: Transactions, sign_in: str) -> None:
+    with transactions.write():
+        _unsubscribe(transactions.database, DeviceTable.sign_in == sign_in)
+
+
+def remove_endpoint(transactions: Transactions, endpoint: str) -> None:
+    """Remove a subscription that the push service reports as gone. The sign-in stays valid."""
+    with transactions.write():
+        _unsubscribe(transactions.database, DeviceTable.endpoint == endpoint)
+
+
+def _unsubscribe(database: Database, where: Any) -> None:
+    DeviceTable.update(_NO_SUBSCRIPTION).where(where).execute(database)
+
+
+def sign_out(transactions: Transactions, sign_in: str) -> None:
+    """Revoke a sign-in, and remove its device if it has one."""
+    with transactions.exclusive() as now_ms:
+        access_checks.revoke(transactions.database, now_ms, sign_in)
+        remove_invalid(transactions.database, now_ms)
+
+
+def clean_up(transactions: Transactions) -> None:
+    """Run `remove_invalid`, without a write transaction if there is nothing to remove."""
+    if _read(transactions.reader, ~_is_valid(transactions.now_ms())):
+        with transactions.exclusive() as now_ms:
+            remove_invalid(transactions.database, now_ms)
+
+
+def remove_invalid(database: Database, now_ms: int) -> None:
+    """Delete the devices of expired and revoked sign-ins, inside a transaction."""
+    for device in _read(database, ~_is_valid(now_ms)):
+        if device.is_long_lived:
+            access_checks.revoke(database, now_ms, device.sign_in, until_ms=device.expires_at_ms)
+        DeviceTable.delete().where(DeviceTable.key == device.id).execute(database)
+
+
+def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+    """Yield the person's devices, without the credentials for sending to them."""
+    for device in _read(database, UserTable.name == name):
+        yield {
+            "label": device.label,
+            "installed": device.is_installed,
+            "push": device.subscription is not None,
+            "language": device.language,
+            "usedAt": iso_time(device.used_at_ms),
+        }
+
+
+def _is_valid(now_ms: int) -> Any:
+    return _is_signed_in() & (DeviceTable.expires_at > now_ms)
+
+
+def _is_signed_in() -> Any:
+    revoked = SignOutTable.select().where(SignOutTable.sign_in == DeviceTable.sign_in)
+    return (
+        (UserTable.disabled_at.is_null() | (UserTable.disabled_at == AUDITOR_DISABLED_AT))
+        & (UserTable.role != Role.CUSTOMER)
+        & (UserTable.password_version == DeviceTable.password_version)
+        & ~fn.EXISTS(revoked)
+    )
+
+
+def _read(database: Database, *conditions: Any) -> list[Device]:
+    query = DeviceTable.select(DeviceTable, UserTable.name).join(UserTable).where(*conditions)
+    rows: Any = query.order_by(DeviceTable.used_at.desc(), DeviceTable.id.desc()).objects()
+    return [
+        Device(
+            row.key,
+            row.name,
+            row.sign_in,
+            row.label,
+            row.is_installed,
+            row.used_at,
+            row.expires_at,
+            row.language,
+            PushSubscription(row.endpoint, row.p256dh, row.auth) if row.endpoint else None,
+        )
+        for row in rows.bind(database)
+    ]

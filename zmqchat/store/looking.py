@@ -1,0 +1,45 @@
+"""The agents who are looking at the desk. Each node renews its own rows until it dies."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import Any
+
+from peewee import fn
+
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import LookingTable, UserTable, fetch_rows
+from zmqchat.store.transactions import Transactions
+
+TTL_MS = 30_000
+
+
+def replace(transactions: Transactions, node: int, agents: Collection[str]) -> None:
+    """Replace the rows of a node, and delete those that dead nodes have left."""
+    database, table = transactions.database, LookingTable
+    with transactions.write() as now_ms:
+        # Deleting by id avoids locking the rows that other nodes are renewing.
+        stale = table.select(table.id).where((table.node == node) | (table.expires_at <= now_ms))
+        for (row_id,) in fetch_rows(database, stale.order_by(table.id)):
+            table.delete().where(table.id == row_id).execute(database)
+        for agent in agents:
+            if not transactions.names.is_erased(database, agent):
+                table.insert(node=node, agent=agent, expires_at=now_ms + TTL_MS).execute(database)
+
+
+def list_agents(database: Database, now_ms: int) -> set[str]:
+    """Return who is looking, except for auditors, bots, and agents who are away or disabled."""
+    unavailable = UserTable.select(UserTable.id).where(
+        UserTable.name == LookingTable.agent,
+        UserTable.away_at.is_null(False) | UserTable.disabled_at.is_null(False),
+    )
+    query = LookingTable.select(LookingTable.agent).where(
+        LookingTable.expires_at > now_ms, ~fn.EXISTS(unavailable)
+    )
+    return {agent for (agent,) in fetch_rows(database, query)}
+
+
+def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:
+    for row in LookingTable.select().where(LookingTable.agent == name).bind(database):
+        yield {"node": row.node, "expiresAt": iso_time(row.expires_at)}

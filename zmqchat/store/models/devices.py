@@ -1,0 +1,47 @@
+"""Tables that say where and when an agent can be reached."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.accounts import UserTable
+from zmqchat.store.models.base import Table
+
+
+class DeviceTable(Table):
+    """A team member's sign-in, with the browser's push subscription."""
+
+    id = peewee.BigAutoField()
+    key = peewee.CharField(32, unique=True)  # the public id; SQLite reuses row ids
+    owner = peewee.ForeignKeyField(UserTable, on_delete="CASCADE")
+    sign_in = peewee.CharField(64, unique=True)
+    password_version = peewee.BigIntegerField()
+    label = peewee.CharField(64, default="")
+    is_installed = peewee.BooleanField(default=False)
+    language = peewee.CharField(32, default="")
+    created_at = peewee.BigIntegerField()
+    used_at = peewee.BigIntegerField()
+    expires_at = peewee.BigIntegerField()
+    endpoint = peewee.TextField(null=True)
+    p256dh = peewee.CharField(128, null=True)
+    auth = peewee.CharField(32, null=True)
+
+
+class AlertPreferenceTable(Table):
+    """An agent's personal alert settings."""
+
+    id = peewee.BigAutoField()
+    owner = peewee.ForeignKeyField(UserTable, unique=True, on_delete="CASCADE")
+    paused_until = peewee.BigIntegerField(null=True)
+    quiet_hours = peewee.CharField(255, null=True)  # JSON
+    email = peewee.BooleanField(default=True)
+    language = peewee.CharField(32, default="")
+
+
+class LookingTable(Table):
+    """An agent who is looking at a desk page that is connected to a node."""
+
+    id = peewee.BigAutoField()
+    node = peewee.BigIntegerField(index=True)
+    agent = peewee.CharField(64)
+    expires_at = peewee.BigIntegerField()
