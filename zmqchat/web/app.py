@@ -26,13 +26,16 @@ from zmqchat.web.static import (
 
 # Matches only valid asset names, which rules out paths with null bytes and the like.
 _PAGES = r"/pages/(?:v[0-9a-f]{12}/)?"
-PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg))"
+PAGE_FILE = _PAGES + r"((?:[a-z0-9]+/)?[a-z0-9-]+\.(?:js|css|svg|png))"
 
 PAGE_SCRIPT = _PAGES + r"(page|lazy)-([a-z-]+\.js)"
+# These keep their URLs across versions, and a worker can only control pages below its folder.
+APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 
-OPEN_MODE_PAGES = {"/desk": "desk.html", "/look": "look.html"}
+_DESK = "/desk(?:/c/[^/]+)?"
+OPEN_MODE_PAGES = {_DESK: "desk.html", "/look": "look.html"}
 ACCOUNTS_MODE_PAGES = {
-    "/desk": "desk.html",
+    _DESK: "desk.html",
     "/sign-in": "sign-in.html",
     "/team": "team.html",
     "/numbers": "statistics.html",
@@ -73,6 +76,7 @@ def make_app(services: Services, sockets: OpenSockets) -> Application:
             (r"/favicon\.ico", IconHandler),
             (OtherVersionMatcher(), OtherVersionHandler, {"versions": versions}),
             (PAGE_SCRIPT, PageScriptHandler),
+            (APP_FILE, PageFileHandler, {"path": str(PAGES_DIR)}),
             (PAGE_FILE, PageFileHandler, {"path": str(PAGES_DIR)}),
         ],
         default_handler_class=NotFoundHandler,

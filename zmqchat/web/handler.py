@@ -80,7 +80,7 @@ def build_page_csp(
     pictures = " ".join((files, "data: blob:", *images))
     return (
         f"default-src 'none'; script-src {files}; style-src {files}; "
-        f"img-src {pictures}; "
+        f"img-src {pictures}; manifest-src 'self'; "
         f"frame-src 'self'; connect-src 'self' {connect_to}; base-uri 'none'; form-action 'self'; "
         f"frame-ancestors {frame_ancestors}"
     )

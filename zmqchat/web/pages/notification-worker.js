@@ -1,20 +1,91 @@
 /**
- * The service worker for browsers in which pages cannot show notifications directly. Clicking a
- * notification focuses the originating page. The worker does not intercept requests.
+ * The service worker. It shows push messages, handles clicks on notifications, and replaces the
+ * desk with an offline page while no node answers. It caches no scripts and no conversations.
+ *
+ * It is a classic script, because not all browsers support modules in service workers.
  */
 
 const scope = /** @type {any} */ (self); // the type checker has no worker types here
+
+const DESK_PATH = /^\/desk(?:\/c\/([^/]+))?$/;
+const SAME_ALERT_MS = 30_000; // a replacement within this time makes no sound
+
+scope.addEventListener("install", () => scope.skipWaiting());
+
+// Browsers cancel the subscription unless every push shows a notification.
+scope.addEventListener("push", (/** @type {any} */ event) => {
+  event.waitUntil(showPush(event.data.json()));
+});
 
 scope.addEventListener("notificationclick", (/** @type {any} */ event) => {
   event.notification.close();
   event.waitUntil(focusPage(event.notification));
 });
 
+scope.addEventListener("pushsubscriptionchange", (/** @type {any} */ event) => {
+  event.waitUntil(renewSubscription(event.newSubscription));
+});
+
+scope.addEventListener("fetch", (/** @type {any} */ event) => {
+  if (event.request.mode === "navigate") event.respondWith(fetchDesk(event.request));
+});
+
+/** @param {string} url */
+function matchDesk(url) {
+  return DESK_PATH.exec(new URL(url, location.origin).pathname);
+}
+
+/** @param {{title: string, body: string, tag: string, url: string, lang: string}} push */
+async function showPush(push) {
+  // A hidden desk tags its own notifications with the conversation, so only one of the two remains.
+  const conversation = matchDesk(push.url)?.[1];
+  const tag = conversation ? decodeURIComponent(conversation) : push.tag;
+  const [previous] = await scope.registration.getNotifications({ tag });
+  const isRepeat = Date.now() - previous?.timestamp < SAME_ALERT_MS;
+  await scope.registration.showNotification(push.title, {
+    body: push.body,
+    lang: push.lang,
+    tag,
+    renotify: !isRepeat,
+    icon: "/pages/icons/app-192.png",
+    badge: "/pages/icons/badge.png",
+    data: { page: push.url, isPush: true },
+  });
+}
+
 /** @param {{tag: string, data: {page: string}}} notification */
 async function focusPage({ tag, data }) {
   const pages = await scope.clients.matchAll({ type: "window", includeUncontrolled: true });
-  const page = pages.find((/** @type {{url: string}} */ { url }) => url === data.page);
+  const page = pages.find((/** @type {{url: string}} */ { url }) =>
+    matchDesk(data.page) ? matchDesk(url) : url === data.page,
+  );
   if (page === undefined) return scope.clients.openWindow(data.page);
-  page.postMessage({ clicked: tag });
+  page.postMessage({ clicked: tag, page: data.page });
   return page.focus();
+}
+
+/**
+ * Report a new subscription. If this fails, the desk does it at its next start.
+ * @param {PushSubscription | null | undefined} replacement not every browser provides one
+ */
+async function renewSubscription(replacement) {
+  const read = async (/** @type {string} */ path) => (await (await fetch(path)).json()).data;
+  const account = await read("/api/me");
+  if (!account) return; // signed out
+  const options = { userVisibleOnly: true, applicationServerKey: (await read("/api/push/key")).key };
+  const subscription = replacement ?? (await scope.registration.pushManager.subscribe(options));
+  await fetch("/api/push/subscribe", {
+    method: "POST",
+    headers: { "Content-Type": "application/json", "X-XSRF-Token": account.xsrf },
+    body: JSON.stringify(subscription),
+  });
+}
+
+/** @param {Request} request */
+async function fetchDesk(request) {
+  const response = await fetch(request).catch(() => Response.error());
+  // During an upgrade, older nodes do not know the addresses of conversations.
+  if (response.status === 404 && matchDesk(request.url)) return fetch("/desk");
+  if (response.type !== "error" && response.status < 500) return response;
+  return (await caches.match("/desk/offline")) ?? response; // saved by desk/offline-page.js
 }

@@ -29,6 +29,7 @@ export class MessageAlerts {
   #isOpen;
   #getAuthor;
   #onOpen;
+  #getUrl;
   // Database time at which the connection opened, in milliseconds since 1970.
   #connectedAt = Infinity;
   /** @type {Map<string, number>} highest message seq by conversation */
@@ -41,12 +42,14 @@ export class MessageAlerts {
    * @param {(conversation: string) => boolean} options.isOpen true for the displayed conversation
    * @param {(message: Message) => string} options.getAuthor
    * @param {(conversation: string) => void} options.onOpen called when a notification is clicked
+   * @param {(conversation: string) => string} [options.getUrl] opens if this page was closed
    */
-  constructor({ isIncoming, isOpen, getAuthor, onOpen }) {
+  constructor({ isIncoming, isOpen, getAuthor, onOpen, getUrl = () => location.href }) {
     this.#isIncoming = isIncoming;
     this.#isOpen = isOpen;
     this.#getAuthor = getAuthor;
     this.#onOpen = onOpen;
+    this.#getUrl = getUrl;
     sound.bind("sound");
     activateNotifications();
   }
@@ -114,7 +117,12 @@ export class MessageAlerts {
   async #notify(message) {
     const { id, conversation, msg } = message;
     if (!(await tryClaim(`${id}/notification`, CLAIM_MS))) return;
-    const options = { body: truncate(msg, MAX_CHARS), tag: conversation, icon: "/pages/icon.svg" };
+    const options = {
+      body: truncate(msg, MAX_CHARS),
+      tag: conversation,
+      icon: "/pages/icon.svg",
+      data: { page: this.#getUrl(conversation) },
+    };
     await notify(this.#getAuthor(message), options, () => this.#onOpen(conversation));
   }
 }

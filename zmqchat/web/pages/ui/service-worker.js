@@ -1,0 +1,40 @@
+/** Registers notification-worker.js. Only pages that need the worker do so. */
+
+const SCRIPT = "/notification-worker.js";
+const SCOPE = "/desk";
+
+/** Whether the page runs as an installed app, rather than in a browser tab. */
+export function isInstalled() {
+  return matchMedia("(display-mode:standalone)").matches;
+}
+
+/** @returns {Promise<ServiceWorkerRegistration | undefined>} the existing registration, if any */
+export async function findWorker() {
+  return navigator.serviceWorker?.getRegistration(SCOPE).catch(ignoreBrowserRefusal);
+}
+
+/** @returns {Promise<ServiceWorkerRegistration>} resolves once the worker is active */
+export async function startWorker() {
+  const registration = await navigator.serviceWorker.register(SCRIPT, { scope: SCOPE });
+  const worker = registration.installing ?? registration.waiting;
+  while (worker && !registration.active && worker.state !== "redundant") {
+    await new Promise((done) => worker.addEventListener("statechange", done, { once: true }));
+  }
+  return registration;
+}
+
+/** @param {(click: {clicked: string, page: string}) => void} onClick receives the tag and URL */
+export function watchNotificationClicks(onClick) {
+  navigator.serviceWorker?.addEventListener("message", ({ data }) => onClick(data));
+  navigator.serviceWorker?.startMessages();
+}
+
+/**
+ * Rethrow an error, unless the browser denied a feature or could not fetch the worker's script.
+ * @param {unknown} error
+ * @returns {undefined}
+ */
+export function ignoreBrowserRefusal(error) {
+  if (error instanceof TypeError || error instanceof DOMException) return undefined;
+  throw error;
+}
