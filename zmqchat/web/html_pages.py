@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import datetime
 import json
 import re
 from collections.abc import Sequence
@@ -12,7 +11,7 @@ import msgspec
 from tornado.template import Loader
 
 from zmqchat.config import Config, Look, Site
-from zmqchat.config.opening_hours import openings
+from zmqchat.config.site_hours import site_openings
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.web.auth.origins import NO_SITE, origin_from_url
 from zmqchat.web.bundle import PAGES_DIR
@@ -140,7 +139,7 @@ async def render_page(
         looks=site_themes(services.config),
         sends_mail="yes" if services.config.mail.server else "no",
         visits="yes" if services.config.support.visits else "no",
-        openings=json.dumps(site_openings(services.config, site)),
+        openings=json.dumps(site_openings(services.config, site, services.clock.now_ms())),
     )
     handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
 
@@ -194,17 +193,6 @@ def _is_returning_visitor(handler: PageHandler | NotFoundHandler) -> bool:
         sign_ins is not None
         and sign_ins.authenticator.read_visitor_cookie(handler.request) is not None
     )
-
-
-def site_openings(config: Config, site: str) -> list[tuple[int, int]]:
-    """Return a site's upcoming opening hours."""
-    default_hours = config.support.hours
-    site_hours = next(
-        (entry.hours for entry in config.auth.sites if entry.name == site), default_hours
-    )
-    hours = site_hours if any(site_hours.week) else default_hours
-    closed = {*default_hours.closed, *site_hours.closed}
-    return openings(hours.week, hours.time_zone, closed, datetime.datetime.now(datetime.UTC))
 
 
 def _choose_language(header: str) -> str:

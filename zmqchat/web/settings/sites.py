@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import msgspec
 
+from zmqchat.config.site_hours import site_openings
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store import sightings
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
-from zmqchat.web.html_pages import find_site, site_openings
+from zmqchat.web.html_pages import find_site
 from zmqchat.web.operations import operation
 
 
@@ -48,4 +49,5 @@ class SiteStatusHandler(ApiHandler):
             seen = await services.store.read(sightings.read, name)
             found = [Sighting(url, iso_time(seen[url])) for url in site.origins if url in seen]
         is_available = bool(services.chat.availability.here)
-        self.respond(SiteStatus(found, site_openings(services.config, name), is_available))
+        openings = site_openings(services.config, name, services.clock.now_ms())
+        self.respond(SiteStatus(found, openings, is_available))

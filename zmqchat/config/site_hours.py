@@ -1,0 +1,37 @@
+"""The opening hours of a site: its own if it has any, else the desk's."""
+
+from __future__ import annotations
+
+import datetime
+import functools
+
+import msgspec
+
+from zmqchat.config.opening_hours import openings
+from zmqchat.config.schema import Config
+from zmqchat.config.shop import Hours
+
+_cached_openings = functools.lru_cache(maxsize=1024)(openings)
+
+
+def site_hours(config: Config, site: str) -> Hours:
+    """Return the effective hours; the holidays of both the site and the desk apply."""
+    default = config.support.hours
+    own = next((entry.hours for entry in config.auth.sites if entry.name == site), default)
+    hours = own if any(own.week) else default
+    return msgspec.structs.replace(hours, closed=[*default.closed, *own.closed])
+
+
+def site_openings(config: Config, site: str, at_ms: int) -> list[tuple[int, int]]:
+    """Return the opening times from ``at_ms`` on; see `openings`."""
+    hours = site_hours(config, site)
+    minute = datetime.datetime.fromtimestamp(at_ms // 60_000 * 60, datetime.UTC)
+    return [*_cached_openings(tuple(hours.week), hours.time_zone, tuple(hours.closed), minute)]
+
+
+def is_open(config: Config, site: str, at_ms: int) -> bool:
+    """Whether a time is within the opening hours; always true if none are set."""
+    if not any(site_hours(config, site).week):
+        return True
+    day_ms = at_ms - at_ms % 86_400_000  # one cache entry per day
+    return any(start <= at_ms < end for start, end in site_openings(config, site, day_ms))
