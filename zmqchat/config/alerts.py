@@ -56,3 +56,8 @@ class Alerts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     language: Annotated[
         str, LANGUAGE, EDITABLE, "Language of alerts to team addresses and chat channels."
     ] = "en"
+    internal_push: Annotated[
+        bool,
+        "Allow push services on this machine or in a private network, and http://. Any agent can"
+        " then make nodes post to internal addresses.",
+    ] = False

@@ -1,4 +1,4 @@
-"""A node's senders, one per webhook and one for e-mail, kept in sync with the settings."""
+"""A node's senders for webhooks, e-mail and alerts, kept in sync with the settings."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from collections.abc import Callable, Collection
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.outbound import mail, webhooks
+from zmqchat.outbound.alerts import AlertSender, AlertTransport
 from zmqchat.outbound.mail import Mailer
+from zmqchat.outbound.push import PushTransport
 from zmqchat.outbound.sender import Channel, NotSent, Sender, SendResult
 from zmqchat.outbound.staff_mail import StaffMailer
 from zmqchat.outbound.webhooks import WebhookClient
@@ -16,7 +18,9 @@ from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store import deliveries, restore_hold
 from zmqchat.store.database import Store
+from zmqchat.store.devices import Device
 from zmqchat.store.events import Receiver
+from zmqchat.store.notifications import Medium
 from zmqchat.tasks import PeriodicTask
 
 __all__ = ["Outbound", "SendResult"]
@@ -46,6 +50,14 @@ class Outbound:
         self._mailer = Mailer(settings, store, cluster, tokens, now_ms)
         self._mail_server = self._mailer.server
         self._staff_mailer = StaffMailer(self._mailer, store)
+        self._push = PushTransport(settings, store, lambda: self._mailer.base_url, now_ms)
+        transports: dict[Medium, AlertTransport] = {
+            Medium.PUSH: self._push,
+        }
+        self.alert_senders = [
+            AlertSender(store, medium, transport, self._owner, now_ms, settings.teams.viewer_for)
+            for medium, transport in transports.items()
+        ]
         # Keyed by receiver name:
         self._clients: dict[str, WebhookClient] = {}
         self._senders: dict[str, Sender] = {}
@@ -55,6 +67,7 @@ class Outbound:
         self.periodic_tasks = (
             self._update_task,
             PeriodicTask("log webhook deliveries", self._store_logs, lambda: LOG_INTERVAL_S),
+            *(sender.poll_task for sender in self.alert_senders),
         )
         settings.on_change(self._on_settings)
         self._on_settings()
@@ -63,19 +76,26 @@ class Outbound:
     def senders(self) -> list[Sender]:
         return list(self._senders.values())
 
+    @property
+    def all_senders(self) -> list[Sender | AlertSender]:
+        return [*self.senders, *self.alert_senders]
+
     def problems(self, receivers: Collection[str]) -> dict[str, str]:
         """Return the last error for each of these receivers, keyed by its log label."""
         return {
-            sender.label: sender.channel.problem
-            for sender in self.senders
-            if sender.label in receivers and sender.channel.problem
+            sender.label: sender.problem
+            for sender in self.all_senders
+            if sender.label in receivers and sender.problem
         }
 
     async def stop(self) -> None:
         """Finish the deliveries in progress. Call this after `periodic_tasks` have stopped."""
-        await asyncio.gather(self._staff_mailer.stop(), *(sender.stop() for sender in self.senders))
+        await asyncio.gather(
+            self._staff_mailer.stop(), *(sender.stop() for sender in self.all_senders)
+        )
         for client in self._clients.values():
             client.close()
+        self._push.close()
 
     # Settings changes.
 
@@ -154,6 +174,21 @@ class Outbound:
         for name, client in list(self._clients.items()):
             if attempts := client.take_attempts():
                 await self._store.write(deliveries.add, name, attempts)
+
+    # Alerts.
+
+    def send_alerts_soon(self) -> None:
+        """Wake the alert senders. Call this after committing a notification."""
+        for sender in self.alert_senders:
+            sender.poll_task.run_soon()
+
+    async def push_key(self) -> str:
+        return await self._push.public_key()
+
+    async def test_push(self, device: Device) -> SendResult:
+        if await self._store.read(restore_hold.is_held):
+            return _HELD
+        return await self._push.send_test(device)
 
     # E-mails to the team.
 

@@ -76,12 +76,36 @@ class Channel(Protocol):
         """
 
 
-class Sender:
+class DeliveryStats:
+    """What a sender reports in the metrics and the node status."""
+
+    def __init__(self) -> None:
+        self.sent = 0
+        self.failed = 0  # number of failed attempts
+        self.waiting = 0  # queue length, counted by the lease holder
+        self._failing_since: float | None = None  # monotonic time; None after a success
+
+    @property
+    def failing_s(self) -> float:
+        """How long deliveries have been failing, or 0 if the last attempt succeeded."""
+        return 0.0 if self._failing_since is None else time.monotonic() - self._failing_since
+
+    def count_sent(self, count: int) -> None:
+        self.sent += count
+        self._failing_since = None
+
+    def count_failure(self) -> None:
+        self.failed += 1
+        self._failing_since = self._failing_since or time.monotonic()
+
+
+class Sender(DeliveryStats):
     """Sends to one receiver; ``owner`` names this node."""
 
     def __init__(
         self, store: Store, receiver: str, channel: Channel, owner: str, now_ms: Callable[[], int]
     ) -> None:
+        super().__init__()
         self.channel = channel
         self._poll_task = PeriodicTask(
             f"read events for {self.label}", self._poll, lambda: self._pause_s, min_s=MIN_PAUSE_S
@@ -102,16 +126,10 @@ class Sender:
         # Timestamps from time.monotonic:
         self._discard_at = 0.0
         self._count_at = 0.0
-        # For the metrics.
-        self.sent = 0
-        self.failed = 0  # number of failed attempts
-        self.waiting = 0  # queue length, counted by the lease holder
-        self._failing_since: float | None = None  # monotonic time; None after a success
 
     @property
-    def failing_s(self) -> float:
-        """How long deliveries have been failing, or 0 if the last attempt succeeded."""
-        return 0.0 if self._failing_since is None else time.monotonic() - self._failing_since
+    def problem(self) -> str:
+        return self.channel.problem
 
     @property
     def label(self) -> str:
@@ -165,12 +183,10 @@ class Sender:
                     if done == DEFERRED:
                         tries = min(tries, MAX_DEFERRED_TRIES)
                     else:
-                        self.failed += 1
-                        self._failing_since = self._failing_since or time.monotonic()
+                        self.count_failure()
                     self._failures.append(DeliveryFailure(conversation, row, tries))
                     return
-                self.sent += done
-                self._failing_since = None
+                self.count_sent(done)
                 self._delivered += [event.row for event in events[:done]]
                 events = events[done:]
         except StoreUnavailable:

@@ -142,6 +142,10 @@ def remove_endpoint(transactions: Transactions, endpoint: str) -> None:
         _unsubscribe(transactions.database, DeviceTable.endpoint == endpoint)
 
 
+def unsubscribe_all(database: Database) -> None:
+    _unsubscribe(database, DeviceTable.endpoint.is_null(False))
+
+
 def _unsubscribe(database: Database, where: Any) -> None:
     DeviceTable.update(_NO_SUBSCRIPTION).where(where).execute(database)
 

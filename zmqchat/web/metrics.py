@@ -122,10 +122,10 @@ class NodeCollector(Collector):
         yield _counter("zmqchat_limited", help_text, limiter.counts, "limit")
 
     def _events(self) -> Iterator[Metric]:
-        """Yield the metrics of webhooks and e-mails; a receiver is "mail" or a webhook."""
+        """Yield the metrics of webhooks, e-mails and alerts, labelled by receiver."""
         sent, failed, waiting = Counter[str](), Counter[str](), Counter[str]()
         failing: dict[str, float] = {}
-        for sender in self._outbound.senders:  # several webhooks may go to one host
+        for sender in self._outbound.all_senders:  # several webhooks may go to one host
             sent[sender.label] += sender.sent
             failed[sender.label] += sender.failed
             waiting[sender.label] += sender.waiting

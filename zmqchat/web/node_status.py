@@ -157,7 +157,7 @@ class NodeMonitor:
         database = next(filter(None, problems.values()), None)
         failing: dict[str, float] = {
             sender.label: round(sender.failing_s)
-            for sender in (() if self._outbound is None else self._outbound.senders)
+            for sender in (() if self._outbound is None else self._outbound.all_senders)
             if sender.failing_s > FAILURE_GRACE_S
         }
         agents = len(chat.hub.agents)

@@ -1,0 +1,118 @@
+"""Sends alerts to agents' devices through their browsers' push services (RFC 8030)."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from http import HTTPStatus
+from urllib.parse import quote
+
+import msgspec
+
+from zmqchat.outbound.http import CheckedHttpClient
+from zmqchat.outbound.sender import NotSent, SendResult
+from zmqchat.outbound.texts import Translator
+from zmqchat.protocol import web_push
+from zmqchat.protocol.web_push import PushMessage
+from zmqchat.settings import push_key
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import devices
+from zmqchat.store.alert_queue import MAX_AGE_MS
+from zmqchat.store.alerts import Alert
+from zmqchat.store.database import Store
+from zmqchat.store.devices import Device, PushSubscription
+
+TEST_TTL_S = 60
+MAX_NAMES = 3  # in a summary
+_DESK = "/desk"
+_GONE = (HTTPStatus.NOT_FOUND, HTTPStatus.GONE)
+_NO_CONTACT = "mailto:zmqchat@example.com"  # Apple requires a contact, and rejects localhost
+_NOT_PUBLIC = "the push service is not public; allow it with alerts.internal_push in nodes.yaml"
+
+
+class PushTransport:
+    """The `AlertTransport` for web push; ``base_url`` returns the chat's public address."""
+
+    def __init__(
+        self,
+        settings: LiveSettings,
+        store: Store,
+        base_url: Callable[[], str],
+        now_ms: Callable[[], int],
+    ) -> None:
+        self._settings = settings
+        self._store = store
+        self._base_url = base_url
+        self._now_ms = now_ms
+        self._client = CheckedHttpClient(internal=settings.file.alerts.internal_push)
+
+    async def public_key(self) -> str:
+        return web_push.public_key(await self._private_key())
+
+    async def send(self, alert: Alert, target: str) -> SendResult | None:
+        device = await self._store.read(devices.find, target, self._now_ms())
+        if device is None or device.subscription is None:
+            return None
+        options, subscription = self._settings.config.alerts, device.subscription
+        t = Translator(device.language or alert.language or options.language)
+        ttl_s = (alert.at_ms + MAX_AGE_MS - self._now_ms()) // 1000
+        message = render(alert, t, show_content=options.show_content)
+        result = await self._post(subscription, message, ttl_s)
+        if result.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and options.show_content:
+            result = await self._post(subscription, render(alert, t, show_content=False), ttl_s)
+        return None if result.status in _GONE else result
+
+    async def send_test(self, device: Device) -> SendResult:
+        if device.subscription is None:
+            return SendResult.not_sent(NotSent.INCOMPLETE, "the device has no push subscription")
+        t = Translator(device.language)
+        message = PushMessage(t("push.test"), t("push.test_body"), "/test", _DESK, t.language)
+        return await self._post(device.subscription, message, TEST_TTL_S)
+
+    async def _post(self, to: PushSubscription, message: PushMessage, ttl_s: int) -> SendResult:
+        key = await self._private_key()
+        headers = {
+            "Authorization": web_push.authorization(key, to.endpoint, self._contact(), time.time()),
+            "Content-Encoding": "aes128gcm",
+            "Content-Type": "application/octet-stream",
+            "TTL": str(max(1, ttl_s)),  # Microsoft's service rejects 0
+            "Topic": message.topic,
+            "Urgency": "high",  # wakes a phone in power-saving mode
+        }
+        body = web_push.encrypt(msgspec.json.encode(message), to.p256dh, to.auth)
+        result = await self._client.post(to.endpoint, body, headers)
+        if result.status == HTTPStatus.BAD_REQUEST:
+            del headers["Topic"]  # it is optional, and Apple is reported to reject valid ones
+            result = await self._client.post(to.endpoint, body, headers)
+        if result.reason is NotSent.NOT_PUBLIC:  # do not reveal internal addresses to agents
+            return SendResult.not_sent(NotSent.NOT_PUBLIC, _NOT_PUBLIC)
+        if result.status in _GONE:
+            await self._store.write(devices.remove_endpoint, to.endpoint)
+        return result
+
+    async def _private_key(self) -> str:
+        return await self._store.write(push_key.get_or_create, self._settings.sources.cipher)
+
+    def _contact(self) -> str:
+        """Return the address at which a push service can reach the operator."""
+        if sender := self._settings.config.mail.sender:
+            return f"mailto:{sender}"
+        return self._base_url() if self._base_url().startswith("https:") else _NO_CONTACT
+
+    def close(self) -> None:
+        self._client.close()
+
+
+def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
+    """Return the message for an alert. A single customer's tag is their account name."""
+    title, body = t("push.waiting", count=alert.total), t("push.open")
+    if alert.total > 1:
+        if show_content:
+            names = [customer.name for customer in alert.customers[:MAX_NAMES]]
+            body = t("push.separator").join(names) + ("…" if alert.total > len(names) else "")
+        return PushMessage(title, body, "/summary", _DESK, t.language)
+    customer = alert.customers[0]
+    if show_content:
+        title, body = t("push.named", name=customer.name), customer.words or body
+    url = f"{_DESK}/c/{quote(customer.account, safe='')}"
+    return PushMessage(title, body, customer.account, url, t.language)

@@ -1,0 +1,48 @@
+"""Alert deliveries in the event queue. Unlike other events, they are grouped by their target."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.event_queue import backoff_ms
+from zmqchat.store.models import EventTable, fetch_rows
+from zmqchat.store.notifications import RECEIVER, Medium
+from zmqchat.store.transactions import Transactions
+
+MAX_AGE_MS = 15 * 60 * 1000
+MAX_BACKOFF_MS = 60 * 1000
+
+
+class QueuedAlert(NamedTuple):
+    """The delivery of one notification to one target."""
+
+    row: int
+    notification: int
+    target: str
+    at_ms: int
+    due_at_ms: int
+    tries: int  # failed attempts
+
+
+def read(database: Database, medium: Medium) -> list[QueuedAlert]:
+    """Return the whole queue, oldest first. Throttling and `MAX_AGE_MS` keep it short."""
+    table = EventTable
+    query = table.select(table.id, table.about, table.target, table.at, table.due_at, table.tries)
+    query = query.where(table.receiver == RECEIVER, table.kind == medium.value)
+    return sorted(QueuedAlert(*row) for row in fetch_rows(database, query))
+
+
+def delete(transactions: Transactions, queued: QueuedAlert) -> None:
+    with transactions.write():
+        EventTable.delete().where(EventTable.id == queued.row).execute(transactions.database)
+
+
+def postpone(transactions: Transactions, queued: QueuedAlert, min_delay_ms: int) -> None:
+    """Record a failed attempt. The delivery is due again when it expires, at the latest."""
+    tries = queued.tries + 1
+    delay_ms = max(min_delay_ms, min(backoff_ms(tries), MAX_BACKOFF_MS))
+    with transactions.write() as now_ms:
+        due_at = min(now_ms + delay_ms, queued.at_ms + MAX_AGE_MS)
+        update = EventTable.update(due_at=due_at, tries=tries)
+        update.where(EventTable.id == queued.row).execute(transactions.database)
