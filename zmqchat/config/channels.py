@@ -45,22 +45,16 @@ class ChannelConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class ChatService(enum.StrEnum):
     """The product that hosts a channel."""
 
-    SLACK = "slack"
-    MATTERMOST = "mattermost"
-    ROCKET_CHAT = "rocket_chat"
+    SLACK = "slack"  # also Mattermost, Rocket.Chat and any unknown service
     DISCORD = "discord"
     TEAMS = "teams"
     FEISHU = "feishu"
     DINGTALK = "dingtalk"
     WECOM = "wecom"
-    OTHER = "other"  # assumed to accept Slack's format
 
 
 # Host names differ between regions, tenants and self-hosted installations; paths do not.
 _PATH_ENDINGS = {
-    ChatService.SLACK: r"/services/T\w+/B\w+/\w+",
-    ChatService.MATTERMOST: r"/hooks/[a-z0-9]{26}",
-    ChatService.ROCKET_CHAT: r"/hooks/\w{17,24}/[^/]+",
     ChatService.DISCORD: r"/api(/v\d+)?/webhooks/\d+/[^/]+(/slack)?",
     ChatService.TEAMS: r"/(webhookb2|workflows/[^/]+/triggers)/.+",
     ChatService.FEISHU: r"/open-apis/bot/v2/hook/[^/]+",
@@ -106,7 +100,7 @@ class ChannelSecret:
     def service(self) -> ChatService:
         path = urlsplit(self.url).path
         matches = (name for name, end in _PATH_ENDINGS.items() if re.search(f"{end}/?$", path))
-        return next(matches, ChatService.OTHER)
+        return next(matches, ChatService.SLACK)
 
 
 def _is_url(text: str) -> bool:

@@ -6,9 +6,11 @@ import asyncio
 from collections.abc import Callable, Collection
 
 from zmqchat.cluster.cluster import Cluster
+from zmqchat.config.cards import CardId
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.outbound import mail, webhooks
 from zmqchat.outbound.alerts import AlertSender, AlertTransport
+from zmqchat.outbound.channels import ChannelTransport
 from zmqchat.outbound.mail import Mailer
 from zmqchat.outbound.push import PushTransport
 from zmqchat.outbound.sender import Channel, NotSent, Sender, SendResult
@@ -51,8 +53,10 @@ class Outbound:
         self._mail_server = self._mailer.server
         self._staff_mailer = StaffMailer(self._mailer, store)
         self._push = PushTransport(settings, store, lambda: self._mailer.base_url, now_ms)
+        self._channels = ChannelTransport(settings, lambda: self._mailer.base_url, now_ms)
         transports: dict[Medium, AlertTransport] = {
             Medium.PUSH: self._push,
+            Medium.CHANNEL: self._channels,
         }
         self.alert_senders = [
             AlertSender(store, medium, transport, self._owner, now_ms, settings.teams.viewer_for)
@@ -96,6 +100,7 @@ class Outbound:
         for client in self._clients.values():
             client.close()
         self._push.close()
+        self._channels.close()
 
     # Settings changes.
 
@@ -143,6 +148,14 @@ class Outbound:
             self._senders[name] = sender
             sender.start()
         await self._store.write(deliveries.delete_orphans)
+
+    async def test_channel(self, item: str) -> SendResult:
+        """Post a test message; raise `Refused` if the channel is unknown."""
+        if CardId("channel", item) not in self._settings.merged.cards:
+            raise Refused(ErrorCode.NOT_FOUND, "unknown channel")
+        if await self._store.read(restore_hold.is_held):
+            return _HELD
+        return await self._channels.send_test(item)
 
     # Webhooks.
 

@@ -1,0 +1,103 @@
+"""Posts alerts to the team's group chats; `channel_formats` has the details of each service."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from urllib.parse import quote
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqchat.config import ChannelConfig
+from zmqchat.outbound.channel_formats import ChannelMessage, build_request, is_accepted, neutralize
+from zmqchat.outbound.http import CheckedHttpClient
+from zmqchat.outbound.sender import NotSent, SendResult
+from zmqchat.outbound.texts import Translator
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store.alerts import Alert
+
+# These keep a message below the lowest limits: Discord's 2,000 characters and WeCom's 2,048 bytes.
+MAX_LINES = 5
+MAX_NAME_BYTES = 90
+MAX_WORDS_BYTES = 600  # shared by the listed customers
+
+MAX_RESPONSE_BYTES = 1000
+_HEADERS = {"Content-Type": "application/json; charset=utf-8"}
+_ERROR_CODE = re.compile(r'"(err)?code": ?-?\d+|HTTP error \d+|^[a-z_]{1,40}$')
+
+
+class ChannelTransport:
+    """The `AlertTransport` for channels. ``base_url`` returns the public address for links."""
+
+    def __init__(
+        self, settings: LiveSettings, base_url: Callable[[], str], now_ms: Callable[[], int]
+    ) -> None:
+        self._settings = settings
+        self._base_url = base_url
+        self._now_ms = now_ms
+        self._public = CheckedHttpClient(internal=False)
+        self._internal = CheckedHttpClient(internal=True)
+
+    async def send(self, alert: Alert, target: str) -> SendResult | None:
+        """Post an alert; return None if the channel has been deleted or switched off."""
+        channel = self._find(target)
+        if channel is None or not channel.enabled:
+            return None
+        result = await self._post(channel, self._render(alert))
+        return replace(result, response=f"{channel.name or channel.id}: {_summarize(result)}")
+
+    async def send_test(self, channel_id: str) -> SendResult:
+        """Post a test message, even if the channel is switched off."""
+        channel = self._find(channel_id)
+        if channel is None:
+            return SendResult.not_sent(NotSent.INCOMPLETE, "the channel has no address")
+        t = Translator(self._settings.config.alerts.language)
+        link = f"{self._base_url()}/desk"
+        return await self._post(
+            channel, ChannelMessage(t("channel.test"), [], t("channel.open"), link)
+        )
+
+    def close(self) -> None:
+        self._public.close()
+        self._internal.close()
+
+    def _find(self, channel_id: str) -> ChannelConfig | None:
+        channels = self._settings.config.channels
+        return next((channel for channel in channels if channel.id == channel_id), None)
+
+    def _render(self, alert: Alert) -> ChannelMessage:
+        config = self._settings.config.alerts
+        t, listed, lines = Translator(config.language), alert.customers[:MAX_LINES], []
+        for customer in listed:
+            minutes = max(1, round((self._now_ms() - customer.since_ms) / 60_000))
+            has_words = config.show_content and customer.words
+            lines.append(
+                t(
+                    "channel.customer_with_words" if has_words else "channel.customer",
+                    name=neutralize(customer.name, MAX_NAME_BYTES),
+                    minutes=minutes,
+                    words=neutralize(customer.words, MAX_WORDS_BYTES // len(listed)),
+                )
+            )
+        if alert.total > len(listed):
+            lines.append(t("channel.more", count=alert.total - len(listed)))
+        path = f"/desk/c/{quote(listed[0].account, safe='')}" if alert.total == 1 else "/desk"
+        title = t("channel.title", count=alert.total)
+        return ChannelMessage(title, lines, t("channel.open"), self._base_url() + path)
+
+    async def _post(self, channel: ChannelConfig, message: ChannelMessage) -> SendResult:
+        secret = self._settings.merged.channel_secrets[channel.id]
+        url, body = build_request(secret, message, self._now_ms())
+        client = self._internal if channel.internal else self._public
+        result = await client.post(url, msgspec.json.encode(body), _HEADERS, MAX_RESPONSE_BYTES)
+        ok = result.ok and is_accepted(secret.service, result.status, result.response)
+        return replace(result, ok=ok)
+
+
+def _summarize(result: SendResult) -> str:
+    """Describe a response for the log. Its body may quote the customer or the secret URL."""
+    if result.status is None:
+        return result.response
+    code = _ERROR_CODE.search(result.response)
+    return code[0] if code else "no error code"
