@@ -19,6 +19,7 @@ from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.protocol.client_events import Role, To
 from zmqchat.protocol.customer_profile import Facts, Visit
 from zmqchat.store import (
+    absence,
     access_checks,
     accounts,
     announcements,
@@ -180,7 +181,7 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
         assert saved == [replies.Reply("Hello", en, zh, {"en": en, "zh": zh})]
         ((said, to),) = await store.read(announcements.list_unseen, [])
         assert (said.msg, to) == ("We close at five.", To.CUSTOMERS)
-        assert await store.read(accounts.list_absent) == {"ben": False, "helper": True}
+        assert await store.read(absence.list_absent) == {"ben": False, "helper": True}
         to_come = [
             (one.client_id, one.msg)
             for author in ("mia", "anna")

@@ -19,7 +19,7 @@ from zmqchat.chat.hub import Hub, Session
 from zmqchat.protocol.client_frames import desk_frame, team_frame
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.settings.teams import TeamDirectory
-from zmqchat.store import accounts
+from zmqchat.store import absence
 from zmqchat.store.database import Store
 from zmqchat.tasks import PeriodicTask, Tasks, run_in_batches
 
@@ -72,7 +72,7 @@ class AgentAvailability:
             self.recheck.run_soon()
 
     async def set_away(self, user: str, *, away: bool) -> None:
-        await self._store.write(accounts.set_away, user, away=away)
+        await self._store.write(absence.set_away, user, away=away)
         await self._load_away_status()
 
     async def stop(self) -> None:
@@ -82,7 +82,7 @@ class AgentAvailability:
 
     async def _load_away_status(self) -> None:
         online = self._online
-        absent = await self._store.read(accounts.list_absent)
+        absent = await self._store.read(absence.list_absent)
         self._connected = online & self._online
         self._bots = frozenset(user for user, is_bot in absent.items() if is_bot)
         self._away = absent.keys() - self._bots

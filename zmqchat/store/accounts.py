@@ -18,7 +18,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, parse_name
 from zmqchat.store import audit_log
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import UserTable, fetch_rows
+from zmqchat.store.models import UserTable
 from zmqchat.store.paging import batched
 from zmqchat.store.passwords import check_password, hash_password
 from zmqchat.store.records import AccountRecord, AuditEntry
@@ -199,24 +199,6 @@ def list_agents(database: Database, *, disabled: bool = False) -> list[AccountRe
     staff = _is_staff()
     members = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
     return sorted(members, key=lambda user: user.display_name.casefold())
-
-
-def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
-    """Set whether an agent is away."""
-    with transactions.write() as now_ms:
-        values = {UserTable.away_at: now_ms if away else None}
-        UserTable.update(values).where(UserTable.name == name).execute(transactions.database)
-
-
-def list_absent(database: Database) -> dict[str, bool]:
-    """List the accounts whose sessions don't count as presence: agents who are away, and bots.
-
-    The value is True for a bot.
-    """
-    query = UserTable.select(UserTable.name, UserTable.is_bot).where(
-        UserTable.away_at.is_null(False)
-    )
-    return {name: bool(is_bot) for name, is_bot in fetch_rows(database, query)}
 
 
 def set_blocked(

@@ -1,0 +1,25 @@
+"""The away status of agents."""
+
+from __future__ import annotations
+
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import UserTable, fetch_rows
+from zmqchat.store.transactions import Transactions
+
+
+def set_away(transactions: Transactions, name: str, *, away: bool) -> None:
+    """Set whether an agent is away."""
+    with transactions.write() as now_ms:
+        values = {UserTable.away_at: now_ms if away else None}
+        UserTable.update(values).where(UserTable.name == name).execute(transactions.database)
+
+
+def list_absent(database: Database) -> dict[str, bool]:
+    """List the accounts whose sessions don't count as presence: agents who are away, and bots.
+
+    The value is True for a bot.
+    """
+    query = UserTable.select(UserTable.name, UserTable.is_bot).where(
+        UserTable.away_at.is_null(False)
+    )
+    return {name: bool(is_bot) for name, is_bot in fetch_rows(database, query)}
