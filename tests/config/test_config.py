@@ -25,6 +25,7 @@ from zmqchat.config import (
 )
 from zmqchat.config.key_specs import keys
 from zmqchat.errors import ConfigError
+from zmqchat.protocol.client_events import Role
 
 ROOT = Path(__file__).parents[2]
 
@@ -94,7 +95,7 @@ UNLESS = "or set mesh.keys or mesh.insecure: true"
 
 # A path in the valid configuration, a value to put there, and the expected error.
 REFUSED: list[tuple[str, object, str]] = [
-    ("sessions.agent", "two", "expected many or one, got two"),
+    ("sessions.agent", "two", "expected auto, many or one, got two"),
     ("auth.identity", "yes", "expected off, optional or required, got yes"),
     ("nodes[1].http", 8001, f"{ADDRESS}, got 8001"),
     ("nodes[1].http", "127.0.0.1", f"{ADDRESS}, got 127.0.0.1"),
@@ -431,10 +432,15 @@ def test_cluster_secret_is_read_from_environment_and_never_printed() -> None:
     assert str(caught.value) == "ZMQCHAT_SECRET: expected at least 32 bytes, got 6"
 
 
-def test_sessions_by_role(tmp_path: Path) -> None:
-    """Customers may have many, agents one, unless the file says otherwise."""
-    nodes = "nodes: [{name: n1, http: 127.0.0.1:8001}]"
-    sessions = load_text(tmp_path, nodes).sessions
-    assert (sessions.customer, sessions.agent) == ("many", "one")
-    sessions = load_text(tmp_path, f"{nodes}\nsessions: {{customer: one, agent: many}}").sessions
-    assert (sessions.customer, sessions.agent) == ("one", "many")
+@pytest.mark.parametrize(
+    ("text", "limited"),
+    [
+        ("", {"bot"}),
+        ("auth: {mode: open}", {"agent", "admin", "bot"}),
+        ("sessions: {agent: one}", {"agent", "admin", "bot"}),
+        ("sessions: {customer: one, agent: many}", {"customer"}),
+    ],
+)
+def test_sessions_by_role(tmp_path: Path, text: str, limited: set[str]) -> None:
+    loaded = load_text(tmp_path, f"nodes: [{{name: n1, http: 127.0.0.1:8001}}]\n{text}")
+    assert set(filter(loaded.has_single_session, Role)) == limited

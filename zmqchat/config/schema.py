@@ -25,6 +25,7 @@ from zmqchat.config.network import Forwarder, Mesh, Node, Tls
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.shop import Auth, Files, Retention, SessionRules, Support
 from zmqchat.config.teams import ReadLog, Routing, TeamConfig
+from zmqchat.protocol.client_events import Role
 
 
 class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -80,3 +81,10 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     retention: Retention = Retention()
     limits: Limits = Limits()
     log: Log = Log()
+
+    def has_single_session(self, role: Role) -> bool:
+        """Whether a new login with this role closes the user's previous session."""
+        rule = self.sessions.agent if role.is_agent else self.sessions.customer
+        if rule == "auto":
+            return role is Role.BOT or self.auth.mode == "open"
+        return rule == "one"

@@ -156,10 +156,10 @@ class SessionRules(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " node.",
     ] = "many"
     agent: Annotated[
-        Literal["many", "one"],
-        "Sessions per agent. With auth.mode open, all desks count as the same agent, so setting"
-        " this to one allows only a single open desk.",
-    ] = "one"
+        Literal["auto", "many", "one"],
+        "Sessions per agent. auto allows many for people with an account, and one for bots and with"
+        " auth.mode open, where all desks count as the same agent.",
+    ] = "auto"
 
 
 class Files(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

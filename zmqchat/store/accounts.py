@@ -16,7 +16,7 @@ from typing import Any
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, parse_name
-from zmqchat.store import audit_log
+from zmqchat.store import audit_log, devices
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import UserTable
 from zmqchat.store.paging import batched
@@ -299,6 +299,8 @@ def change(database: Database, now_ms: int, name: str, **values: Any) -> Account
     UserTable.update(values | {"changed_at": changed_at}).where(UserTable.name == name).execute(
         database
     )
+    if values.keys() & {"disabled_at", "password_version", "role"}:
+        devices.remove_invalid(database, now_ms)
     return get(database, name)
 
 

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 
 from zmqchat.config import Config
-from zmqchat.store import files, pictures
+from zmqchat.store import devices, files, pictures
 from zmqchat.store.database import Store
 from zmqchat.tasks import PeriodicTask
 
@@ -16,6 +16,7 @@ log = logging.getLogger(__name__)
 CLOCK_SYNC_INTERVAL_S = 60.0  # system clocks drift by a few milliseconds in this time
 INDEX_RETRY_S = 5.0  # after an error
 UPLOAD_CLEANUP_INTERVAL_S = 600.0
+DEVICE_CLEANUP_INTERVAL_S = 60.0
 PICTURE_CLEANUP_INTERVAL_S = 3600.0
 
 
@@ -78,7 +79,7 @@ class StoreClock:
 
 
 def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, ...]:
-    """Return the tasks that index messages for search and delete unused uploads and pictures."""
+    """Return the tasks that index messages for search and delete unused data."""
     pause_s = 0.0
 
     async def index() -> None:
@@ -102,4 +103,9 @@ def maintenance_tasks(store: Store, file_config: Config) -> tuple[PeriodicTask, 
     picture_cleanup = PeriodicTask(
         "delete unused pictures", delete_pictures, lambda: PICTURE_CLEANUP_INTERVAL_S
     )
-    return index_task, upload_cleanup, picture_cleanup
+    device_cleanup = PeriodicTask(
+        "delete signed-out devices",
+        lambda: store.write(devices.clean_up),
+        lambda: DEVICE_CLEANUP_INTERVAL_S,
+    )
+    return index_task, upload_cleanup, picture_cleanup, device_cleanup

@@ -10,6 +10,7 @@ from zmqchat.web import (
     conversations,
     customers,
     desk,
+    devices,
     files,
     health,
     messages,
@@ -35,6 +36,7 @@ from zmqchat.web.settings import cards, outbound, sites, status
 SECTIONS = {
     "Identity and sign-in": (auth, visitor_cookie, password_reset),
     "Profile and pictures": (profile, pictures),
+    "Devices and alert preferences": (devices,),
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
     "Desk": (desk,),
