@@ -113,7 +113,8 @@ def test_every_event_is_classified():
     tested_separately = {Key.CLOSE, Key.RESUME, Key.HIDDEN, Key.ACK, Key.ERROR}
     general = {Key.WELCOME, Key.RE_OPEN, Key.DRAIN, Key.PING, Key.TEAM, Key.ANNOUNCEMENT}
     for_customers = {Key.DESK, Key.RATE, Key.QUEUE}
-    assert set(Key) == ABOUT_CUSTOMERS | tested_separately | general | for_customers
+    sent_by_nodes = set(Key) - {Key.LOOKING}
+    assert sent_by_nodes == ABOUT_CUSTOMERS | tested_separately | general | for_customers
 
 
 @pytest.mark.parametrize(

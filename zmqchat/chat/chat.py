@@ -17,6 +17,7 @@ from zmqchat.chat.event_filter import EventFilter
 from zmqchat.chat.feeds import Feeds
 from zmqchat.chat.heads import with_open_timeout
 from zmqchat.chat.hub import Hub, Session
+from zmqchat.chat.looking import LookingSessions
 from zmqchat.chat.permissions import check_may_type, check_may_write
 from zmqchat.chat.queue_position import QueuePositions
 from zmqchat.chat.recovery import Recovery
@@ -32,6 +33,7 @@ from zmqchat.errors import ErrorCode
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import (
     ClientEvent,
+    Looking,
     MarkRead,
     Ping,
     Rate,
@@ -91,10 +93,11 @@ class Chat:
         self.presence = DeskPresence(store, self.hub, cluster)
         self.filter = EventFilter(store, self.hub, self.presence.restricted.on_moved)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
+        self.looking = LookingSessions(store, cluster.peers.own.number)
         self.assigner = Assigner(settings, store, self.cases, self.availability)
         self.queue_positions = QueuePositions(settings, store, self.hub)
         self.announcements = Announcements(store, self.hub, bus, config.support.account, rng)
-        self.single_session = SingleSession(store, bus, cluster, config.sessions, secret)
+        self.single_session = SingleSession(store, bus, cluster, config, secret)
         self.revocation = Revocation(
             store,
             self.hub,
@@ -127,6 +130,7 @@ class Chat:
             Resume: self.resumes.request,
             ResumeHeads: self.resumes.request,
             Rate: self.cases.rate,
+            Looking: self.looking.on_looking,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
         settings.teams.on_change(self._on_teams_changed)
@@ -139,6 +143,7 @@ class Chat:
             self.single_session,
             self.revocation,
             self.availability,
+            self.looking,
             self.scheduled,
             self.announcements,
             self.queue_positions,
@@ -220,6 +225,7 @@ class Chat:
         self.single_session.close(session)
         self.cluster.close(session.number)
         if session.agent:
+            self.looking.close(session)
             self._on_agents_changed()
 
     def _on_teams_changed(self) -> None:

@@ -12,10 +12,10 @@ from collections.abc import Iterable
 
 from zmqchat.chat.hub import Session
 from zmqchat.cluster.cluster import Cluster
-from zmqchat.config import SessionRules
+from zmqchat.config import Config
 from zmqchat.errors import CloseCode
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.protocol.client_frames import re_open_frame
 from zmqchat.protocol.mesh_frames import Header, Takeover
 from zmqchat.protocol.tokens import Proofs
@@ -75,7 +75,7 @@ class SingleSession:
     """
 
     def __init__(
-        self, store: Store, bus: Bus, cluster: Cluster, rules: SessionRules, secret: bytes
+        self, store: Store, bus: Bus, cluster: Cluster, config: Config, secret: bytes
     ) -> None:
         self.recheck = PeriodicTask(
             "check for duplicate logins", self._recheck, lambda: LOGIN_RECHECK_S
@@ -83,14 +83,13 @@ class SingleSession:
         self._store = store
         self._bus = bus
         self._peers = cluster.peers
-        # Keyed by `Session.agent`.
-        self._is_exclusive = {True: rules.agent == "one", False: rules.customer == "one"}
+        self._roles = frozenset(filter(config.has_single_session, Role))
         self._proofs = Proofs(secret)
         self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
 
     def applies_to(self, session: Session) -> bool:
-        return self._is_exclusive[session.agent]
+        return session.identity.role in self._roles
 
     async def log_in(self, session: Session, proof: str | None) -> str | None:
         """Log a session in; return the proof with which its page can continue the login.

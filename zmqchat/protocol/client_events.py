@@ -53,6 +53,7 @@ class Key(enum.IntEnum):
     CUSTOMER = 19
     HIDDEN = 20
     QUEUE = 21
+    LOOKING = 22
 
 
 class Role(enum.StrEnum):
@@ -158,7 +159,13 @@ class Ping(msgspec.Struct, frozen=True, gc=False):
     """Request a PING from the node, to check the connection."""
 
 
-ClientEvent = Send | MarkRead | Typing | Resume | ResumeHeads | Ping | Rate
+class Looking(msgspec.Struct, frozen=True, gc=False):
+    """Set whether the agent is looking at this desk page."""
+
+    looking: bool
+
+
+ClientEvent = Send | MarkRead | Typing | Resume | ResumeHeads | Ping | Rate | Looking
 
 
 class _IncomingEvent(msgspec.Struct, rename="camel", gc=False):
@@ -186,6 +193,7 @@ _decode_incoming = msgspec.json.Decoder(_IncomingEvent).decode
 _decode_send = msgspec.json.Decoder(Send).decode
 _decode_read = msgspec.json.Decoder(MarkRead).decode
 _decode_rate = msgspec.json.Decoder(Rate).decode
+_decode_looking = msgspec.json.Decoder(Looking).decode
 _decode_typing = msgspec.json.Decoder(Typing).decode
 _decode_resume = msgspec.json.Decoder(_ResumeFields).decode
 
@@ -219,14 +227,16 @@ def decode_event(text: bytes | str, message_bytes: int = MAX_MESSAGE_BYTES) -> C
             return _validate_rate(_decode_rate(_require_data(event)))
         if event.key == Key.PING:
             return Ping()
+        if event.key == Key.LOOKING:
+            return _decode_looking(_require_data(event))
     except msgspec.ValidationError as error:
         raise Refused(ErrorCode.BAD_EVENT, _error_text(error), extract_client_id(text)) from None
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise Refused(ErrorCode.BAD_JSON, str(error)) from None
     except RecursionError:
         raise Refused(ErrorCode.BAD_JSON, "nested too deeply") from None
-    keys = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING)
-    accepted = f"{', '.join(f'{key:d}' for key in keys)} or {Key.RATE:d}"
+    keys = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING, Key.RATE)
+    accepted = f"{', '.join(f'{key:d}' for key in keys)} or {Key.LOOKING:d}"
     raise Refused(
         ErrorCode.UNKNOWN_KEY,
         f"{event.key}; expected {accepted}, or none for a message",

@@ -64,6 +64,7 @@ class Welcome(msgspec.Struct, rename="camel"):
     time: int  # the database's clock, milliseconds since 1970
     desk_here: bool = False  # whether an agent is available; not sent by nodes before 0.2
     desk: str = DESK  # the account that customers write to; not sent by older nodes
+    accepts_looking: bool = False  # whether this session may send LOOKING
 
 
 class Receipt(msgspec.Struct, frozen=True, rename="camel"):

@@ -203,6 +203,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             time=self._services.clock.now_ms(),
             desk_here=bool(self._services.chat.availability.here),
             desk=session.identity.desk,
+            accepts_looking=session.agent,
         )
         return welcome_frame(welcome)
 

@@ -11,7 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.names import check_name, is_blank, parse_name
-from zmqchat.store import accounts, cases, conversations, replies
+from zmqchat.store import accounts, cases, conversations, looking, replies
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.visibility import visible
 from zmqchat.web.auth.rights import Right
@@ -218,6 +218,12 @@ class Away(msgspec.Struct):
     away: bool
 
 
+class AwayRequest(Away):
+    """A new away status; `idle` if a page sets it because it had no input."""
+
+    idle: bool = False
+
+
 class Colleague(msgspec.Struct, rename="camel"):
     """A member of the team, as agents see it."""
 
@@ -248,11 +254,15 @@ class TeamHandler(ApiHandler):
             ]
         )
 
-    @operation("/api/team", Right.AGENT, "Start or end a break", request=Away, response=Away)
+    @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)
     async def post(self) -> None:
-        """Bots cannot be away."""
-        body = self.body(Away)
+        """An `idle` request is declined while you look at another page. Bots cannot be away."""
+        body, services, user = self.body(AwayRequest), self.services, self.caller.user
         if self.caller.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot be away")
-        await self.services.chat.availability.set_away(self.caller.user, away=body.away)
-        self.respond(body)
+        now_ms = services.clock.now_ms()
+        if body.idle and user in await services.store.read(looking.list_agents, now_ms):
+            self.respond(Away(away=False))
+            return
+        await services.chat.availability.set_away(user, away=body.away)
+        self.respond(Away(body.away))

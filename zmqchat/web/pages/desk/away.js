@@ -7,6 +7,7 @@
 
 import { byId, setText } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
+import { retryDelayMs } from "../net/backoff.js";
 import { setAway } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { t, watchLanguage } from "../i18n.js";
@@ -41,13 +42,15 @@ export class AwayStatus {
 
   connected() {
     if (!this.#isAway) this.#restartIdleTimer();
-    this.#setStatus(this.#isAway, this.#isManual);
+    if (this.#isAway && !this.#isManual) this.#reportIdle();
+    else this.#setStatus(this.#isAway, this.#isManual);
   }
 
   /** Stop the idle timer: the agent may be working on another page. */
   disconnected() {
     this.#wasAvailable = false;
     clearTimeout(this.#idleTimer);
+    this.#idleTimer = 0;
   }
 
   /**
@@ -59,6 +62,7 @@ export class AwayStatus {
     if (isAvailable !== this.#wasAvailable && isAvailable === this.#isAway) {
       this.#isAway = !isAvailable;
       this.#isManual = false;
+      if (isAvailable) this.#restartIdleTimer();
       this.#render();
     }
     this.#wasAvailable = isAvailable;
@@ -78,11 +82,28 @@ export class AwayStatus {
     }
   }
 
-  #restartIdleTimer() {
+  /** @param {number} [attempts] idle reports that were declined or failed since the last input */
+  #restartIdleTimer(attempts = 0) {
+    const delayMs = attempts === 0 ? IDLE_MS : retryDelayMs(attempts);
     clearTimeout(this.#idleTimer);
     this.#idleTimer = setTimeout(() => {
-      if (!this.#isAway) this.#setStatus(true, false);
-    }, IDLE_MS);
+      if (!this.#isAway) this.#reportIdle(attempts);
+    }, delayMs);
+  }
+
+  /** Ask to be set away. Nodes decline while the agent works on another page. */
+  async #reportIdle(attempts = 0) {
+    const timer = this.#idleTimer;
+    let isAway = false;
+    try {
+      isAway = await this.#api.reportIdle();
+    } catch (error) {
+      if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
+    }
+    if (timer !== this.#idleTimer || this.#isManual) return; // superseded by input or a disconnect
+    this.#isAway = isAway;
+    this.#render();
+    if (!isAway) this.#restartIdleTimer(attempts + 1);
   }
 
   /**

@@ -262,6 +262,11 @@ export class Api {
     await this.#request({ path: "/api/team", body: { away } });
   }
 
+  /** @returns {Promise<boolean>} whether the agent is now away; not if they use another page */
+  async reportIdle() {
+    return (await this.#request({ path: "/api/team", body: { away: true, idle: true } })).data.away;
+  }
+
   /**
    * Upload a file, restarting on the next node after a node failure.
    * @param {import("./files.js").UploadRequest} payload

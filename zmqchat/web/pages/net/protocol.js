@@ -31,6 +31,7 @@
  * @property {string} displayName
  * @property {"customer" | "agent" | "admin"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
+ * @property {boolean} [acceptsLooking] whether this session may send LOOKING
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
  * @property {number} time database time, in milliseconds since 1970
@@ -236,6 +237,7 @@ export const KEY = Object.freeze({
   CUSTOMER: 19,
   HIDDEN: 20,
   QUEUE: 21,
+  LOOKING: 22,
 });
 
 // After a close code in this range, the page must not reconnect automatically.

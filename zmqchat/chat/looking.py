@@ -1,0 +1,49 @@
+"""Stores which agents are looking at a desk page on this node, so that they get no alerts."""
+
+from __future__ import annotations
+
+from zmqchat.chat.hub import Session
+from zmqchat.chat.permissions import check_is_agent
+from zmqchat.protocol.client_events import Looking
+from zmqchat.store import looking
+from zmqchat.store.database import Store
+from zmqchat.tasks import PeriodicTask
+
+RENEW_S = looking.TTL_MS / 1000 / 3
+
+
+class LookingSessions:
+    """Writes when the set of agents changes, and renews the rows while it is not empty."""
+
+    def __init__(self, store: Store, node: int) -> None:
+        self.recheck = PeriodicTask("store who is looking", self._save, lambda: RENEW_S)
+        self._store = store
+        self._node = node
+        self._sessions: set[Session] = set()
+        self._agents: frozenset[str] = frozenset()
+        self._has_rows = False
+
+    def on_looking(self, session: Session, event: Looking) -> None:
+        check_is_agent(session.identity)
+        if event.looking:
+            self._sessions.add(session)
+            self._update()
+        else:
+            self.close(session)
+
+    def close(self, session: Session) -> None:
+        if session in self._sessions:
+            self._sessions.remove(session)
+            self._update()
+
+    def _update(self) -> None:
+        agents = frozenset(session.user for session in self._sessions)
+        if agents != self._agents:
+            self._agents = agents
+            self.recheck.run_soon()
+
+    async def _save(self) -> None:
+        agents = self._agents
+        if agents or self._has_rows:
+            await self._store.write(looking.replace, self._node, agents)
+            self._has_rows = bool(agents)
