@@ -23,6 +23,7 @@ pytestmark = pytest.mark.long
 FORBIDDEN, NOT_FOUND = (403, "forbidden"), (404, "not_found")
 PUBLIC = (Right.ANYBODY, Right.OPTIONAL_AUTH)
 OWN_ACCOUNT = {"/api/profile", "/api/profile/password", "/api/pictures"}
+OWN_ACCOUNT |= {"/api/me/device", "/api/me/devices/{id}/remove"}
 NO_SEARCH_TEXT = {"getSearch None", "getSearch?limit=1 None"}
 
 
