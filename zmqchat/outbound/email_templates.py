@@ -1,8 +1,4 @@
-"""E-mails to customers and to the team, as plain text and HTML.
-
-They contain no text from customers, not even a name: a customer can enter another person's address,
-and must not be able to send them messages in the name of the desk.
-"""
+"""The layout of all e-mails, as plain text and HTML."""
 
 from __future__ import annotations
 
@@ -34,19 +30,19 @@ _HTML = """\
 <body style="margin:0;background:#f1f2f5;font:16px/1.5 sans-serif;color:#1b1d23">
 <div style="max-width:560px;margin:0 auto;background:#fff">
 <p style="margin:0;padding:16px 24px;background:{colour};color:{on_colour}">{logo}<b>{name}</b></p>
-<div style="padding:8px 24px 24px">
+<div style="padding:8px 24px 24px;overflow-wrap:break-word">
 <p>{intro}</p>
-{answers}
-<p style="margin:24px 0"><a href="{open_url}" style="display:inline-block;padding:10px 20px;\
-border-radius:6px;background:{colour};color:{on_colour};text-decoration:none">{open}</a></p>
+{quotes}
+<p style="margin:24px 0"><a href="{url}" style="display:inline-block;padding:10px 20px;\
+border-radius:6px;background:{colour};color:{on_colour};text-decoration:none">{button}</a></p>
 <p style="font-size:13px;color:#5c6070">{note}{footer}</p>
 </div></div></body></html>
 """
-_ANSWER = """\
+_QUOTE = """\
 <blockquote style="margin:12px 0;padding:8px 12px;border-left:3px solid {colour}">\
-<strong>{agent}</strong><br>{text}</blockquote>"""
+<strong>{title}</strong><br>{text}</blockquote>"""
 _LOGO = '<img src="{url}" alt="" height="32" style="margin-right:12px;vertical-align:middle">'
-_STOP_LINK = '<br><a href="{url}" style="color:#5c6070">{text}</a>'
+_LINK = '<a href="{url}" style="color:inherit">{text}</a>'
 
 NoticeKind = Literal["test", "reset"]
 
@@ -58,13 +54,35 @@ class Branding(NamedTuple):
     colour: str | None = None
     logo: str | None = None  # an absolute URL
 
+    def display_name(self, t: Translator) -> str:
+        return clean_name(self.name or "") or t("mail.desk")
+
 
 class MailLinks(NamedTuple):
     """The links of an e-mail."""
 
     open: str
-    stop: str  # a page that asks for confirmation
-    one_click_stop: str  # for mail clients, which send a POST
+    stop: str = ""  # a page that asks for confirmation
+    one_click_stop: str = ""  # for mail clients, which send a POST
+
+
+class MailQuote(NamedTuple):
+    """A highlighted block; its title is a link if ``url`` is set."""
+
+    title: str
+    text: str
+    url: str = ""
+
+
+class MailContent(NamedTuple):
+    """The translated, unescaped parts of an e-mail."""
+
+    subject: str
+    intro: str
+    quotes: Sequence[MailQuote]
+    button: str
+    note: str
+    links: MailLinks
 
 
 def build_email(
@@ -79,30 +97,14 @@ def build_email(
 ) -> EmailMessage:
     """Build an e-mail that quotes agent replies.
 
-    ``sender`` and ``to`` must already be encoded with `smtp_address`.
+    It contains no text from the customer, not even a name: a customer can enter another person's
+    address, and must not be able to send them messages in the name of the desk.
     """
-    strings = _strings("answer", language, branding, {})
-    mail = _new_mail(strings["name"], sender, to, strings["subject"], message_id)
-    if links.one_click_stop.startswith("https:"):  # required by RFC 8058
-        mail.set_raw("List-Unsubscribe", f"<{links.one_click_stop}>")
-        mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
-    texts = [(answer.agent or strings["name"], _truncate(answer.msg)) for answer in answers]
-    body = "\n\n".join(f"{agent}:\n{text}" for agent, text in texts)
-    mail.set_content(
-        f"{strings['intro']}\n\n{body}\n\n{strings['open']}: {links.open}\n{strings['note']}\n\n"
-        f"{strings['stop']}: {links.stop}\n"
-    )
-    quotes = "\n".join(
-        _ANSWER.format(
-            colour=strings["colour"],
-            agent=html.escape(agent),
-            text=html.escape(text).replace("\n", "<br>"),
-        )
-        for agent, text in texts
-    )
-    footer = _STOP_LINK.format(url=html.escape(links.stop), text=html.escape(strings["stop"]))
-    mail.add_alternative(_render_html(strings, links.open, quotes, footer), subtype="html")
-    return mail
+    t = Translator(language)
+    name = branding.display_name(t)
+    quotes = [MailQuote(answer.agent or name, _truncate(answer.msg)) for answer in answers]
+    content = _content(t, "answer", {"name": name}, links, quotes)
+    return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
 
 
 def build_notice(
@@ -116,29 +118,42 @@ def build_notice(
     url: str,
 ) -> EmailMessage:
     """Build an e-mail with one link for a team member; ``values`` fill the placeholders."""
-    strings = _strings(kind, language, branding, values)
-    mail = _new_mail(strings["name"], sender, to, strings["subject"], secrets.token_hex(16))
-    mail.set_content(f"{strings['intro']}\n\n{strings['open']}: {url}\n{strings['note']}\n")
-    mail.add_alternative(_render_html(strings, url), subtype="html")
-    return mail
-
-
-def _strings(
-    kind: str, language: str, branding: Branding, values: Mapping[str, str]
-) -> dict[str, str]:
-    """Return the translations and the appearance, as unescaped values for the templates."""
     t = Translator(language)
-    name = clean_name(branding.name or "") or t("mail.desk")
-    colour = branding.colour or DEFAULT_COLOUR
-    keys = ("subject", "intro", "open", "note")
-    return {key: t(f"{kind}_mail.{key}", name=name, **values) for key in keys} | {
-        "stop": t("mail.stop"),
-        "language": t.language,
-        "name": name,
-        "colour": colour,
-        "on_colour": _text_colour(colour),
-        "logo_url": branding.logo or "",
-    }
+    content = _content(t, kind, {"name": branding.display_name(t), **values}, MailLinks(url))
+    message_id = secrets.token_hex(16)
+    return render_email(content, t, branding, sender=sender, to=to, message_id=message_id)
+
+
+def _content(
+    t: Translator,
+    kind: str,
+    values: Mapping[str, str],
+    links: MailLinks,
+    quotes: Sequence[MailQuote] = (),
+) -> MailContent:
+    subject, intro, button, note = (
+        t(f"{kind}_mail.{key}", **values) for key in ("subject", "intro", "open", "note")
+    )
+    return MailContent(subject, intro, quotes, button, note, links)
+
+
+def render_email(
+    content: MailContent,
+    t: Translator,
+    branding: Branding,
+    *,
+    sender: str,
+    to: str,
+    message_id: str,
+) -> EmailMessage:
+    """Render an e-mail; ``sender`` and ``to`` must already be encoded with `smtp_address`."""
+    mail = _new_mail(branding.display_name(t), sender, to, content.subject, message_id)
+    if content.links.one_click_stop.startswith("https:"):  # required by RFC 8058
+        mail.set_raw("List-Unsubscribe", f"<{content.links.one_click_stop}>")
+        mail["List-Unsubscribe-Post"] = "List-Unsubscribe=One-Click"
+    mail.set_content(_render_text(content, t))
+    mail.add_alternative(_render_html(content, t, branding), subtype="html")
+    return mail
 
 
 def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) -> EmailMessage:
@@ -147,19 +162,54 @@ def _new_mail(name: str, sender: str, to: str, subject: str, message_id: str) ->
     mail.set_raw("From", f"{_encode_display_name(name)}\r\n <{sender}>")
     mail.set_raw("To", to)
     mail.set_raw("Message-ID", f"<{message_id}@{sender.rpartition('@')[2]}>")
-    mail["Subject"] = subject
+    mail.set_raw("Subject", _encode_subject(subject))
     mail["Date"] = datetime.datetime.now(datetime.UTC)
     mail["Auto-Submitted"] = "auto-generated"
     return mail
 
 
-def _render_html(strings: Mapping[str, str], url: str, answers: str = "", footer: str = "") -> str:
-    """Render the HTML body; ``answers`` and ``footer`` are already HTML."""
-    escaped = {key: html.escape(value) for key, value in strings.items()}
-    logo = _LOGO.format(url=escaped["logo_url"]) if escaped["logo_url"] else ""
+def _render_text(content: MailContent, t: Translator) -> str:
+    paragraphs = [
+        content.intro,
+        *(f"{title}:\n{text}" + (url and f"\n{url}") for title, text, url in content.quotes),
+        f"{content.button}: {content.links.open}\n{content.note}",
+    ]
+    if content.links.stop:
+        paragraphs.append(f"{t('mail.stop')}: {content.links.stop}")
+    return "\n\n".join(paragraphs) + "\n"
+
+
+def _render_html(content: MailContent, t: Translator, branding: Branding) -> str:
+    colour, links = html.escape(branding.colour or DEFAULT_COLOUR), content.links
     return _HTML.format(
-        open_url=html.escape(url), logo=logo, answers=answers, footer=footer, **escaped
+        language=t.language,
+        colour=colour,
+        on_colour=_text_colour(colour),
+        logo=_LOGO.format(url=html.escape(branding.logo)) if branding.logo else "",
+        name=_to_html(branding.display_name(t)),
+        intro=_to_html(content.intro),
+        quotes="\n".join(
+            _QUOTE.format(colour=colour, title=_to_html(title, url), text=_to_html(text))
+            for title, text, url in content.quotes
+        ),
+        url=html.escape(links.open),
+        button=_to_html(content.button),
+        note=_to_html(content.note),
+        footer=f"<br>{_to_html(t('mail.stop'), links.stop)}" if links.stop else "",
     )
+
+
+def _to_html(text: str, url: str = "") -> str:
+    escaped = html.escape(text).replace("\n", "<br>")
+    return _LINK.format(url=html.escape(url), text=escaped) if url else escaped
+
+
+def _encode_subject(subject: str) -> str:
+    """Encode a subject. Python would decode a name such as ``=?utf-8?q?=0A?=`` to a line break."""
+    subject = " ".join(subject.split())
+    is_plain = subject.isascii() and "=?" not in subject
+    header = Header(subject, "ascii" if is_plain else "utf-8", _LINE_CHARS, header_name="Subject")
+    return header.encode(linesep="\r\n")
 
 
 def _encode_display_name(name: str) -> str:
