@@ -14,6 +14,9 @@ from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer, text_of
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S, ClusterProcesses, wait_until
+from tests.web.auth.test_rights import signed
+from zmqchat.protocol.tokens import Purpose, Tokens
+from zmqchat.store import alert_preferences, nodes
 from zmqchat.store.models import EventTable
 from zmqchat.store.transactions import open_database
 
@@ -104,3 +107,21 @@ def test_reply_is_mailed_to_a_customer_who_left(
 
         wait_until(lambda: waiting() == 0, "nothing to wait", state=waiting)
         assert len(office.mails) == 1
+
+
+def test_agent_turns_off_alert_mails(windows: Windows, tmp_path: Path) -> None:
+    """The link needs no sign-in, and has no effect until it is confirmed."""
+    with (
+        ClusterProcesses(tmp_path, nodes=1, auth={"mode": "accounts"}) as cluster,
+        open_database(f"sqlite:///{cluster.database}") as transactions,
+    ):
+        anna = Staff(cluster).hire("Anna", password=None)
+        tokens = Tokens(nodes.cluster_secret(transactions), "test")
+        token = signed(tokens, Purpose.ALERT_MAIL_STOP, sub=anna)
+        page = windows.page(f"{cluster.urls[0]}/mail#stop-alerts={token}")
+        expect(page.get_by_role("heading")).to_have_text("Alerts by e-mail")
+        assert alert_preferences.get(transactions.database, anna).email
+        page.get_by_role("button", name="No more e-mails").click()
+        expect(page.get_by_role("status")).to_contain_text("Alert e-mails are off")
+        assert not alert_preferences.get(transactions.database, anna).email
+        windows.close()

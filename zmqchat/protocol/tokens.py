@@ -91,6 +91,7 @@ class Purpose(enum.StrEnum):
     COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail
     MAIL_STOP = "mail stop"  # to unsubscribe the address whose key is the jti
+    ALERT_MAIL_STOP = "alert mail stop"  # to turn off an agent's alert e-mails
 
 
 class UserToken(msgspec.Struct, frozen=True):

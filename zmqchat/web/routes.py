@@ -26,7 +26,7 @@ from zmqchat.web import (
     trace,
 )
 from zmqchat.web.auth import api as auth
-from zmqchat.web.auth import password_reset, visitor_cookie
+from zmqchat.web.auth import password_reset, unsubscribe, visitor_cookie
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import Operation, get_operation
@@ -34,7 +34,7 @@ from zmqchat.web.settings import cards, outbound, sites, status
 
 # The modules with REST handlers, by their heading in docs/rest.md.
 SECTIONS = {
-    "Identity and sign-in": (auth, visitor_cookie, password_reset),
+    "Identity and sign-in": (auth, unsubscribe, visitor_cookie, password_reset),
     "Profile and pictures": (profile, pictures),
     "Devices and alert preferences": (devices,),
     "Conversations": (original_api, conversations, customers),

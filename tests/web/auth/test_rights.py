@@ -262,7 +262,7 @@ def test_public_operations_are_intended() -> None:
     public = {one.path for one in OPERATIONS if one.right in (Right.ANYBODY, Right.OPTIONAL_AUTH)}
     assert public == {
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
-        *("/api/visitor-cookie", "/api/mail/stop", "/api/pictures/{id}"),
+        *("/api/visitor-cookie", "/api/mail/stop", "/api/mail/stop-alerts", "/api/pictures/{id}"),
         *("/api/password-reset", "/api/password-reset/check", "/api/password-reset/complete"),
     }
 

@@ -5,10 +5,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from typing import Any
-from urllib.parse import quote
 
 import msgspec
-from tornado.web import stream_request_body
 
 from zmqchat.chat.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
@@ -266,37 +264,3 @@ class IdentitiesHandler(AuthHandler):
         if all(name != site.name for site in self.services.config.auth.sites):
             excerpt = name[:MAX_NAME_CHARS]
             raise Refused(ErrorCode.BAD_ARGUMENT, f"site: {excerpt!r} is not configured")
-
-
-@stream_request_body
-class MailStopHandler(AuthHandler):
-    """One-click unsubscribe for mail clients (RFC 8058)."""
-
-    def data_received(self, chunk: bytes) -> None:
-        """Ignore the body."""
-
-    @operation(
-        "/api/mail/stop",
-        Right.ANYBODY,
-        "Redirect to the unsubscribe confirmation page",
-        query={"token": str},
-        response=bytes,
-        accounts_only=True,
-    )
-    async def get(self) -> None:
-        token = quote(self.get_query_argument("token", ""), safe="")
-        self.redirect(f"/mail#stop={token}")
-
-    @operation(
-        "/api/mail/stop",
-        Right.ANYBODY,
-        "Unsubscribe an e-mail address",
-        only=Only.MAIL_RECIPIENT,
-        query={"token": str},
-        response=None,
-        accounts_only=True,
-    )
-    async def post(self) -> None:
-        """The body may have any type, and is ignored."""
-        await self.sign_ins.unsubscribe(self.get_query_argument("token", ""), self.request)
-        self.respond(None)

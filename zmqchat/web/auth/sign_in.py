@@ -28,7 +28,7 @@ from zmqchat.protocol.names import (
     parse_name,
 )
 from zmqchat.protocol.tokens import BadToken, Purpose, SiteTokens, UserToken
-from zmqchat.store import accounts, customer_profile, devices, profiles
+from zmqchat.store import accounts, alert_preferences, customer_profile, devices, profiles
 from zmqchat.store.database import Store
 from zmqchat.store.passwords import check_password, hash_password, verify_password
 from zmqchat.store.records import AccountRecord
@@ -225,6 +225,11 @@ class SignIns:
             customer_profile.unsubscribe,
             self._read_mail_token(Purpose.MAIL_STOP, link, request).jti,
         )
+
+    async def stop_alert_mails(self, link: str, request: HTTPServerRequest) -> None:
+        """Turn off an agent's alert e-mails. Raises `Refused` if the link is invalid."""
+        agent = self._read_mail_token(Purpose.ALERT_MAIL_STOP, link, request).sub
+        await self._store.write(alert_preferences.update, agent, email=False)
 
     def _read_mail_token(
         self, purpose: Purpose, link: str, request: HTTPServerRequest

@@ -12,12 +12,13 @@ import { confirmDialog } from "./ui/confirm.js";
 import "./ui/theme.js";
 import { t } from "./i18n.js";
 
-const LINK = /^#(open|stop)=(.+)$/;
+const LINK = /^#(open|stop|stop-alerts)=(.+)$/;
 const CHAT_PATH = "/";
 
-const [, linkType, token] = LINK.exec(location.hash) ?? [];
+const [, linkType = "", token] = LINK.exec(location.hash) ?? [];
 if (linkType === "open") showForm("open", openConversation);
-else if (linkType === "stop") showForm("stop", unsubscribe);
+else if (linkType === "stop") showForm("stop", () => unsubscribe("stopped"));
+else if (linkType === "stop-alerts") showAlertsForm();
 else byId("unusable", HTMLElement).hidden = false;
 
 /** Continue the conversation in this browser. */
@@ -33,11 +34,20 @@ async function openConversation() {
   location.replace(CHAT_PATH);
 }
 
-/** Unsubscribe from e-mails. */
-async function unsubscribe() {
-  await callOwnNode({ path: "/api/mail/stop", query: { token }, body: {} });
-  byId("stop", HTMLElement).hidden = true;
-  byId("stopped", HTMLElement).hidden = false;
+/** This form is for agents, so the page needs a different title. */
+function showAlertsForm() {
+  for (const title of document.querySelectorAll("title, h1")) {
+    title.setAttribute("data-i18n", "mail.alerts_title");
+    title.textContent = t("mail.alerts_title");
+  }
+  showForm("stop-alerts", () => unsubscribe("alerts-stopped"));
+}
+
+/** @param {string} confirmationId the element that replaces the form */
+async function unsubscribe(confirmationId) {
+  await callOwnNode({ path: `/api/mail/${linkType}`, query: { token }, body: {} });
+  byId(linkType, HTMLElement).hidden = true;
+  byId(confirmationId, HTMLElement).hidden = false;
 }
 
 /**

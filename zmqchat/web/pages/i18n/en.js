@@ -28,6 +28,9 @@ export const phrases = Object.freeze({
   "mail.stop_intro": "Don't want e-mails about answers that you have not read?",
   "mail.stop": "No more e-mails",
   "mail.stopped": "We won't send such e-mails to this address any more.",
+  "mail.alerts_title": "Alerts by e-mail",
+  "mail.alerts_intro": "Don't want e-mails about waiting customers? Push notifications won't change.",
+  "mail.alerts_stopped": "Alert e-mails are off. You can turn them on again in your profile.",
   "mail.unusable": "This link is too old, or a part of it is missing.",
   "chat.blocked": "You can't write to us here any more.",
 

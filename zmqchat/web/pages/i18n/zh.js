@@ -27,6 +27,9 @@ export const phrases = Object.freeze({
   "mail.stop_intro": "不想再收到未读回复的邮件提醒？",
   "mail.stop": "不再接收邮件",
   "mail.stopped": "我们不会再向此地址发送此类邮件。",
+  "mail.alerts_title": "邮件提醒",
+  "mail.alerts_intro": "不想再收到客户等待的邮件提醒？推送通知不受影响。",
+  "mail.alerts_stopped": "邮件提醒已关闭。您可以在个人资料中重新开启。",
   "mail.unusable": "此链接已过期或不完整。",
   "chat.blocked": "您无法再在这里给我们留言。",
 
