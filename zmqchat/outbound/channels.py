@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from urllib.parse import quote
 
 import msgspec
 from msgspec.structs import replace
 
 from zmqchat.config import ChannelConfig
 from zmqchat.outbound.channel_formats import ChannelMessage, build_request, is_accepted, neutralize
+from zmqchat.outbound.desk_links import DESK_PATH, conversation_path
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.sender import NotSent, SendResult
 from zmqchat.outbound.texts import Translator
@@ -82,7 +82,7 @@ class ChannelTransport:
             )
         if alert.total > len(listed):
             lines.append(t("channel.more", count=alert.total - len(listed)))
-        path = f"/desk/c/{quote(listed[0].account, safe='')}" if alert.total == 1 else "/desk"
+        path = conversation_path(listed[0].account) if alert.total == 1 else DESK_PATH
         title = t("channel.title", count=alert.total)
         return ChannelMessage(title, lines, t("channel.open"), self._base_url() + path)
 

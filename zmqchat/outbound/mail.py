@@ -116,7 +116,7 @@ class Mailer:
         if now_ms - events[0].at_ms < self.server.settings.after_s * 1000:
             return DEFERRED
         mail = await self._build(payloads[0], answers)
-        return len(events) if mail is None or await self._deliver(mail) else 0
+        return len(events) if mail is None or await self.deliver(mail) else 0
 
     async def _unread_answers(self, payloads: Sequence[webhooks.Event]) -> list[Message]:
         if not payloads:
@@ -171,7 +171,7 @@ class Mailer:
         token = UserToken(user, Role.CUSTOMER, name, now_s, now_s + lifetime_s, jti=jti)
         return self._tokens.make(purpose, token)
 
-    async def _deliver(self, mail: OutgoingMail) -> bool:
+    async def deliver(self, mail: OutgoingMail) -> bool:
         """Submit an e-mail; return True if it was accepted or permanently rejected."""
         try:
             await self.server.submit(mail)
@@ -194,7 +194,7 @@ class Mailer:
         permanent_codes: re.Pattern[str],
     ) -> bool:
         """Return whether a rejection is permanent and specific to this e-mail or recipient."""
-        reply = f"{problem.code} {problem.message}".replace(mail.to, "the customer")
+        reply = f"{problem.code} {problem.message}".replace(mail.to, "the recipient")
         if problem.code >= 500 and permanent_codes.match(problem.message):
             log.warning(
                 "%s rejected an e-mail, will not retry: %s", self.server.settings.server, reply

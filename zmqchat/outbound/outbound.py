@@ -9,6 +9,7 @@ from zmqchat.cluster.cluster import Cluster
 from zmqchat.config.cards import CardId
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.outbound import mail, webhooks
+from zmqchat.outbound.alert_mail import AlertMailer
 from zmqchat.outbound.alerts import AlertSender, AlertTransport
 from zmqchat.outbound.channels import ChannelTransport
 from zmqchat.outbound.mail import Mailer
@@ -56,6 +57,7 @@ class Outbound:
         self._channels = ChannelTransport(settings, lambda: self._mailer.base_url, now_ms)
         transports: dict[Medium, AlertTransport] = {
             Medium.PUSH: self._push,
+            Medium.MAIL: AlertMailer(settings, self._mailer, tokens),
             Medium.CHANNEL: self._channels,
         }
         self.alert_senders = [

@@ -5,10 +5,10 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from http import HTTPStatus
-from urllib.parse import quote
 
 import msgspec
 
+from zmqchat.outbound.desk_links import DESK_PATH, conversation_path
 from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.sender import NotSent, SendResult
 from zmqchat.outbound.texts import Translator
@@ -24,7 +24,6 @@ from zmqchat.store.devices import Device, PushSubscription
 
 TEST_TTL_S = 60
 MAX_NAMES = 3  # in a summary
-_DESK = "/desk"
 _GONE = (HTTPStatus.NOT_FOUND, HTTPStatus.GONE)
 _NO_CONTACT = "mailto:zmqchat@example.com"  # Apple requires a contact, and rejects localhost
 _NOT_PUBLIC = "the push service is not public; allow it with alerts.internal_push in nodes.yaml"
@@ -66,7 +65,7 @@ class PushTransport:
         if device.subscription is None:
             return SendResult.not_sent(NotSent.INCOMPLETE, "the device has no push subscription")
         t = Translator(device.language)
-        message = PushMessage(t("push.test"), t("push.test_body"), "/test", _DESK, t.language)
+        message = PushMessage(t("push.test"), t("push.test_body"), "/test", DESK_PATH, t.language)
         return await self._post(device.subscription, message, TEST_TTL_S)
 
     async def _post(self, to: PushSubscription, message: PushMessage, ttl_s: int) -> SendResult:
@@ -110,9 +109,9 @@ def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
         if show_content:
             names = [customer.name for customer in alert.customers[:MAX_NAMES]]
             body = t("push.separator").join(names) + ("…" if alert.total > len(names) else "")
-        return PushMessage(title, body, "/summary", _DESK, t.language)
+        return PushMessage(title, body, "/summary", DESK_PATH, t.language)
     customer = alert.customers[0]
     if show_content:
         title, body = t("push.named", name=customer.name), customer.words or body
-    url = f"{_DESK}/c/{quote(customer.account, safe='')}"
+    url = conversation_path(customer.account)
     return PushMessage(title, body, customer.account, url, t.language)

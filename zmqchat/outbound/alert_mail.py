@@ -1,0 +1,120 @@
+"""Alerts by e-mail, to an agent or to a team's address."""
+
+from __future__ import annotations
+
+import datetime
+import zoneinfo
+
+from zmqchat.config import Config
+from zmqchat.config.site_hours import site_hours, site_openings
+from zmqchat.outbound.desk_links import DESK_PATH, conversation_path
+from zmqchat.outbound.email_templates import MailContent, MailLinks, MailQuote, render_email
+from zmqchat.outbound.mail import STOP_LINK_LIFETIME_S, Mailer
+from zmqchat.outbound.sender import SendResult
+from zmqchat.outbound.smtp import OutgoingMail
+from zmqchat.outbound.texts import Translator
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.customer_profile import clean_email, smtp_address
+from zmqchat.protocol.tokens import Purpose, Tokens, UserToken
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store.alerts import Alert, WaitingCustomer
+from zmqchat.store.notifications import NotificationKind
+
+
+class AlertMailer:
+    """An `AlertTransport` that sends through the server of ``mailer``."""
+
+    def __init__(self, settings: LiveSettings, mailer: Mailer, tokens: Tokens) -> None:
+        self._settings = settings
+        self._mailer = mailer
+        self._tokens = tokens
+
+    async def send(self, alert: Alert, target: str) -> SendResult | None:
+        config, mailer = self._settings.config, self._mailer
+        address = alert.email if alert.agent else _team_address(config, target)
+        if not address or not mailer.server.is_complete:
+            return None
+        to = smtp_address(clean_email(address))
+        t = Translator(alert.language or config.alerts.language)
+        mail = render_email(
+            describe_alert(alert, t, config, mailer.base_url, self._stop_token(alert)),
+            t,
+            mailer.branding(alert.customers[0].site if alert.total == 1 else ""),
+            sender=mailer.server.sender,
+            to=to,
+            message_id=f"alert-{alert.id}-{alert.at_ms}",  # the same in every attempt
+        )
+        is_done = await mailer.deliver(OutgoingMail(to, mail.as_bytes()))
+        return SendResult(ok=is_done, status=None, response="" if is_done else mailer.problem)
+
+    def _stop_token(self, alert: Alert) -> str:
+        """Return "" for a team's address, which one of its readers must not turn off for all."""
+        if alert.agent is None:
+            return ""
+        at_s = alert.at_ms // 1000
+        token = UserToken(alert.agent, Role.AGENT, "", at_s, at_s + STOP_LINK_LIFETIME_S)
+        return self._tokens.make(Purpose.ALERT_MAIL_STOP, token)
+
+
+def _team_address(config: Config, team_id: str) -> str | None:
+    own = next((team.email for team in config.teams if team.id == team_id), None)
+    return own or config.alerts.team.email
+
+
+def describe_alert(
+    alert: Alert, t: Translator, config: Config, base_url: str, stop_token: str
+) -> MailContent:
+    """Describe the waiting customers; the button opens the only conversation, or the desk."""
+    first, is_list = alert.customers[0], alert.total > 1
+    values = {"name": first.name, "count": alert.total}
+    kind = "morning" if alert.kind is NotificationKind.MORNING else "waiting"
+    intro = t(f"alert_mail.{kind}_intro", **values)
+    if alert.total > len(alert.customers):
+        intro += "\n" + t("alert_mail.truncated", count=len(alert.customers))
+    quotes = [
+        MailQuote(
+            customer.name,
+            _describe_customer(customer, t, config),
+            base_url + conversation_path(customer.account) if is_list else "",
+        )
+        for customer in alert.customers
+    ]
+    return MailContent(
+        subject=t(f"alert_mail.{kind}_subject", **values),
+        intro=intro,
+        quotes=quotes,
+        button=t("alert_mail.open", **values),
+        note=t("alert_mail.note" if alert.agent else "alert_mail.team_note"),
+        links=MailLinks(
+            base_url + (DESK_PATH if is_list else conversation_path(first.account)),
+            f"{base_url}/mail#stop-alerts={stop_token}"
+            if stop_token
+            else f"{base_url}/settings/alerts",
+            stop_token and f"{base_url}/api/mail/stop-alerts?token={stop_token}",
+        ),
+    )
+
+
+def _describe_customer(customer: WaitingCustomer, t: Translator, config: Config) -> str:
+    zone = site_hours(config, customer.site).time_zone
+    lines = []
+    if config.alerts.show_content and customer.words:
+        lines.append(t("alert_mail.words", words=customer.words))
+    lines.append(t("alert_mail.since", time=_format_time(customer.since_ms, zone, t)))
+    if page := customer.page_title or customer.page:
+        lines.append(t("alert_mail.page", page=page))
+    periods = site_openings(config, customer.site, customer.since_ms)
+    if periods and periods[0][0] > customer.since_ms:
+        lines.append(t("alert_mail.back_at", time=_format_time(periods[0][0], zone, t)))
+    return "\n".join(lines)
+
+
+def _format_time(at_ms: int, zone: str, t: Translator) -> str:
+    at = datetime.datetime.fromtimestamp(at_ms // 1000, zoneinfo.ZoneInfo(zone))
+    return t(
+        "time.full",
+        weekday=t("time.weekdays").split()[at.weekday()],
+        day=at.day,
+        month=t("time.months").split()[at.month - 1],
+        clock=f"{at:%H:%M %Z}",
+    )

@@ -1,0 +1,11 @@
+"""Links from alerts to the desk."""
+
+from __future__ import annotations
+
+from urllib.parse import quote
+
+DESK_PATH = "/desk"
+
+
+def conversation_path(account: str) -> str:
+    return f"{DESK_PATH}/c/{quote(account, safe='')}"
