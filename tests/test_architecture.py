@@ -44,6 +44,7 @@ RANKS = {package: rank for rank, packages in enumerate(LAYERS) for package in pa
 # take, so that a test or a simulation can run them at any speed.
 ENGINES = {
     "zmqchat.client.ordering",
+    "zmqchat.chat.alert_rules",
     "zmqchat.chat.assignment_rules",
     "zmqchat.chat.hub",
     "zmqchat.chat.permissions",
@@ -63,7 +64,7 @@ ENGINES = {
 }
 # Others may import only the entry module of these packages, and its record types.
 ENTRIES = {
-    "chat": {"chat", "hub", "permissions", "trace"},
+    "chat": {"alerts", "chat", "hub", "permissions", "trace"},
     "cluster": {"cluster", "members", "online"},
     "mesh": {"bus", "forwarder", "keys", "zeromq"},
     "outbound": {"outbound"},

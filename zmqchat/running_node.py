@@ -6,6 +6,7 @@ import asyncio
 import random
 import socket
 
+from zmqchat.chat.alerts import Alerter
 from zmqchat.chat.chat import Chat
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config
@@ -62,17 +63,18 @@ class RunningNode:
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
         chat = Chat(settings, store, bus, cluster, secret, self._rng)
         clock, tasks = StoreClock(store), Tasks()
-        jobs = [
-            chat.assigner.job,
-            retention_job(store, lambda: settings.config.retention, clock.now_ms),
-            read_log_expiry_job(store, lambda: settings.config.read_log.days, clock.now_ms),
-        ]
-        self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
         proxies = Proxies(config.trusted_proxies)
         connections = max(1, file_limit() - RESERVED_FILES)
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
         tokens = Tokens(secret, config.cluster)
         self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
+        jobs = [
+            chat.assigner.job,
+            Alerter(settings, store, clock.now_ms, self._outbound.send_alerts_soon).job,
+            retention_job(store, lambda: settings.config.retention, clock.now_ms),
+            read_log_expiry_job(store, lambda: settings.config.read_log.days, clock.now_ms),
+        ]
+        self._timed_worker = TimedWorker(store, f"{record.number}.{record.incarnation}", jobs)
         monitor = NodeMonitor(
             config, store, clock, chat, bus, self._outbound, certificate, settings.teams
         )

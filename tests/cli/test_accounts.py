@@ -347,8 +347,8 @@ def test_erase_counts_rows_and_verifies(run: Run) -> None:
     assert erased.out.splitlines() == [
         "erased u1: audit 0, login 0, open desk 0, alert preference 0, device 0,"
         " read log entry 0, team membership 0,"
-        " setting 0, picture 0, file 0, scheduled message 0,"
-        " message 1, event 0, wait 0, case entry 0, conversation 1, details 0, account 0",
+        " setting 0, picture 0, file 0, scheduled message 0, message 1, notification 0,"
+        " event 0, wait 0, case entry 0, conversation 1, details 0, account 0",
         "no data remains for u1",
     ]
     assert run("erase", "--user", "u1", "--verify") == CommandResult(
@@ -383,6 +383,7 @@ def test_purge_and_dry_run(run: Run, at_a_terminal: Callable[..., list[str]]) ->
     chat(("u1", None), ("u1", None))
     nothing = (
         "messages 0, scheduled messages 0, case entries 0, announcements 0, waits 0, events 0,"
+        " notifications 0, alert steps 0,"
         " audit entries 0, customer details 0, accounts 0, unattached uploads 0\n"
     )
     dry = run("purge", "--older-than", "1d", "--dry-run")

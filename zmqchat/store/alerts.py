@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from zmqchat.protocol.names import get_customer_site
-from zmqchat.store import accounts, conversations, customer_profile, unattended
+from zmqchat.store import accounts, alert_preferences, conversations, customer_profile, unattended
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ConversationTable, MessageTable, NotificationTable
 from zmqchat.store.notifications import NotificationKind
@@ -55,6 +55,7 @@ def load(database: Database, row: int, viewer_for: Callable[[str], Viewer]) -> A
         if account is None or account.disabled or account.auditor or not account.role.is_agent:
             return None
         viewer, email = viewer_for(agent), account.email or ""
+        language = alert_preferences.get(database, agent).language
     cases = _remaining_cases(database, found, viewer)
     if not cases:
         return None

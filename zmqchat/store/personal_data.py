@@ -25,6 +25,7 @@ from zmqchat.store import (
     files,
     logins,
     looking,
+    notifications,
     pictures,
     scheduled,
 )
@@ -346,6 +347,11 @@ PERSONAL_DATA = (
     PersonalData("case entry", _export_entries, _erase_entries),
     PersonalData("wait", _export_waits, _erase_waits),
     PersonalData("event", event_queue.export_for_person, _erase_events),
+    PersonalData(
+        "notification",
+        notifications.export_for_person,
+        lambda database, person: notifications.delete_for_person(database, person.name),
+    ),
     PersonalData("message", _export_messages, _erase_messages),
     PersonalData(
         "scheduled message",

@@ -16,6 +16,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store import audit_log, files
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
+    AlertStepTable,
     AnnouncementTable,
     AuditTable,
     CaseEntryTable,
@@ -25,6 +26,7 @@ from zmqchat.store.models import (
     EventTable,
     FileTable,
     MessageTable,
+    NotificationTable,
     ScheduledMessageTable,
     Table,
     UserTable,
@@ -89,6 +91,15 @@ def _old_announcement(cutoff_ms: int) -> Any:
     return (AnnouncementTable.create_time < cutoff_ms) & (AnnouncementTable.id < newest_id)
 
 
+def _old_alert_step(cutoff_ms: int) -> Any:
+    """Match the steps of ended waits; those of a current wait would be decided again."""
+    still_waiting = ConversationTable.select().where(
+        ConversationTable.id == AlertStepTable.conversation,
+        ConversationTable.waiting_since <= AlertStepTable.waiting_since,
+    )
+    return (AlertStepTable.at < cutoff_ms) & ~fn.EXISTS(still_waiting)
+
+
 def _old_file(cutoff_ms: int) -> Any:
     """Match by the time of sending: a scheduled message is sent long after its upload."""
     is_related = MessageTable.id == FileTable.message
@@ -119,6 +130,10 @@ PURGE_RULES = (
     PurgeRule("announcements", AnnouncementTable, _old_announcement),
     PurgeRule("waits", EndedWaitTable, lambda cutoff_ms: EndedWaitTable.ended_at < cutoff_ms),
     PurgeRule("events", EventTable, lambda cutoff_ms: EventTable.at < cutoff_ms),
+    PurgeRule(
+        "notifications", NotificationTable, lambda cutoff_ms: NotificationTable.at < cutoff_ms
+    ),
+    PurgeRule("alert steps", AlertStepTable, _old_alert_step),
     AUDIT_ENTRIES,
     PurgeRule("customer details", CustomerDetailsTable, _old_details),
     PurgeRule("accounts", UserTable, _idle_customer),

@@ -46,10 +46,18 @@ class UnattendedCase(NamedTuple):
     steps: dict[EscalationStep, int]  # when each was decided
 
 
+def is_anybody_waiting(database: Database, now_ms: int) -> bool:
+    return bool(ConversationTable.select().where(_is_waiting(now_ms)).exists(database))
+
+
+def _is_waiting(now_ms: int) -> Any:
+    return ConversationTable.waiting_since >= now_ms - MAX_AGE_MS
+
+
 def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedCase]:
     """List the unattended cases that match a condition, longest wait first."""
     table, message = ConversationTable, MessageTable
-    waiting = (table.waiting_since >= now_ms - MAX_AGE_MS) & where
+    waiting = _is_waiting(now_ms) & where
     latest = (message.conversation == table.id) & (message.seq == table.last_seq)
     columns = (table.customer, table.team, table.assignee, table.waiting_since, message.create_time)
     rows = _join(database, waiting, message, latest, *columns)

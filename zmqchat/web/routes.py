@@ -7,6 +7,7 @@ from types import ModuleType
 from typing import NamedTuple
 
 from zmqchat.web import (
+    alerts,
     conversations,
     customers,
     desk,
@@ -39,7 +40,7 @@ SECTIONS = {
     "Devices and alert preferences": (devices,),
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
-    "Desk": (desk,),
+    "Desk": (desk, alerts),
     "Push notifications": (push,),
     "Administration": (staff, teams, statistics, read_log),
     "Settings": (cards, sites, outbound, status),

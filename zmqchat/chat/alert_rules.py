@@ -1,0 +1,184 @@
+"""Decides which steps of an alert are due, and who is notified; see docs/alerts.md.
+
+Steps are decided per case, and notifications per destination, from the steps since its last one.
+Whatever a throttle or a pause holds back therefore needs no queue: it is found again later, unless
+the alert has ended by then.
+"""
+
+from __future__ import annotations
+
+import collections
+import functools
+import json
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
+from typing import NamedTuple
+
+from zmqchat.config import Config
+from zmqchat.config.site_hours import is_open
+from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.alert_decisions import AlertDecision, Destination, LastAlert
+from zmqchat.store.notifications import Medium, Notification, NotificationKind
+from zmqchat.store.unattended import EscalationStep, UnattendedCase
+
+FLOOD_WINDOW_MS = 65_000  # a minute, plus the time that it takes to notice a customer
+MAIL_INTERVAL_MS = 15 * 60_000
+REPLACE_INTERVAL_MS = 5000  # between push notifications about the same customer
+SUMMARY_COVERS_MS = 5 * 60_000  # further messages of its customers cause no push for this long
+BOT_GRACE_MS = 2500  # lets a bot answer first
+
+
+class Roster(NamedTuple):
+    """Who can be alerted, and how."""
+
+    agents: Set[str]  # enabled, and neither bots nor auditors; empty in open mode
+    paused: Set[str]
+    looking: Set[str]
+    reachable: Set[Destination]
+    members: Callable[[str | None], Set[str]]
+    has_bots: bool = False
+
+    def on_duty(self, team: str | None) -> Set[str]:
+        return (self.members(team) or self.agents) - self.paused
+
+    def is_on_duty(self, agent: str | None) -> bool:
+        return agent in self.agents and agent not in self.paused
+
+    def is_watching(self, case: UnattendedCase) -> bool:
+        """Whether somebody who is responsible for a case is looking at the desk."""
+        if case.assignee in self.looking:
+            return True
+        if self.is_on_duty(case.assignee):
+            return False
+        members = self.members(case.team)
+        return bool(members & self.looking if members else self.looking)
+
+
+def decide(
+    cases: Sequence[UnattendedCase],
+    roster: Roster,
+    last_alerts: Mapping[Destination, LastAlert],
+    config: Config,
+    now_ms: int,
+) -> AlertDecision:
+    audience = functools.cache(lambda *key: roster.reachable & set(_audience(roster, config, *key)))
+    is_open_now = functools.cache(lambda site: is_open(config, site, now_ms))
+    due: list[tuple[UnattendedCase, EscalationStep]] = []
+    # Each destination's cases, with only the steps that are addressed to it.
+    addressed: dict[Destination, list[UnattendedCase]] = collections.defaultdict(list)
+    for case in cases:
+        if not is_open_now(get_customer_site(case.customer)):
+            continue
+        steps = dict.fromkeys(_reached_steps(case, roster, config, now_ms), now_ms) | case.steps
+        due += [(case, step) for step in steps if step not in case.steps]
+        own: dict[Destination, dict[EscalationStep, int]] = collections.defaultdict(dict)
+        for step, at_ms in steps.items():
+            for destination in audience(step, case.team, case.assignee):
+                own[destination][step] = at_ms
+        for destination, own_steps in own.items():
+            addressed[destination].append(case._replace(steps=own_steps))
+    notifications = {}
+    for destination, own_cases in addressed.items():
+        notify = _mail if destination.medium is Medium.MAIL else _instant
+        last = last_alerts.get(destination, LastAlert())
+        if notification := notify(destination, own_cases, last, now_ms):
+            notifications[destination] = notification
+    return AlertDecision(now_ms, due, notifications)
+
+
+def wrote_while_closed(case: UnattendedCase, config: Config) -> bool:
+    site, times = get_customer_site(case.customer), {case.since_ms, case.wrote_at_ms}
+    return any(at_ms >= case.since_ms and not is_open(config, site, at_ms) for at_ms in times)
+
+
+def _reached_steps(
+    case: UnattendedCase, roster: Roster, config: Config, now_ms: int
+) -> Iterator[EscalationStep]:
+    alerts = config.alerts
+    if alerts.morning_email and wrote_while_closed(case, config):
+        yield EscalationStep.MORNING
+    if EscalationStep.ASSIGNEE not in case.steps:
+        if roster.is_watching(case) or (roster.has_bots and now_ms < case.since_ms + BOT_GRACE_MS):
+            return
+        yield EscalationStep.ASSIGNEE
+    elapsed_s = (now_ms - case.steps.get(EscalationStep.ASSIGNEE, now_ms)) / 1000
+    if elapsed_s >= alerts.on_duty.after_s:
+        yield EscalationStep.ON_DUTY
+    if elapsed_s >= alerts.team.after_s:
+        yield EscalationStep.TEAM
+
+
+def _audience(
+    roster: Roster, config: Config, step: EscalationStep, team: str | None, assignee: str | None
+) -> Iterator[Destination]:
+    assigned = {assignee} if assignee and roster.is_on_duty(assignee) else set()
+    agents = roster.on_duty(team) | assigned
+    own_address = next((one.id for one in config.teams if one.id == team and one.email), "")
+    if step is EscalationStep.TEAM:
+        yield Destination(Medium.MAIL, target=own_address)
+        channels = (channel for channel in config.channels if channel.receives(team))
+        yield from (Destination(Medium.CHANNEL, target=channel.id) for channel in channels)
+    elif step is EscalationStep.MORNING:
+        yield Destination(Medium.MAIL, target=own_address)
+        yield from (Destination(Medium.MAIL, agent) for agent in agents)
+    else:
+        is_first = step is EscalationStep.ASSIGNEE
+        media = config.alerts.assignee if is_first else config.alerts.on_duty
+        for agent in (assigned if is_first and assigned else agents) - roster.looking:
+            if media.push:
+                yield Destination(Medium.PUSH, agent)
+            if media.email:
+                yield Destination(Medium.MAIL, agent)
+
+
+def _mail(
+    destination: Destination, cases: Sequence[UnattendedCase], last: LastAlert, now_ms: int
+) -> Notification | None:
+    if now_ms < last.at_ms + MAIL_INTERVAL_MS:
+        return None
+    if any(case.steps.get(EscalationStep.MORNING, 0) > last.at_ms for case in cases):
+        return _list(destination, cases, NotificationKind.MORNING)
+    if all(_was_reported(case, last) for case in cases):
+        return None
+    return _single(destination, cases[0]) if len(cases) == 1 else _list(destination, cases)
+
+
+def _instant(
+    destination: Destination, cases: Sequence[UnattendedCase], last: LastAlert, now_ms: int
+) -> Notification | None:
+    """Return the push notification or channel message that is due, if any."""
+    reported = {case.row for case in cases if _was_reported(case, last)}
+    repeats = destination.medium is Medium.PUSH
+    news = [one for one in cases if one.row not in reported or (repeats and _has_update(one, last))]
+    if not news:
+        return None
+    # Once the last notification has been dealt with, the next customer is reported immediately.
+    is_outstanding = bool(reported) if last.conversation is None else last.conversation in reported
+    replaces = [case.row for case in news] == [last.conversation]
+    interval_ms = REPLACE_INTERVAL_MS if replaces else FLOOD_WINDOW_MS
+    if is_outstanding and now_ms < last.at_ms + interval_ms:
+        return None
+    return _single(destination, news[0]) if len(news) == 1 else _list(destination, cases)
+
+
+def _was_reported(case: UnattendedCase, last: LastAlert) -> bool:
+    return min(case.steps.values()) <= last.at_ms
+
+
+def _has_update(case: UnattendedCase, last: LastAlert) -> bool:
+    """Whether a further message or step justifies another push about a reported case."""
+    if last.conversation is None:
+        return case.wrote_at_ms > last.at_ms + SUMMARY_COVERS_MS
+    return max(case.wrote_at_ms, *case.steps.values()) > last.at_ms
+
+
+def _single(destination: Destination, case: UnattendedCase) -> Notification:
+    return Notification(destination.agent, NotificationKind.WAITING, case.row, case.since_ms)
+
+
+def _list(
+    destination: Destination,
+    cases: Sequence[UnattendedCase],
+    kind: NotificationKind = NotificationKind.SUMMARY,
+) -> Notification:
+    teams = list(dict.fromkeys(case.team for case in cases))
+    return Notification(destination.agent, kind, cases[-1].row, text=json.dumps(teams))

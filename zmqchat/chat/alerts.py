@@ -1,0 +1,138 @@
+"""Alerts about waiting customers: a timed job that stores the decisions of `alert_rules`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from zmqchat.chat.alert_rules import Roster, decide, wrote_while_closed
+from zmqchat.config import Config
+from zmqchat.protocol.client_events import Role
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import (
+    accounts,
+    alert_decisions,
+    alert_preferences,
+    devices,
+    looking,
+    restore_hold,
+    unattended,
+)
+from zmqchat.store.alert_decisions import AlertDecision, Destination
+from zmqchat.store.database import Store
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.notifications import Medium
+from zmqchat.store.timed_worker import TimedJob
+from zmqchat.store.visibility import Viewer, visible
+
+# Planning reads every waiting case, so it runs less often while there are many.
+PAUSE_PER_CASE_MS = 2
+MAX_PAUSE_MS = 3000
+
+
+class AgentContact(NamedTuple):
+    """How an agent can be alerted."""
+
+    user: str
+    name: str
+    paused_until_ms: int | None
+    devices: list[str]  # the ids of those with a push subscription
+    has_email: bool
+
+
+class _AlertPlan(NamedTuple):
+    decision: AlertDecision
+    previous_ms: int
+    devices: dict[str, list[str]]
+
+
+def list_contacts(database: Database, config: Config, now_ms: int) -> list[AgentContact]:
+    """List the enabled agents and admins; in open mode there are none."""
+    if config.auth.mode == "open":
+        return []
+    preferences = alert_preferences.read_all(database)
+    subscribed = devices.list_subscribed(database, now_ms)
+    contacts = []
+    for account in accounts.list_agents(database):
+        if account.role is Role.BOT:
+            continue
+        user = account.name
+        own = preferences.get(user, alert_preferences.AlertPreferences())
+        ids = [device.id for device in subscribed if device.user == user]
+        has_email = bool(config.mail.server and account.email and own.email)
+        pause_end = own.pause_end(now_ms)
+        contacts.append(AgentContact(user, account.display_name, pause_end, ids, has_email))
+    return contacts
+
+
+def list_after_hours(database: Database, config: Config, viewer: Viewer, now_ms: int) -> list[str]:
+    """List the unattended customers who wrote outside the opening hours, longest wait first."""
+    cases = unattended.read(database, now_ms, visible(viewer))
+    return [case.customer for case in cases if wrote_while_closed(case, config)]
+
+
+def _reachable(config: Config, contacts: Sequence[AgentContact]) -> Iterator[Destination]:
+    yield from (Destination(Medium.PUSH, agent.user) for agent in contacts if agent.devices)
+    yield from (Destination(Medium.MAIL, agent.user) for agent in contacts if agent.has_email)
+    yield from (Destination(Medium.CHANNEL, None, one.id) for one in config.channels if one.enabled)
+    if config.mail.server:
+        yield from (Destination(Medium.MAIL, None, team.id) for team in config.teams if team.email)
+        if config.alerts.team.email:
+            yield Destination(Medium.MAIL)
+
+
+class Alerter:
+    """Escalates alerts. It writes nothing unless there is somebody to notify."""
+
+    def __init__(
+        self,
+        settings: LiveSettings,
+        store: Store,
+        now_ms: Callable[[], int],
+        wake_senders: Callable[[], object],
+    ) -> None:
+        self.job = TimedJob("alerts", self._is_due, self._commit)
+        self._settings = settings
+        self._store = store
+        self._now_ms = now_ms
+        self._wake_senders = wake_senders
+        self._planned: _AlertPlan | None = None
+        self._pause_ms = range(0)  # a range, so that it also ends if the clock is set back
+
+    async def _is_due(self) -> bool:
+        if self._now_ms() in self._pause_ms:
+            return False
+        self._planned = await self._store.read(self._plan)
+        return self._planned is not None
+
+    async def _commit(self) -> None:
+        if self._planned is not None:
+            await self._store.write(alert_decisions.commit, *self._planned)
+            self._wake_senders()
+
+    def _plan(self, database: Database) -> _AlertPlan | None:
+        config, now_ms = self._settings.config, self._now_ms()
+        if not unattended.is_anybody_waiting(database, now_ms):
+            return None
+        contacts = list_contacts(database, config, now_ms)
+        reachable = set(_reachable(config, contacts))
+        if not reachable or restore_hold.is_held(database):
+            return None
+        previous_ms = alert_decisions.last_decision_ms(database)  # before the state that it guards
+        cases = unattended.read(database, now_ms)
+        self._pause_ms = range(now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases)))
+        teams = self._settings.teams
+        roster = Roster(
+            agents={agent.user for agent in contacts},
+            paused={agent.user for agent in contacts if agent.paused_until_ms},
+            looking=looking.list_agents(database, now_ms),
+            reachable=reachable,
+            members=teams.members,
+            has_bots=any(one.active and one.role is Role.BOT for one in teams.staff.values()),
+        )
+        # A message that this decision covers must not look newer than it.
+        at_ms = max(now_ms, previous_ms + 1, *(case.wrote_at_ms for case in cases))
+        decision = decide(cases, roster, alert_decisions.last_alerts(database), config, at_ms)
+        if not (decision.steps or decision.notifications):
+            return None
+        return _AlertPlan(decision, previous_ms, {agent.user: agent.devices for agent in contacts})

@@ -1,0 +1,126 @@
+"""Stores decisions about alerts exactly once, together with their notifications.
+
+Each decision names the one that it follows, and is discarded if another has been stored since. So
+a node that lost its lease, or retries a commit, cannot repeat a step or bypass a throttle.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from zmqchat.store import notifications, settings
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import (
+    AlertStepTable,
+    AlertThrottleTable,
+    ConversationTable,
+    NotificationTable,
+    fetch_rows,
+)
+from zmqchat.store.notifications import Medium, Notification, NotificationKind
+from zmqchat.store.paging import MAX_PARAMETERS, batched
+from zmqchat.store.transactions import Transactions
+from zmqchat.store.unattended import MAX_AGE_MS, EscalationStep, UnattendedCase
+
+_KEY = "alerts_decided_at"
+
+
+class Destination(NamedTuple):
+    """An agent's devices or inbox, a team address, or a channel. Each is throttled separately."""
+
+    medium: Medium
+    agent: str | None = None
+    target: str = ""  # a team or channel id
+
+
+class LastAlert(NamedTuple):
+    """The latest notification for a destination."""
+
+    at_ms: int = 0
+    conversation: int | None = None  # None for a list
+
+
+class AlertDecision(NamedTuple):
+    """The steps and notifications that are due."""
+
+    at_ms: int  # increases strictly from one decision to the next
+    steps: Sequence[tuple[UnattendedCase, EscalationStep]]
+    notifications: Mapping[Destination, Notification]
+
+
+def last_decision_ms(database: Database) -> int:
+    return int(settings.get(database, _KEY) or 0)
+
+
+def last_alerts(database: Database) -> dict[Destination, LastAlert]:
+    table = AlertThrottleTable
+    query = table.select(table.medium, table.agent, table.target, table.at, table.conversation)
+    return {
+        Destination(Medium(medium), agent, target): LastAlert(at, conversation)
+        for medium, agent, target, at, conversation in fetch_rows(database, query)
+    }
+
+
+def commit(
+    transactions: Transactions,
+    decision: AlertDecision,
+    previous_ms: int,
+    devices: Mapping[str, Sequence[str]],
+) -> None:
+    """Store a decision unless it is outdated; ``devices`` lists device ids by agent."""
+    database = transactions.database
+    settings.set_default(database, _KEY, "0")
+    with transactions.write() as now_ms:
+        if _involves_erased(transactions, decision):
+            return
+        if not settings.swap(database, _KEY, str(previous_ms), str(decision.at_ms)):
+            return
+        _add_steps(database, decision)
+        targets: dict[Notification, list[tuple[Medium, str]]] = {}
+        for destination, notification in decision.notifications.items():
+            medium, agent, target = destination
+            ids = devices[agent] if agent and medium is Medium.PUSH else [target]
+            targets.setdefault(notification, []).extend((medium, one) for one in ids)
+            _set_last_alert(database, destination, notification, decision.at_ms)
+        for notification, deliveries in targets.items():
+            notifications.add(database, now_ms, notification, deliveries)
+        _delete_expired(database, now_ms)
+
+
+def _involves_erased(transactions: Transactions, decision: AlertDecision) -> bool:
+    database, planned = transactions.database, decision.notifications.values()
+    rows = {case.row for case, _ in decision.steps} | {one.conversation for one in planned}
+    found = sum(
+        ConversationTable.select().where(ConversationTable.id.in_(batch)).bind(database).count()
+        for batch in batched(rows)
+    )
+    agents = {one.agent for one in planned if one.agent}
+    return found < len(rows) or any(transactions.names.is_erased(database, one) for one in agents)
+
+
+def _add_steps(database: Database, decision: AlertDecision) -> None:
+    table = AlertStepTable
+    # The foreign key locks each conversation, so use name order, as the writer does.
+    for batch in batched(sorted(decision.steps, key=lambda pair: pair[0].customer)):
+        rows = [(case.row, case.since_ms, step.value, decision.at_ms) for case, step in batch]
+        columns = [table.conversation, table.waiting_since, table.step, table.at]
+        table.insert_many(rows, columns).on_conflict_ignore().execute(database)
+
+
+def _set_last_alert(
+    database: Database, destination: Destination, notification: Notification, at_ms: int
+) -> None:
+    table, (medium, agent, target) = AlertThrottleTable, destination
+    is_single = notification.kind is NotificationKind.WAITING
+    values = {"at": at_ms, "conversation": notification.conversation if is_single else None}
+    same = (table.medium == medium.value) & (table.agent == agent) & (table.target == target)
+    if not table.update(**values).where(same).execute(database):
+        table.insert(medium=medium.value, agent=agent, target=target, **values).execute(database)
+
+
+def _delete_expired(database: Database, now_ms: int) -> None:
+    for table in (AlertStepTable, NotificationTable):
+        expired = table.select(table.id).where(table.at < now_ms - MAX_AGE_MS)
+        if rows := [row for (row,) in fetch_rows(database, expired.limit(MAX_PARAMETERS))]:
+            table.delete().where(table.id.in_(rows)).execute(database)

@@ -1,0 +1,68 @@
+"""REST API for the state of alerts: who is on duty, and who wrote outside the opening hours."""
+
+from __future__ import annotations
+
+import msgspec
+
+from zmqchat.chat import alerts
+from zmqchat.config.site_hours import is_open
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+
+
+class AgentDuty(msgspec.Struct, rename="camel"):
+    """Whether alerts reach an agent; ``pausedUntil`` is in milliseconds since 1970."""
+
+    user: str
+    name: str
+    on_duty: bool
+    paused_until: int | None
+    has_push: bool
+    has_email: bool
+
+
+class DutyList(msgspec.Struct):
+    """Whether any site is within its opening hours, and all enabled agents."""
+
+    open: bool
+    agents: list[AgentDuty]
+
+
+class AfterHoursCustomers(msgspec.Struct):
+    """The accounts of customers, longest wait first."""
+
+    customers: list[str]
+
+
+class DutyHandler(ApiHandler):
+    """The agents on duty."""
+
+    @operation("/api/alerts/duty", Right.AGENT, "List who is on duty", response=DutyList)
+    async def get(self) -> None:
+        config, now_ms = self.services.config, self.services.clock.now_ms()
+        sites = [site.name for site in config.auth.sites] or [""]
+        any_open = any(is_open(config, site, now_ms) for site in sites)
+        contacts = await self.services.store.read(alerts.list_contacts, config, now_ms)
+        agents = [
+            AgentDuty(user, name, any_open and not pause_end, pause_end, bool(devices), has_email)
+            for user, name, pause_end, devices, has_email in contacts
+        ]
+        self.respond(DutyList(any_open, agents))
+
+
+class AfterHoursHandler(ApiHandler):
+    """The customers who wrote while the desk was closed."""
+
+    @operation(
+        "/api/alerts/closed",
+        Right.AGENT,
+        "List the waiting customers who wrote outside the opening hours",
+        response=AfterHoursCustomers,
+    )
+    async def get(self) -> None:
+        services = self.services
+        customers = await services.store.read(
+            alerts.list_after_hours, services.config, self.viewer, services.clock.now_ms()
+        )
+        self.respond(AfterHoursCustomers(customers))
