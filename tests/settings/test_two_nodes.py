@@ -17,7 +17,7 @@ from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, connected, data_of, visitor
 from tests.support.client import until
 from zmqchat.config import Node, ReadLog, Routing, TeamConfig
-from zmqchat.config.cards import DEFAULTS, CardId, editable_keys
+from zmqchat.config.cards import DEFAULTS, CardId, editable_keys, get_card_values
 from zmqchat.protocol.client_events import Key
 from zmqchat.settings import editing, live
 from zmqchat.store import leases
@@ -60,6 +60,7 @@ TEAM_SETTINGS = {
     "team/sales": {
         "name": "Sales",
         "label": {"de": "Verkauf"},
+        "email": "sales@shop.example",
         "offered": False,
         "sites": ["shop"],
         "pages": ["/pricing"],
@@ -76,6 +77,18 @@ TEAM_SETTINGS = {
         "show_queue_position": True,
     },
     "read_log/-": {"enabled": True, "days": 7},
+    "alerts/-": {
+        "assignee.push": False,
+        "assignee.email": True,
+        "on_duty.after_s": 60,
+        "on_duty.push": False,
+        "on_duty.email": False,
+        "team.after_s": 300,
+        "team.email": "team@shop.example",
+        "show_content": True,
+        "morning_email": False,
+        "language": "zh",
+    },
 }
 # These have their own tests below.
 BACKGROUND = {
@@ -216,4 +229,5 @@ async def test_team_settings_reach_the_other_node(tmp_path):
         assert settings.teams.restricted
         assert settings.config.routing == Routing(**TEAM_SETTINGS["routing/-"])
         assert settings.config.read_log == ReadLog(**TEAM_SETTINGS["read_log/-"])
+        assert get_card_values("alerts", settings.config.alerts) == TEAM_SETTINGS["alerts/-"]
         assert settings.webhooks["crm"].teams == ["sales"]

@@ -8,7 +8,7 @@ from zmqchat.config import Config
 from zmqchat.protocol.client_events import Role
 from zmqchat.store import accounts, nodes, restore_hold, settings
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import ConversationTable, SiteSightingTable
+from zmqchat.store.models import ConversationTable, DeviceTable, SiteSightingTable
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
@@ -22,6 +22,7 @@ class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
     pasted_code: bool
     set_hours: bool
     invited_colleague: bool
+    enabled_alerts: bool
 
 
 class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
@@ -41,10 +42,21 @@ def read(database: Database, config: Config, viewer: Viewer = UNRESTRICTED) -> S
         pasted_code=SiteSightingTable.select().bind(database).exists(),
         set_hours=any(any(schedule.week) for schedule in hours),
         invited_colleague=len(people) > 1,
+        enabled_alerts=_has_alert_target(database, config),
     )
     is_in_use = config.auth.sites or steps.set_hours or steps.tried_chat
     is_new = not is_in_use and settings.get(database, _FINISHED_KEY) is None
     return SetupStatus(restore_hold.is_held(database), nodes.list_outdated(database), is_new, steps)
+
+
+def _has_alert_target(database: Database, config: Config) -> bool:
+    addresses = [config.alerts.team.email, *(team.email for team in config.teams)]
+    addresses += [account.email for account in accounts.list_agents(database)]
+    return (
+        (config.mail.server is not None and any(addresses))
+        or any(channel.enabled for channel in config.channels)
+        or DeviceTable.select().where(DeviceTable.endpoint.is_null(False)).exists(database)
+    )
 
 
 def mark_finished(transactions: Transactions) -> None:

@@ -34,6 +34,7 @@ APP_FILE = r"/(notification-worker\.js|desk\.webmanifest)"
 
 _DESK = "/desk(?:/c/[^/]+)?"
 OPEN_MODE_PAGES = {_DESK: "desk.html", "/look": "look.html"}
+_SETTINGS_PAGES = "website|texts|hours|mail|webhooks|data|teams|assignment|alerts"
 ACCOUNTS_MODE_PAGES = {
     _DESK: "desk.html",
     "/sign-in": "sign-in.html",
@@ -41,7 +42,7 @@ ACCOUNTS_MODE_PAGES = {
     "/numbers": "statistics.html",
     "/ops": "ops.html",
     "/mail": "mail.html",
-    "/settings(?:/(?:website|texts|hours|mail|webhooks|data|teams|assignment))?": "settings.html",
+    f"/settings(?:/(?:{_SETTINGS_PAGES}))?": "settings.html",
     "/read-log": "read-log.html",
     "/welcome": "welcome.html",
     "/profile": "profile.html",

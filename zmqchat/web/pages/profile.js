@@ -1,4 +1,4 @@
-/** The profile page, where agents change their own name, picture, e-mail address and password. */
+/** The profile page, where agents change their own details, alerts and password. */
 
 import { requireSignIn } from "./desk/agent.js";
 import { input, NO_AUTOCORRECT } from "./forms/controls.js";
@@ -8,6 +8,9 @@ import { goToSignIn, setFirstPassword } from "./net/account.js";
 import { describeError } from "./net/failures.js";
 import { canResetPassword, changePassword, updateProfile, fetchProfile } from "./net/profile.js";
 import { Refused } from "./net/rest.js";
+import { PreferencesCard } from "./settings/alert-preferences.js";
+import { account, credentials } from "./settings/api.js";
+import { DevicesCard } from "./settings/devices.js";
 import { activateAppHeader, showAccount } from "./ui/app-header.js";
 import { makeAvatar, updateAvatar } from "./ui/avatar.js";
 import { byId, make } from "./ui/dom.js";
@@ -16,7 +19,7 @@ import { t, watchLanguage } from "./i18n.js";
 
 const cards = byId("cards", HTMLElement);
 const avatar = makeAvatar();
-let account = await requireSignIn();
+const alerts = new PreferencesCard();
 /** @type {import("./net/profile.js").Profile} */
 let profile;
 let hasMail = false;
@@ -26,7 +29,7 @@ byId("settings-nav", HTMLElement).hidden = account.role !== "admin";
 byId("profile-frame", HTMLElement).hidden = false;
 try {
   [profile, hasMail] = await Promise.all([fetchProfile(), canResetPassword()]);
-  watchLanguage(render);
+  watchLanguage(() => location.reload());
   render();
 } catch (error) {
   cards.append(make("p", "problem", describeError(error)));
@@ -36,6 +39,8 @@ function render() {
   const accountName = hint(`${t("sign_in.account")}: ${account.user}`);
   cards.replaceChildren(
     formCard(t("profile.about"), nameField(), pictureField(), accountName),
+    new DevicesCard().element,
+    ...(account.auditor ? [] : [alerts.element]),
     ...(account.hasPassword ? [emailCard(), passwordCard()] : [firstPasswordCard()]),
   );
   showProfile();
@@ -91,6 +96,7 @@ function emailCard() {
   const send = async () => {
     await update({ email: email.value, currentPassword: current.value });
     [email.value, current.value] = [profile.email, ""];
+    await alerts.checkMail();
   };
   const submit = () => save(field, send, { sign_in_failed: onWrongPassword(confirmation) });
   const fields = [field, confirmation];
@@ -103,7 +109,7 @@ function passwordCard() {
   const field = new Field(t("first_password.password"), password, t("profile.password_hint"));
   const send = async () => {
     await changePassword(account.user, current.value, password.value);
-    account = await requireSignIn(); // passes the new XSRF token to other tabs
+    credentials.useCookie((await requireSignIn()).xsrf); // also passes it to other tabs
     current.value = password.value = "";
   };
   const submit = () =>

@@ -8,6 +8,7 @@
  */
 
 import { panel } from "./forms/parts.js";
+import { alertsPage } from "./settings/alerts.js";
 import { account, credentials } from "./settings/api.js";
 import { assignmentPage } from "./settings/assignment.js";
 import { loadCards } from "./settings/cards.js";
@@ -31,6 +32,7 @@ const PAGES = {
   hours: hoursPage,
   teams: teamsPage,
   assignment: assignmentPage,
+  alerts: alertsPage,
   mail: mailPage,
   webhooks: webhooksPage,
   data: dataPage,

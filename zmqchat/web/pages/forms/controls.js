@@ -11,7 +11,7 @@
  * @typedef {[value: any, label: string][]} Options
  */
 
-import { make } from "../ui/dom.js";
+import { icon, make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { ensureId } from "./parts.js";
 
@@ -48,12 +48,32 @@ export function textControl(properties = {}) {
 export function switchControl() {
   const element = input({ type: "checkbox", className: "form-switch" });
   element.setAttribute("role", "switch");
+  return checkboxControl(element);
+}
+
+/**
+ * @param {HTMLInputElement} element
+ * @returns {Control}
+ */
+function checkboxControl(element) {
   return {
     element,
     get: () => element.checked,
     set: (value) => (element.checked = value),
     describe: (value) => t(value ? "form.on" : "form.off"),
   };
+}
+
+/**
+ * Create a checkbox in the shape of a chip. Styled by alerts.css.
+ * @param {string} iconName
+ * @param {string} text
+ * @returns {Control}
+ */
+export function chipControl(iconName, text) {
+  const box = input({ type: "checkbox" });
+  const chip = make("label", "chip", box, icon(iconName), make("span", "", text));
+  return { ...checkboxControl(box), element: make("div", "", chip) };
 }
 
 /**

@@ -88,7 +88,7 @@ export const phrases = Object.freeze({
   "desk.still_signed_in": "You are still signed in: the server does not answer.",
 
   "checklist.title": "Welcome, {name}",
-  "checklist.intro": "Four steps, and you are ready for your customers.",
+  "checklist.intro": "Five steps, and you are ready for your customers.",
   "checklist.done": "(done)",
   "checklist.hide": "Hide this list",
   "checklist.try": "Try the chat",
@@ -100,6 +100,9 @@ export const phrases = Object.freeze({
   "checklist.hours": "Set your opening hours",
   "checklist.hours_hint": "Outside them, customers read when you will be back.",
   "checklist.hours_link": "Set hours",
+  "checklist.alerts": "Turn on alerts",
+  "checklist.alerts_hint": "Hear about customers even when this page is closed.",
+  "checklist.alerts_link": "Set up alerts",
   "checklist.invite": "Invite a colleague",
   "checklist.invite_hint": "So that somebody answers when you are away.",
   "checklist.invite_link": "Invite",

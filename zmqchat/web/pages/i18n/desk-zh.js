@@ -79,7 +79,7 @@ export const phrases = Object.freeze({
   "desk.still_signed_in": "服务器无响应，您仍处于登录状态。",
 
   "checklist.title": "欢迎，{name}",
-  "checklist.intro": "只需四步，即可开始接待客户。",
+  "checklist.intro": "只需五步，即可开始接待客户。",
   "checklist.done": "（已完成）",
   "checklist.hide": "隐藏此列表",
   "checklist.try": "试用聊天",
@@ -91,6 +91,9 @@ export const phrases = Object.freeze({
   "checklist.hours": "设置营业时间",
   "checklist.hours_hint": "非营业时间，客户会看到您何时回来。",
   "checklist.hours_link": "设置时间",
+  "checklist.alerts": "开启提醒",
+  "checklist.alerts_hint": "即使关闭此页面，也能知道有客户咨询。",
+  "checklist.alerts_link": "设置提醒",
   "checklist.invite": "邀请同事",
   "checklist.invite_hint": "您不在时也有人回复。",
   "checklist.invite_link": "邀请",

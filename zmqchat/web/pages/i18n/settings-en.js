@@ -16,6 +16,7 @@ export const phrases = Object.freeze({
   "pages.old_nodes":
     "These servers still run the previous version and ignore the settings here: {nodes}. Websites, appearance, texts, opening hours, e-mail and webhooks that you set up now will work for every customer once all servers are upgraded.",
   "pages.teams": "Teams and routing",
+  "pages.alerts": "Alerts",
   "pages.assignment": "Assignment",
   "pages.read_log": "Read log",
 
@@ -231,6 +232,92 @@ export const phrases = Object.freeze({
   "days_off.add": "Add days off",
   "days_off.remove": "Remove {days}",
   "days_off.bad_range": "Choose a day within a year after the first day.",
+
+  "alerts.steps": "When a customer is waiting",
+  "alerts.at_once": "At once",
+  "alerts.after": "After {time}",
+  "alerts.delay": "When to alert: {recipients}",
+  "alerts.assignee": "The assigned agent, or everyone on duty",
+  "alerts.on_duty": "Everyone on duty",
+  "alerts.team": "The whole team",
+  "alerts.push": "Phone and computer",
+  "alerts.team_email": "Team e-mail address",
+  "alerts.team_email_hint":
+    "For alerts about this team's customers, instead of the address under Alerts.",
+  "alerts.per_team": "Each team can have its own address.",
+  "alerts.answered": "Answered",
+  "alerts.end":
+    "Alerts stop as soon as someone replies, takes the conversation or marks it as done.",
+  "alerts.rule": "Alerts start only if no one who could answer is looking at the inbox.",
+  "alerts.no_mail": "No e-mails are sent until a mail server is set up.",
+  "alerts.closed": "While you're closed",
+  "alerts.morning": "One e-mail in the morning, with everything that came in",
+  "alerts.no_hours": "Without opening hours, alerts are sent day and night.",
+  "alerts.details": "Links and language",
+  "alerts.url_hint":
+    "Links in alerts and in all e-mails open this address. If it is empty, they use the server's own.",
+  "alerts.language": "Language of alerts to the whole team",
+  "alerts.sample": "On your phone",
+  "alerts.sample_title": "Tom is waiting",
+  "alerts.sample_body": "Do you sell gift cards?",
+  "alerts.private_title": "A customer is waiting",
+  "alerts.private_body": "Open the desk to answer.",
+  "alerts.content": "Show the customer's name and first words",
+  "alerts.content_hint":
+    "They pass through the browser's push service, encrypted. The words also appear in e-mails and channels.",
+
+  "duty.on": { one: "{names} is on duty.", other: "{names} are on duty." },
+  "duty.none": "No one is on duty.",
+  "duty.closed": "You're closed, so no one is on duty.",
+  "duty.more": "{count} more",
+  "duty.paused": "{name} has paused alerts until {time}.",
+  "duty.many_paused": "{count} agents have paused their alerts.",
+  "duty.unreachable": "Alerts don't reach {names}. Agents can turn them on in their profile.",
+  "duty.all_unreachable":
+    "Alerts don't reach anyone yet. Turn them on for a device, set up e-mail or add a channel.",
+
+  "devices.title": "Your devices",
+  "devices.unknown": "Unknown browser",
+  "devices.current": "This device",
+  "devices.used": "Used {time}",
+  "devices.installed": "Installed",
+  "devices.on": "Alerts on",
+  "devices.off": "Alerts off",
+  "devices.turn_on": "Turn on",
+  "devices.turn_off": "Turn off",
+  "devices.test": "Send a test",
+  "devices.test_sent": "Sent. If nothing appears, check the device's notification settings.",
+  "devices.test_failed": "The test was not delivered: {reason}",
+  "devices.remove": "Sign out device",
+  "devices.remove_question": "Sign out {name}? It will no longer get alerts.",
+  "devices.add_phone":
+    "To add a phone, sign in on it at the chat's public HTTPS address and turn alerts on. On an iPhone, add the inbox to the Home Screen first.",
+  "devices.needs_https":
+    "Alerts on this device need an HTTPS address. Ask your server's operator to set one up.",
+  "devices.needs_install":
+    "On an iPhone or iPad, open the inbox, tap Share, then Add to Home Screen. Turn alerts on in that app (iOS 16.4 or later).",
+  "devices.unsupported":
+    "This browser can't receive alerts. Try another one, or leave private browsing.",
+  "devices.subscribe_failed":
+    "The browser couldn't connect to its push service. Try again, or use another browser.",
+  "devices.needs_permission": "To get alerts, allow notifications when your browser asks.",
+  "devices.blocked":
+    "Notifications are blocked. Allow them in your browser's settings for this site.",
+
+  "my_alerts.title": "Your alerts",
+  "my_alerts.pause": "Pause alerts",
+  "my_alerts.not_paused": "Not paused",
+  "my_alerts.pause_for": "For {time}",
+  "my_alerts.paused": "Paused until {time}",
+  "my_alerts.quiet": "Pause at the same time every day",
+  "my_alerts.from": "From",
+  "my_alerts.until": "Until",
+  "my_alerts.zone": "Time zone: {zone}",
+  "my_alerts.bad_times": "Enter two different times.",
+  "my_alerts.email": "Send me alerts by e-mail",
+  "my_alerts.no_address": "Add an e-mail address to your profile to receive them.",
+  "my_alerts.single_session":
+    "Opening the inbox on your phone disconnects it on your computer, and vice versa. To use both, set sessions.agent to many in nodes.yaml.",
 
   "email.on": "E-mail is on. Customers get answers they haven't read by e-mail.",
   "email.off":

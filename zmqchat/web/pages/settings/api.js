@@ -62,13 +62,13 @@ export async function attempt(problem, action) {
 /**
  * Load a resource now, and periodically while the page is visible.
  * @param {string} path
- * @param {(data: any) => void} show
+ * @param {(data: any) => unknown} show
  * @returns {() => Promise<void>} a function that reloads it immediately
  */
 export function poll(path, show) {
   const load = async () => {
     try {
-      show(await request(path));
+      await show(await request(path));
     } catch (error) {
       if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
     }

@@ -5,7 +5,7 @@ import { formCard } from "../forms/parts.js";
 import { make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 import { getCard } from "./cards.js";
-import { formatDuration } from "./formats.js";
+import { formatSeconds } from "./formats.js";
 import { settingField } from "./setting.js";
 
 const REACTION_TIMES_S = [30, 60, 120, 180, 300, 600, 900, 1800, 3600];
@@ -13,11 +13,7 @@ const REACTION_TIMES_S = [30, 60, 120, 180, 300, 600, 900, 1800, 3600];
 export function assignmentPage() {
   const routing = getCard("routing");
   const limit = textControl({ inputMode: "numeric" });
-  const reaction = menuControl(REACTION_TIMES_S, (seconds) => {
-    return seconds % 60
-      ? formatDuration(seconds, "second")
-      : formatDuration(seconds / 60, "minute");
-  });
+  const reaction = menuControl(REACTION_TIMES_S, formatSeconds);
   const enabled = field("auto_assign", t("assignment.enable"), t("assignment.hint"));
   const options = make(
     "div",

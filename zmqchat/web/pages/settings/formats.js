@@ -2,7 +2,7 @@
 
 import { currentLocale, t } from "../i18n.js";
 
-/** @type {[Intl.RelativeTimeFormatUnit, number][]} */
+/** @type {["day" | "hour" | "minute", number][]} */
 const UNITS_MS = [
   ["day", 86_400_000],
   ["hour", 3_600_000],
@@ -20,10 +20,28 @@ export function timeAgo(time) {
 
 /**
  * @param {number} count
- * @param {"second" | "minute" | "day" | "year"} unit
+ * @param {"second" | "minute" | "hour" | "day" | "year"} unit
+ * @param {"long" | "short"} unitDisplay
  */
-export function formatDuration(count, unit) {
-  return count.toLocaleString(currentLocale(), { style: "unit", unit, unitDisplay: "long" });
+export function formatDuration(count, unit, unitDisplay = "long") {
+  return count.toLocaleString(currentLocale(), { style: "unit", unit, unitDisplay });
+}
+
+/**
+ * Format a duration in the largest unit that divides it.
+ * @param {number} seconds
+ * @param {"long" | "short"} [unitDisplay]
+ */
+export function formatSeconds(seconds, unitDisplay) {
+  const [unit, ms] = UNITS_MS.find(([, size]) => (seconds * 1000) % size === 0) ?? ["second", 1000];
+  return formatDuration((seconds * 1000) / ms, unit, unitDisplay);
+}
+
+/** @param {number} time milliseconds since 1970; the date is omitted if it is today */
+export function formatUpcoming(time) {
+  const date = new Date(time);
+  const dateStyle = date.toDateString() === new Date().toDateString() ? undefined : "medium";
+  return date.toLocaleString(currentLocale(), { dateStyle, timeStyle: "short" });
 }
 
 /**

@@ -20,7 +20,7 @@ import { currentLanguage, t } from "../i18n.js";
 import { enqueue, request, RETRY_MS, TEST_TIMEOUT_MS } from "./api.js";
 import { getCard } from "./cards.js";
 import { colourControl } from "./colour.js";
-import { formatDuration } from "./formats.js";
+import { formatSeconds } from "./formats.js";
 import { deliveryResult, describeProblem } from "./problems.js";
 import { saveAll, settingField } from "./setting.js";
 
@@ -34,14 +34,19 @@ export function mailPage() {
   return { cards: [statusCard(card), serverCard(card), senderCard(card)], aside: testCard() };
 }
 
+export function canSendMail() {
+  const { values, secret } = getCard("mail");
+  const lacksPassword = values["user"] && !["stored", "file"].includes(secret);
+  return Boolean(values["server"] && values["sender"] && !lacksPassword);
+}
+
 /** @param {Card} card */
 function statusCard(card) {
   const line = liveRegion("state-line");
   card.watch(() => {
-    const { server, sender, user } = card.values;
-    const lacksPassword = user && !["stored", "file"].includes(card.secret);
-    const state = lacksPassword ? "email.no_password" : "email.on";
-    line.dataset["tone"] = server && sender && !lacksPassword ? "good" : "";
+    const { server, sender } = card.values;
+    const state = canSendMail() ? "email.on" : "email.no_password";
+    line.dataset["tone"] = canSendMail() ? "good" : "";
     setText(line, t(server && sender ? state : "email.off"));
   });
   return make("div", "form-card", line);
@@ -117,9 +122,7 @@ function senderCard(card) {
     inputMode: "email",
     placeholder: "chat@shop.example",
   });
-  const delay = menuControl(DELAYS_S, (seconds) =>
-    seconds % 60 ? formatDuration(seconds, "second") : formatDuration(seconds / 60, "minute"),
-  );
+  const delay = menuControl(DELAYS_S, formatSeconds);
   const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
   const fallback = { help: t("email.fallback_hint") };
   return formCard(

@@ -4,7 +4,7 @@
  * @typedef {import("./cards.js").Card} Card
  */
 
-import { switchControl, textControl } from "../forms/controls.js";
+import { switchControl, textControl, NO_AUTOCORRECT } from "../forms/controls.js";
 import { button, formCard, hint, link, liveRegion, row } from "../forms/parts.js";
 import { MemberEditor } from "../team/members.js";
 import { confirmDialog } from "../ui/confirm.js";
@@ -37,6 +37,7 @@ export function teamCards(team, roster) {
     make("section", "form-card", title, name, members.element),
     rulesCard(team),
     choiceCard(team),
+    alertsCard(team),
     row(remove, problem),
   ];
 }
@@ -54,6 +55,14 @@ function choiceCard(team) {
   const offered = settingField(team, "offered", t("routing.offered"), switchControl());
   const notes = getCard("routing").values["ask_customer"] ? [] : [hint(t("routing.not_asked"))];
   return formCard(t("routing.choice"), ...notes, offered, field);
+}
+
+/** @param {Card} team */
+function alertsCard(team) {
+  const address = textControl({ ...NO_AUTOCORRECT, inputMode: "email" });
+  const help = t("alerts.team_email_hint");
+  const field = settingField(team, "email", t("alerts.team_email"), address, { help });
+  return formCard(t("pages.alerts"), field);
 }
 
 /** @param {Card} team */

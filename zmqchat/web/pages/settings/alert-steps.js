@@ -1,0 +1,77 @@
+/**
+ * The escalation steps of an alert, as an editable timeline.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ */
+
+import { chipControl, menuControl, textControl, NO_AUTOCORRECT } from "../forms/controls.js";
+import { formCard, hint, link } from "../forms/parts.js";
+import { make } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { getCards } from "./cards.js";
+import { channelChips } from "./channels.js";
+import { formatSeconds } from "./formats.js";
+import { canSendMail } from "./mail.js";
+import { settingField } from "./setting.js";
+
+const DELAYS_S = [0, 30, 60, 120, 180, 300, 600, 900, 1800, 3600];
+
+/** @param {Card} alerts */
+export function stepsCard(alerts) {
+  const [assignee, onDuty, team] = [t("alerts.assignee"), t("alerts.on_duty"), t("alerts.team")];
+  const steps = [
+    [make("b", "", t("alerts.at_once")), agentStep(alerts, "assignee", assignee)],
+    [delayField(alerts, "on_duty", onDuty), agentStep(alerts, "on_duty", onDuty)],
+    [delayField(alerts, "team", team), teamStep(alerts, team)],
+    [make("b", "", t("alerts.answered")), make("div", "", hint(t("alerts.end")))],
+  ];
+  const list = make("ol", "alert-steps", ...steps.map((parts) => make("li", "", ...parts)));
+  const notes = canSendMail() ? [] : [hint(link(t("alerts.no_mail"), "/settings/mail"))];
+  return formCard(t("alerts.steps"), list, hint(t("alerts.rule")), ...notes);
+}
+
+/**
+ * @param {Card} alerts
+ * @param {string} step
+ * @param {string} recipients
+ */
+function delayField(alerts, step, recipients) {
+  const menu = menuControl(DELAYS_S, (seconds) =>
+    seconds ? t("alerts.after", { time: formatSeconds(seconds, "short") }) : t("alerts.at_once"),
+  );
+  return unlabelledField(alerts, `${step}.after_s`, t("alerts.delay", { recipients }), menu);
+}
+
+/**
+ * @param {Card} alerts
+ * @param {string} step
+ * @param {string} recipients
+ */
+function agentStep(alerts, step, recipients) {
+  const chips = [
+    unlabelledField(alerts, `${step}.push`, recipients, chipControl("phone", t("alerts.push"))),
+    unlabelledField(alerts, `${step}.email`, recipients, chipControl("mail", t("pages.mail"))),
+  ];
+  return make("div", "", make("h3", "", recipients), make("div", "chips", ...chips));
+}
+
+/**
+ * @param {Card} alerts
+ * @param {string} recipients
+ */
+function teamStep(alerts, recipients) {
+  const address = textControl({ ...NO_AUTOCORRECT, inputMode: "email" });
+  const help = getCards("team").length > 0 ? link(t("alerts.per_team"), "/settings/teams") : "";
+  const field = settingField(alerts, "team.email", t("alerts.team_email"), address, { help });
+  return make("div", "", make("h3", "", recipients), field, make("div", "chips", channelChips()));
+}
+
+/**
+ * Create a field whose label is only for screen readers.
+ * @param {Parameters<typeof settingField>} parameters
+ */
+function unlabelledField(...parameters) {
+  const field = settingField(...parameters);
+  field.querySelector(".field-label")?.classList.add("unseen");
+  return field;
+}

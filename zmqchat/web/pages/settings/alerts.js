@@ -1,0 +1,66 @@
+/**
+ * The "Alerts" page: who is alerted about a waiting customer, when and how.
+ *
+ * @typedef {import("./cards.js").Card} Card
+ */
+
+import { menuControl, switchControl, textControl, NO_AUTOCORRECT } from "../forms/controls.js";
+import { formCard, hint, link } from "../forms/parts.js";
+import { make, setText } from "../ui/dom.js";
+import { languages, t } from "../i18n.js";
+import { PreferencesCard } from "./alert-preferences.js";
+import { stepsCard } from "./alert-steps.js";
+import { getCard, getCards } from "./cards.js";
+import { DevicesCard } from "./devices.js";
+import { dutyCard } from "./duty.js";
+import { settingField } from "./setting.js";
+import { hasHours } from "./week.js";
+
+export function alertsPage() {
+  const alerts = getCard("alerts");
+  const { element: duty, reload } = dutyCard(alerts);
+  const personal = [new DevicesCard(reload).element, new PreferencesCard(reload).element];
+  return {
+    cards: [duty, stepsCard(alerts), closedCard(alerts), detailsCard(alerts)],
+    aside: make("div", "form-stack", sampleCard(alerts), ...personal),
+  };
+}
+
+/** @param {Card} alerts */
+function closedCard(alerts) {
+  const closes = [getCard("support"), ...getCards("site")].some(hasHours);
+  const help = closes ? "" : link(t("alerts.no_hours"), "/settings/hours");
+  return formCard(
+    t("alerts.closed"),
+    settingField(alerts, "morning_email", t("alerts.morning"), switchControl(), { help }),
+  );
+}
+
+/** @param {Card} alerts */
+function detailsCard(alerts) {
+  const url = textControl({ ...NO_AUTOCORRECT, inputMode: "url" });
+  const names = languages();
+  const language = menuControl(Object.keys(names), (code) => names[code] ?? code);
+  return formCard(
+    t("alerts.details"),
+    settingField(getCard("mail"), "url", t("email.url"), url, { help: t("alerts.url_hint") }),
+    settingField(alerts, "language", t("alerts.language"), language),
+  );
+}
+
+/** @param {Card} alerts */
+function sampleCard(alerts) {
+  const [title, body] = [make("strong"), make("p")];
+  alerts.watch(() => {
+    const showsContent = alerts.values["show_content"];
+    setText(title, t(showsContent ? "alerts.sample_title" : "alerts.private_title"));
+    setText(body, t(showsContent ? "alerts.sample_body" : "alerts.private_body"));
+  });
+  const notification = make("div", "", make("div", "", title, body), hint(t("form.just_now")));
+  const help = t("alerts.content_hint");
+  return formCard(
+    t("alerts.sample"),
+    make("div", "alert-sample", notification),
+    settingField(alerts, "show_content", t("alerts.content"), switchControl(), { help }),
+  );
+}

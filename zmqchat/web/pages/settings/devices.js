@@ -1,0 +1,129 @@
+/**
+ * The agent's signed-in devices, and push notifications on this one.
+ *
+ * @typedef {object} Device
+ * @property {string} id
+ * @property {string} label
+ * @property {boolean} current
+ * @property {boolean} installed
+ * @property {boolean} push
+ * @property {number} usedAt milliseconds since 1970
+ */
+
+import { button, ensureId, formCard, hint, iconButton, liveRegion, row } from "../forms/parts.js";
+import { disable, enable, state } from "../net/push.js";
+import { confirmDialog } from "../ui/confirm.js";
+import { icon, make, setText } from "../ui/dom.js";
+import { KeyedList } from "../ui/keyed-list.js";
+import { t, translateIfKnown } from "../i18n.js";
+import { account, attempt, poll, request, TEST_TIMEOUT_MS } from "./api.js";
+import { timeAgo } from "./formats.js";
+
+const DEVICES = "/api/me/devices";
+/** @type {Record<string, import("../i18n.js").Key | undefined>} why push is unavailable */
+const OBSTACLES = {
+  insecure: "devices.needs_https",
+  needs_install: "devices.needs_install",
+  unsupported: "devices.unsupported",
+  blocked: "devices.blocked",
+};
+
+export class DevicesCard {
+  #list = make("ul", "devices");
+  #obstacle = liveRegion("form-hint");
+  #result = liveRegion();
+  #problem = liveRegion("problem", "alert");
+  #pushState = "";
+  #reload;
+  #onChange;
+
+  /** @param {() => unknown} [onChange] */
+  constructor(onChange) {
+    this.#onChange = onChange;
+    this.#list.tabIndex = -1;
+    /** @type {KeyedList<Device>} */
+    const rows = new KeyedList(this.#list, {
+      getKey: ({ id }) => id,
+      make: (device) => this.#makeRow(device),
+      update: (element, device) => this.#updateRow(element, device),
+    });
+    this.#reload = poll(DEVICES, async (devices) => {
+      this.#pushState = await state();
+      const obstacle = OBSTACLES[this.#pushState];
+      setText(this.#obstacle, obstacle ? t(obstacle) : "");
+      rows.show(devices);
+    });
+    const help = account.auditor ? [] : [this.#obstacle, hint(t("devices.add_phone"))];
+    this.element = formCard(t("devices.title"), this.#list, this.#result, this.#problem, ...help);
+  }
+
+  /** @param {Device} device */
+  #makeRow(device) {
+    const name = make("div", "device-name", deviceName(device), hint());
+    const test = button(t("devices.test"), () => this.#run(() => this.#test(device)), "quiet");
+    const change = device.current
+      ? button("", () => this.#run(() => (test.hidden ? this.#enable() : disable())))
+      : iconButton("remove", t("devices.remove"), () => this.#run(() => this.#remove(device)));
+    for (const action of [test, change]) action.setAttribute("aria-describedby", ensureId(name));
+    const kind = /iPhone|iPad|Android/.test(device.label) ? "phone" : "computer";
+    return make("li", "form-row", icon(kind), name, row(test, change));
+  }
+
+  /**
+   * @param {HTMLElement} element
+   * @param {Device} device
+   */
+  #updateRow(element, { current, installed, push, usedAt }) {
+    const [[details], [test, change]] = [
+      element.querySelectorAll("p"),
+      element.querySelectorAll("button"),
+    ];
+    const isOn = push && (!current || this.#pushState === "on");
+    const facts = [
+      current ? t("devices.current") : t("devices.used", { time: timeAgo(usedAt) }),
+      ...(installed ? [t("devices.installed")] : []),
+      t(isOn ? "devices.on" : "devices.off"),
+    ];
+    setText(details, facts.join(" · "));
+    test.hidden = !isOn;
+    if (!current) return;
+    setText(change, t(isOn ? "devices.turn_off" : "devices.turn_on"));
+    change.hidden = account.auditor || this.#pushState in OBSTACLES;
+  }
+
+  /** @param {() => Promise<unknown>} action */
+  async #run(action) {
+    setText(this.#result, "");
+    await attempt(this.#problem, action);
+    await this.#reload();
+    if (document.activeElement === document.body) this.#list.focus(); // the button is gone
+    this.#onChange?.();
+  }
+
+  async #enable() {
+    const outcome = await enable();
+    if (outcome === "failed") setText(this.#result, t("devices.subscribe_failed"));
+    if (outcome === "off") setText(this.#result, t("devices.needs_permission"));
+  }
+
+  /** @param {Device} device */
+  async #test({ id }) {
+    const result = await request(`${DEVICES}/${id}/test`, {}, TEST_TIMEOUT_MS);
+    const failure =
+      translateIfKnown(`invalid.${result.reason}`) ??
+      t("devices.test_failed", { reason: result.status || result.response });
+    setText(this.#result, result.ok ? t("devices.test_sent") : failure);
+  }
+
+  /** @param {Device} device */
+  async #remove(device) {
+    const question = t("devices.remove_question", { name: deviceName(device) });
+    const answers = { yes: t("devices.remove"), no: t("form.cancel") };
+    if (await confirmDialog(question, answers)) await request(`${DEVICES}/${device.id}/remove`, {});
+  }
+}
+
+/** @param {Device} device */
+function deviceName({ label }) {
+  return label || t("devices.unknown");
+}
