@@ -290,3 +290,15 @@ def test_language_of_a_saved_reply(page: Page, message: str, language: str, chos
     texts = {tag: tag for tag in ("de", "en", "ja", "pt", "pt-br", "zh")}
     arguments = json.dumps([texts, {"message": message, "language": language}])
     assert run(page, "desk/reply-language.js", f"return m.chooseText(...{arguments});") == chosen
+
+
+def test_conversation_addresses(page: Page) -> None:
+    """Any name survives the round trip, and a malformed address names no conversation."""
+    names = ["a/b?c#d", "100%", "小王"]
+    shown = run(
+        page,
+        "desk/address.js",
+        f"""const paths = {names}.map((name) => new URL(m.deskPath(name), location).pathname);
+        return [...paths, m.deskPath(".."), "/desk/c/%E0"].map(m.conversationAt);""",
+    )
+    assert shown == [*names, None, None]

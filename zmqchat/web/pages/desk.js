@@ -6,6 +6,10 @@ import { watchTime } from "./desk/relative-time.js";
 import { AwayStatus } from "./desk/away.js";
 import { ChangeSync } from "./desk/changes.js";
 import { Checklist } from "./desk/checklist.js";
+import { ClosedStrip } from "./desk/closed-strip.js";
+import { deskPath } from "./desk/address.js";
+import { activateDevice } from "./desk/device.js";
+import { closeHandledNotifications } from "./desk/handled-notifications.js";
 import { CustomerDetails } from "./desk/customer-details.js";
 import { CustomerPanel } from "./desk/customer-panel.js";
 import { byId, coalesce, setText } from "./ui/dom.js";
@@ -124,7 +128,9 @@ const alerts = new MessageAlerts({
   isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
   getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
   onOpen: (name) => navigation.open(name),
+  getUrl: deskPath,
 });
+const closedStrip = new ClosedStrip(api, (name) => navigation.goTo(name));
 activateShortcuts({
   next: () => navigation.moveSelection(1),
   previous: () => navigation.moveSelection(-1),
@@ -154,6 +160,7 @@ const changes = new ChangeSync({
 names.watch(render);
 watchLanguage(render);
 watchTime(render);
+for (const type of ["focus", "blur"]) addEventListener(type, render);
 
 const { chat, connection, onRefused } = startSession(account?.user ?? desk, {
   agent: account?.displayName ?? desk,
@@ -238,7 +245,12 @@ const removal = new ErasureHandler(
 
 activateAppHeader(account, { chat, connection, waiting: () => lists.myWaitingCount });
 if (account) staySignedIn(account, credentials);
-if (panes.savedConversation !== null) openConversation(panes.savedConversation);
+activateDevice(account);
+panes.followHistory((name) => {
+  if (name === chat.name) return;
+  if (name === null) closeConversation();
+  else openConversation(name);
+});
 
 /**
  * Load missing display names and latest messages, which only the conversation list provides.
@@ -331,6 +343,7 @@ function closeConversation() {
   panes.showLists();
   typingReporter.open(null);
   chat.close();
+  render();
 }
 
 function renderWithThread() {
@@ -351,6 +364,9 @@ function renderNow() {
   showEmptyPane({ isOpen: chat.name !== null, isNew, waiting });
   const title = t("desk.name");
   document.title = waiting ? `(${waiting}) ${title}` : title;
+  if (!inbox.isLoaded || isReadOnly) return;
+  reportErrors(closedStrip.show(lists.waiting));
+  closeHandledNotifications(chat.name, roster);
 }
 
 /** @param {string | null} name */

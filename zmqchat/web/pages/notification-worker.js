@@ -7,7 +7,7 @@
 
 const scope = /** @type {any} */ (self); // the type checker has no worker types here
 
-const DESK_PATH = /^\/desk(?:\/c\/([^/]+))?$/;
+const DESK_PATH = /^\/desk(?:\/c\/[^/]+)?$/;
 const SAME_ALERT_MS = 30_000; // a replacement within this time makes no sound
 
 scope.addEventListener("install", () => scope.skipWaiting());
@@ -31,25 +31,23 @@ scope.addEventListener("fetch", (/** @type {any} */ event) => {
 });
 
 /** @param {string} url */
-function matchDesk(url) {
-  return DESK_PATH.exec(new URL(url, location.origin).pathname);
+function isDesk(url) {
+  return DESK_PATH.test(new URL(url, location.origin).pathname);
 }
 
 /** @param {{title: string, body: string, tag: string, url: string, lang: string}} push */
-async function showPush(push) {
-  // A hidden desk tags its own notifications with the conversation, so only one of the two remains.
-  const conversation = matchDesk(push.url)?.[1];
-  const tag = conversation ? decodeURIComponent(conversation) : push.tag;
+async function showPush({ title, body, tag, url, lang }) {
+  // A hidden desk uses the same tag for its own notification, so only one of the two remains.
   const [previous] = await scope.registration.getNotifications({ tag });
   const isRepeat = Date.now() - previous?.timestamp < SAME_ALERT_MS;
-  await scope.registration.showNotification(push.title, {
-    body: push.body,
-    lang: push.lang,
+  await scope.registration.showNotification(title, {
+    body,
+    lang,
     tag,
     renotify: !isRepeat,
     icon: "/pages/icons/app-192.png",
     badge: "/pages/icons/badge.png",
-    data: { page: push.url, isPush: true },
+    data: { page: url, isPush: true },
   });
 }
 
@@ -57,7 +55,7 @@ async function showPush(push) {
 async function focusPage({ tag, data }) {
   const pages = await scope.clients.matchAll({ type: "window", includeUncontrolled: true });
   const page = pages.find((/** @type {{url: string}} */ { url }) =>
-    matchDesk(data.page) ? matchDesk(url) : url === data.page,
+    isDesk(data.page) ? isDesk(url) : url === data.page,
   );
   if (page === undefined) return scope.clients.openWindow(data.page);
   page.postMessage({ clicked: tag, page: data.page });
@@ -85,7 +83,7 @@ async function renewSubscription(replacement) {
 async function fetchDesk(request) {
   const response = await fetch(request).catch(() => Response.error());
   // During an upgrade, older nodes do not know the addresses of conversations.
-  if (response.status === 404 && matchDesk(request.url)) return fetch("/desk");
+  if (response.status === 404 && isDesk(request.url)) return fetch("/desk");
   if (response.type !== "error" && response.status < 500) return response;
   return (await caches.match("/desk/offline")) ?? response; // saved by desk/offline-page.js
 }

@@ -45,7 +45,7 @@ export async function requireSignIn() {
       return account;
     } catch (error) {
       if (error instanceof Refused) {
-        goToSignIn();
+        goToSignIn(false, location.pathname);
         return new Promise(() => {});
       }
       if (!(error instanceof Unreachable)) throw error;

@@ -1,8 +1,10 @@
 /** Moves between conversations: from a list, a search result, a notification or a shortcut. */
 
 import { byId } from "../ui/dom.js";
+import { watchNotificationClicks } from "../ui/service-worker.js";
 import { showToast } from "../ui/toasts.js";
 import { t } from "../i18n.js";
+import { conversationAt } from "./address.js";
 
 const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 
@@ -23,6 +25,11 @@ export class Navigation {
     for (const button of [this.#nextButton, byId("open-waiting", HTMLButtonElement)]) {
       button.addEventListener("click", () => this.openNextWaiting());
     }
+    watchNotificationClicks(({ page }) => {
+      const name = conversationAt(page);
+      if (name === null) components.panes.showLists();
+      else this.goTo(name);
+    });
   }
 
   /**

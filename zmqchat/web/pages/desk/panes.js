@@ -1,8 +1,11 @@
 /**
  * Switches between the lists, the conversation and the customer on screens too small for all three.
+ * The pane and the conversation are saved in the browser's history, for reloading and going back.
  *
  * @typedef {"list" | "chat" | "customer"} Pane
  */
+
+import { conversationAt, deskPath } from "./address.js";
 
 export class Panes {
   #desk;
@@ -25,20 +28,43 @@ export class Panes {
     this.#buttons = buttons;
     this.#focusList = focusList;
     this.#onChanged = onChanged;
-    if (this.savedConversation !== null) desk.dataset.pane = history.state.pane;
+    if (history.state === null) this.#startHistory();
+    desk.dataset.pane = history.state.pane;
     buttons.back.addEventListener("click", () => this.showLists());
     buttons.details.addEventListener("click", () => this.#switchTo("customer", buttons.close));
     buttons.close.addEventListener("click", () => this.#switchTo("chat", buttons.details));
   }
 
-  /** @returns {string | null} the conversation that was open before the page was reloaded */
-  get savedConversation() {
-    return history.state?.conversation ?? null;
+  /** @param {(conversation: string | null) => void} onRestore called now, and on Back or Forward */
+  followHistory(onRestore) {
+    const restore = () => {
+      if (history.state === null) return; // only the fragment has changed
+      this.#desk.dataset.pane = history.state.pane;
+      onRestore(history.state.conversation);
+      this.#onChanged();
+    };
+    addEventListener("popstate", restore);
+    restore();
   }
 
-  /** @param {string | null} conversation the open conversation, to restore after a reload */
+  /** @param {string | null} conversation the open conversation */
   saveConversation(conversation) {
-    history.replaceState({ ...history.state, conversation, pane: this.#desk.dataset.pane }, "");
+    const state = { conversation, pane: this.#desk.dataset.pane };
+    const isNew = conversation !== null && conversation !== history.state?.conversation;
+    try {
+      history[isNew ? "pushState" : "replaceState"](state, "", deskPath(conversation));
+    } catch (error) {
+      if (!(error instanceof DOMException)) throw error; // Safari limits the rate of changes
+    }
+  }
+
+  /** Put the lists before a linked conversation, so that Back does not close the installed app. */
+  #startHistory() {
+    const linked = conversationAt(location.pathname);
+    this.saveConversation(null);
+    if (linked === null) return;
+    this.#desk.dataset.pane = "chat";
+    this.saveConversation(linked);
   }
 
   /** Show the selected conversation. */
@@ -71,7 +97,7 @@ export class Panes {
   /** @param {Pane} pane */
   #show(pane) {
     this.#desk.dataset.pane = pane;
-    this.saveConversation(this.savedConversation);
+    this.saveConversation(history.state?.conversation ?? null);
     this.#onChanged();
   }
 }

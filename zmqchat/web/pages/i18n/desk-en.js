@@ -86,6 +86,21 @@ export const phrases = Object.freeze({
     other: "{count} of your customers are waiting. Colleagues will see them.",
   },
   "desk.still_signed_in": "You are still signed in: the server does not answer.",
+  "desk.while_closed": {
+    one: "{count} customer wrote while you were closed",
+    other: "{count} customers wrote while you were closed",
+  },
+  "desk.while_closed_start": "Start",
+
+  "push_offer.text": "Get an alert when a customer is waiting, even with this page closed.",
+  "push_offer.install": "To get alerts on this device, tap Share, then Add to Home Screen, and open the app.",
+  "push_offer.failed": "Alerts are off: this browser could not connect to its push service. Try again, or use another browser.",
+  "push_offer.enable": "Turn on alerts",
+  "push_offer.hide": "No, thanks",
+  "push_offer.on": "Alerts are on for this device.",
+
+  "offline.title": "No connection",
+  "offline.text": "Your inbox opens as soon as the server can be reached again.",
 
   "checklist.title": "Welcome, {name}",
   "checklist.intro": "Five steps, and you are ready for your customers.",

@@ -77,6 +77,18 @@ export const phrases = Object.freeze({
   "desk.sign_out_anyway": "仍然退出",
   "desk.left_waiting": "您有 {count} 位客户正在等待，同事会看到他们。",
   "desk.still_signed_in": "服务器无响应，您仍处于登录状态。",
+  "desk.while_closed": "{count} 位客户在非营业时间留言",
+  "desk.while_closed_start": "开始处理",
+
+  "push_offer.text": "有客户等待时接收提醒，即使此页面已关闭。",
+  "push_offer.install": "要在此设备上接收提醒，请轻点“共享”，选择“添加到主屏幕”，然后打开应用。",
+  "push_offer.failed": "提醒未开启：此浏览器无法连接其推送服务。请重试或换用其他浏览器。",
+  "push_offer.enable": "开启提醒",
+  "push_offer.hide": "不用了",
+  "push_offer.on": "已在此设备上开启提醒。",
+
+  "offline.title": "无法连接",
+  "offline.text": "与服务器恢复连接后，收件箱会自动打开。",
 
   "checklist.title": "欢迎，{name}",
   "checklist.intro": "只需五步，即可开始接待客户。",

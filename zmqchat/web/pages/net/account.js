@@ -53,12 +53,26 @@ export async function signOut(xsrf) {
 }
 
 /**
+ * Send a request for the browser's current sign-in, which another tab may have replaced.
+ * @param {string} path
+ * @param {object} body
+ * @returns {Promise<string>} the account that made the request
+ */
+export async function postSignedIn(path, body) {
+  const { user, xsrf } = await currentAccount();
+  await requestOwnNode({ path, body }, { "X-XSRF-Token": xsrf });
+  return user;
+}
+
+/**
  * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that
  * Back cannot reveal this page.
  * @param {boolean} [isDisabled] whether the account is disabled
+ * @param {string} [path] where to return; by default without the open conversation, since a
+ *   colleague may sign in next
  */
-export function goToSignIn(isDisabled = false) {
-  const next = `?next=${encodeURIComponent(location.pathname)}`;
+export function goToSignIn(isDisabled = false, path = location.pathname.split("/c/")[0]) {
+  const next = `?next=${encodeURIComponent(path)}`;
   location.replace(`${SIGN_IN_PATH}${next}${isDisabled ? "&disabled" : ""}`);
 }
 

@@ -244,6 +244,12 @@ export class Api {
     return (await this.#request({ path: "/api/team" })).data;
   }
 
+  /** @returns {Promise<string[]>} waiting customers who wrote outside the opening hours */
+  async wroteWhileClosed() {
+    const result = await nullIfNotFound(this.#request({ path: "/api/alerts/closed" }));
+    return result?.data.customers ?? []; // older nodes do not have the operation
+  }
+
   /** @returns {Promise<import("./protocol.js").TeamInfo[]>} empty if the node is an older release */
   async teams() {
     return (await nullIfNotFound(this.#request({ path: "/api/teams" })))?.data.teams ?? [];

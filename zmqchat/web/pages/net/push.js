@@ -8,7 +8,7 @@
 import { currentLanguage } from "../i18n.js";
 import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/service-worker.js";
 import { browserStorage } from "../ui/storage.js";
-import { currentAccount, requestOwnNode } from "./account.js";
+import { currentAccount, postSignedIn, requestOwnNode } from "./account.js";
 
 // The browser's subscription outlives a sign-in, and a colleague must not inherit it.
 const OWNER = "zmqchat-push-owner";
@@ -29,9 +29,9 @@ export async function enable() {
 }
 
 export async function disable() {
-  await post("/api/push/unsubscribe", {});
+  await postSignedIn("/api/push/unsubscribe", {});
   browserStorage.set(OWNER, "");
-  await (await findSubscription())?.unsubscribe().catch(ignoreBrowserRefusal);
+  await unsubscribeBrowser();
 }
 
 /**
@@ -40,7 +40,11 @@ export async function disable() {
  * @returns {Promise<PushState | "failed">}
  */
 export async function refresh() {
-  return findObstacle() ?? ((await isWanted()) ? subscribe() : "off");
+  const obstacle = findObstacle();
+  if (obstacle) return obstacle;
+  if (await isWanted()) return subscribe();
+  await unsubscribeBrowser(); // or the worker would renew a colleague's subscription
+  return "off";
 }
 
 /** @returns {PushObstacle | null} */
@@ -63,13 +67,17 @@ async function findSubscription() {
   return (await findWorker())?.pushManager.getSubscription().catch(ignoreBrowserRefusal);
 }
 
+async function unsubscribeBrowser() {
+  await (await findSubscription())?.unsubscribe().catch(ignoreBrowserRefusal);
+}
+
 /** @returns {Promise<"on" | "failed">} */
 async function subscribe() {
   const { key } = (await requestOwnNode({ path: "/api/push/key" })).data;
   const subscription = await subscribeBrowser(key).catch(ignoreBrowserRefusal);
   if (!subscription) return "failed";
   const body = { ...subscription.toJSON(), language: currentLanguage() };
-  browserStorage.set(OWNER, await post("/api/push/subscribe", body));
+  browserStorage.set(OWNER, await postSignedIn("/api/push/subscribe", body));
   return "on";
 }
 
@@ -77,18 +85,7 @@ async function subscribe() {
 async function subscribeBrowser(key) {
   const { pushManager } = await startWorker();
   // A browser rejects a new key while it has a subscription for another.
-  if (browserStorage.get(SERVER_KEY) !== key) await (await findSubscription())?.unsubscribe();
+  if (browserStorage.get(SERVER_KEY) !== key) await unsubscribeBrowser();
   browserStorage.set(SERVER_KEY, key);
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
-}
-
-/**
- * @param {string} path
- * @param {object} body
- * @returns {Promise<string>} the account that made the request
- */
-async function post(path, body) {
-  const { user, xsrf } = await currentAccount();
-  await requestOwnNode({ path, body }, { "X-XSRF-Token": xsrf });
-  return user;
 }

@@ -3,11 +3,6 @@
 const SCRIPT = "/notification-worker.js";
 const SCOPE = "/desk";
 
-/** Whether the page runs as an installed app, rather than in a browser tab. */
-export function isInstalled() {
-  return matchMedia("(display-mode:standalone)").matches;
-}
-
 /** @returns {Promise<ServiceWorkerRegistration | undefined>} the existing registration, if any */
 export async function findWorker() {
   return navigator.serviceWorker?.getRegistration(SCOPE).catch(ignoreBrowserRefusal);

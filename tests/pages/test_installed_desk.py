@@ -1,0 +1,174 @@
+"""The desk as an app: installation, web push, links to conversations, and the offline page."""
+
+from __future__ import annotations
+
+import datetime
+import io
+
+import pytest
+from PIL import Image
+from playwright.sync_api import expect
+
+from tests.support.browser.pages import DeskPage, Windows
+from tests.support.browser.push import PushWorker, use_push_service
+from tests.support.browser.staff import Staff, fill_in
+from tests.support.processes import ClusterProcesses, wait_until
+from tests.support.push_service import PushService
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+ACCOUNTS = {"mode": "accounts", "identity": "optional"}
+PHONE = {"viewport": {"width": 360, "height": 640}}
+INSTALLED = """{
+    const match = matchMedia;
+    window.matchMedia = (query) => match(query.replace("standalone", "browser"));
+}"""
+RENEW = """(newSubscription) => new Promise((waitUntil) => dispatchEvent(
+    Object.assign(new Event("pushsubscriptionchange"), { newSubscription, waitUntil })))"""
+RECORD_CLOSING = """(notification) => {
+    ServiceWorkerRegistration.prototype.getNotifications = async () =>
+        [{ ...notification, close: () => (window.isClosed = true) }];
+}"""
+
+
+@pytest.fixture
+def shop(tmp_path, windows):
+    windows.context = PHONE
+    windows.expect_outage()  # the node stops before the pages close
+    with ClusterProcesses(
+        tmp_path, nodes=1, auth=ACCOUNTS, alerts={"internal_push": True}
+    ) as cluster:
+        yield Staff(cluster)
+
+
+@pytest.fixture
+def service():
+    with PushService() as service:
+        yield service
+
+
+def devices(page, url):
+    return page.request.get(f"{url}/api/me/devices").json()["data"]
+
+
+def turn_on(page):
+    page.get_by_role("button", name="Turn on alerts").click()
+    expect(page.locator("#push-offer")).to_be_hidden()
+
+
+def test_push_reaches_a_closed_desk(windows: Windows, shop: Staff, service: PushService) -> None:
+    """From the customer's message to the open conversation."""
+    (url,), phone = shop.urls, service.subscribe()
+
+    def prepare(page):
+        use_push_service(page, phone)
+        page.add_init_script(INSTALLED)
+
+    page = shop.desk(windows, shop.hire("Anna"), prepare=prepare).page
+    turn_on(page)
+    assert [(one["installed"], one["push"]) for one in devices(page, url)] == [(True, True)]
+    phone.server_key = page.evaluate("localStorage.serverKey")
+    worker = PushWorker(page, url)
+    page.close()
+
+    customer = windows.peers.customer(url, "Kim", "Is the tent in stock?")
+    wait_until(lambda: phone.messages, "the push", state=lambda: phone.requests)
+    shown = worker.deliver(phone.messages[0])
+    assert (shown["title"], shown["tag"], shown["renotify"]) == (
+        "A customer is waiting",
+        customer.user,
+        True,
+    )
+    assert worker.deliver(phone.messages[0]) == shown | {"renotify": False}
+
+    path = worker.click(shown)
+    desk = DeskPage(page.context.new_page())
+    prepare(desk.page)
+    desk.page.goto(url + path)
+    desk.sees("Is the tent in stock?")
+    desk.page.go_back()
+    expect(desk.log).to_be_hidden()
+    expect(desk.selected).to_have_text("No conversation open")
+    desk.page.evaluate(RECORD_CLOSING, shown)
+    assert worker.click(shown) is None
+    expect(desk.bubble("Is the tent in stock?")).to_be_visible()
+    desk.page.wait_for_function("() => window.isClosed")
+
+
+def test_subscription_follows_its_agent(
+    windows: Windows, shop: Staff, service: PushService
+) -> None:
+    """It survives a failed attempt, a renewal and a new sign-in; a colleague does not get it."""
+    (url,), anna = shop.urls, shop.hire("Anna")
+    first, renewed = service.subscribe(), service.subscribe()
+    page = shop.desk(windows, anna, prepare=lambda page: use_push_service(page, first)).page
+    page.evaluate("window.pushFails = true")
+    page.get_by_role("button", name="Turn on alerts").click()
+    expect(page.get_by_text("could not connect to its push service")).to_be_visible()
+    page.evaluate("window.pushFails = false")
+    turn_on(page)
+
+    PushWorker(page, url).worker.evaluate(RENEW, renewed.subscription)
+    (device,) = devices(page, url)
+    shop.peer(windows, anna).request(f"/api/me/devices/{device['id']}/test", {})
+    assert (len(first.messages), len(renewed.messages)) == (0, 1)
+
+    def sign_in(name):
+        page.request.post(f"{url}/api/sign-in", data={"link": shop.link(name)})
+        page.reload()
+
+    def has_push():
+        return any(one["current"] and one["push"] for one in devices(page, url))
+
+    sign_in(shop.hire("Ben"))
+    page.get_by_role("button", name="No, thanks").click()
+    assert not has_push()
+    sign_in(anna)
+    wait_until(has_push, "the subscription", state=lambda: devices(page, url))
+
+
+def test_installed_desk_without_a_node(windows: Windows, shop: Staff) -> None:
+    page = shop.desk(
+        windows, shop.hire("Anna"), prepare=lambda page: page.add_init_script(INSTALLED)
+    ).page
+    parsed = page.context.new_cdp_session(page).send("Page.getAppManifest")
+    assert parsed["errors"] == []
+    assert len(parsed["manifest"]["icons"]) == 3
+    for icon in parsed["manifest"]["icons"]:
+        picture = Image.open(io.BytesIO(page.request.get(icon["url"]).body()))
+        assert f"{picture.width}x{picture.height}" == icon["sizes"]
+
+    wait_until(
+        lambda: page.evaluate("caches.match('/desk/offline').then(Boolean)"),
+        "the offline page",
+        state=lambda: windows.console,
+    )
+    shop.cluster.kill("n1")
+    page.reload()
+    expect(page.get_by_role("heading", name="No connection")).to_be_visible()
+
+
+def test_morning_after_a_closed_day(windows: Windows, tmp_path) -> None:
+    """A link leads through sign-in to its conversation, and the strip leads to the others."""
+    windows.context = PHONE
+    windows.expect_outage()
+    today = datetime.datetime.now(datetime.UTC).date()
+    closed = [str(today + datetime.timedelta(days)) for days in (0, 1)]
+    support = {"hours": {"weekdays": "09:00-17:00", "closed": closed}}
+    with ClusterProcesses(tmp_path, nodes=1, auth=ACCOUNTS, support=support) as cluster:
+        (url,) = cluster.urls
+        kim, lee = (windows.peers.customer(url, name, "Hello?") for name in ("Kim", "Lee"))
+        page = windows.page(f"{url}/desk/c/{lee.user}")
+        fill_in(page, Staff(cluster).hire("Anna"))
+        desk, strip = DeskPage(page), page.locator("#closed-strip")
+        expect(desk.selected).to_have_text("Lee")
+        expect(strip).to_contain_text("2 customers wrote while you were closed")
+        desk.say("Good morning")
+        expect(strip).to_contain_text("1 customer wrote")
+        page.go_back()
+        expect(page).to_have_url(f"{url}/desk")
+        strip.get_by_role("button", name="Start").click()
+        expect(page).to_have_url(f"{url}/desk/c/{kim.user}")
+        page.reload()
+        expect(desk.selected).to_have_text("Kim")
+        expect(desk.box).to_be_visible()

@@ -1,0 +1,21 @@
+/** The addresses of the desk: `/desk`, and `/desk/c/{customer}` for a conversation. */
+
+/** @param {string | null} conversation */
+export function deskPath(conversation) {
+  if (conversation === null || /^\.\.?$/.test(conversation)) return "/desk"; // URLs drop such segments
+  return `/desk/c/${encodeURIComponent(conversation)}`;
+}
+
+/**
+ * @param {string} path
+ * @returns {string | null} null unless the path is that of a conversation
+ */
+export function conversationAt(path) {
+  const encoded = /^\/desk\/c\/([^/]+)$/.exec(path)?.[1];
+  try {
+    return encoded === undefined ? null : decodeURIComponent(encoded);
+  } catch (error) {
+    if (error instanceof URIError) return null;
+    throw error;
+  }
+}

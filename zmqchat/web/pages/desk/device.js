@@ -1,0 +1,77 @@
+/** Sets up this device for alerts: reports it to the server, and offers to turn on web push. */
+
+import { currentLanguage, t, watchLanguage } from "../i18n.js";
+import { postSignedIn } from "../net/account.js";
+import { describeError } from "../net/failures.js";
+import { enable, refresh } from "../net/push.js";
+import { Refused, Unreachable } from "../net/rest.js";
+import { byId } from "../ui/dom.js";
+import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/service-worker.js";
+import { Switch } from "../ui/switches.js";
+import { showError, showToast } from "../ui/toasts.js";
+import { saveOfflinePage } from "./offline-page.js";
+
+/** @type {Partial<Record<string, import("../i18n.js").Key>>} by push state */
+const OFFERS = {
+  off: "push_offer.text",
+  needs_install: "push_offer.install",
+  failed: "push_offer.failed",
+};
+
+const installed = matchMedia("(display-mode:standalone)");
+const offer = byId("push-offer", HTMLElement);
+const enableButton = byId("push-offer-enable", HTMLButtonElement);
+
+/** @param {import("../net/protocol.js").Account | null} account null in open mode */
+export function activateDevice(account) {
+  const wantsOffer = new Switch(`push-offer-${account?.user}`, true);
+  const update = async () => {
+    prepareOffline();
+    if (account === null) return;
+    try {
+      const device = { installed: installed.matches, language: currentLanguage() };
+      await postSignedIn("/api/me/device", device);
+      const state = await refresh();
+      if (!account.auditor && (wantsOffer.isOn || state === "failed")) showOffer(state);
+    } catch (error) {
+      // The next start tries again.
+      if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
+    }
+  };
+  enableButton.addEventListener("click", turnOnPush);
+  byId("push-offer-hide", HTMLButtonElement).addEventListener("click", () => {
+    wantsOffer.isOn = false;
+    offer.hidden = true;
+  });
+  watchLanguage(update);
+  installed.addEventListener("change", update); // installing moves this page to the app's window
+  update();
+}
+
+/** @param {string} state */
+function showOffer(state) {
+  const key = OFFERS[state];
+  offer.hidden = key === undefined;
+  enableButton.hidden = state === "needs_install";
+  byId("push-offer-text", HTMLElement).textContent = key ? t(key) : "";
+}
+
+async function turnOnPush() {
+  try {
+    const state = await enable();
+    await prepareOffline();
+    showOffer(state);
+    if (state === "on") showToast(t("push_offer.on"), "good");
+    if (state === "blocked") showError(t("settings.notifications_blocked"));
+  } catch (error) {
+    showError(describeError(error));
+  }
+}
+
+async function prepareOffline() {
+  try {
+    if (await (installed.matches ? startWorker() : findWorker())) await saveOfflinePage();
+  } catch (error) {
+    ignoreBrowserRefusal(error);
+  }
+}

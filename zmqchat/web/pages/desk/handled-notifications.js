@@ -1,0 +1,27 @@
+/** Closes the notifications of this device once they need no more attention. */
+
+import { findWorker, ignoreBrowserRefusal } from "../ui/service-worker.js";
+import { conversationAt } from "./address.js";
+
+let lastState = "";
+
+/**
+ * @param {string | null} shown the open conversation
+ * @param {import("./roster.js").Roster} roster
+ */
+export async function closeHandledNotifications(shown, roster) {
+  const waiting = roster.names.filter((name) => roster.summary(name).case?.waitingSince);
+  // A desk in the background may be out of date, and would close new notifications.
+  const state = document.hasFocus() ? `${waiting.length}/${shown}` : "";
+  if (state === lastState) return;
+  lastState = state;
+  if (state === "") return;
+  const worker = await findWorker();
+  const notifications = await worker?.getNotifications?.().catch(ignoreBrowserRefusal);
+  for (const notification of notifications ?? []) {
+    const { page, isPush } = notification.data;
+    const conversation = conversationAt(page);
+    const isWaiting = conversation === null ? waiting.length > 0 : waiting.includes(conversation);
+    if ((isPush && !isWaiting) || (shown !== null && conversation === shown)) notification.close();
+  }
+}
