@@ -53,7 +53,7 @@ class ChannelTransport:
         if channel is None:
             return SendResult.not_sent(NotSent.INCOMPLETE, "the channel has no address")
         t = Translator(self._settings.config.alerts.language)
-        link = f"{self._base_url()}/desk"
+        link = self._base_url() + DESK_PATH
         return await self._post(
             channel, ChannelMessage(t("channel.test"), [], t("channel.open"), link)
         )
