@@ -44,7 +44,7 @@ class Roster(NamedTuple):
         return agent in self.agents and agent not in self.paused
 
     def is_watching(self, case: UnattendedCase) -> bool:
-        """Whether somebody who is responsible for a case is looking at the desk."""
+        """Whether an agent who is responsible for a case is looking at the desk."""
         if case.assignee in self.looking:
             return True
         if self.is_on_duty(case.assignee):

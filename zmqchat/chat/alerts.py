@@ -54,9 +54,10 @@ def list_contacts(database: Database, config: Config, now_ms: int) -> list[Agent
     subscribed = devices.list_subscribed(database, now_ms)
     contacts = []
     for account in accounts.list_agents(database):
-        if account.role is Role.BOT:
-            continue
         user = account.name
+        is_unused_desk = user == config.support.account and account.password_hash is None
+        if is_unused_desk or account.role is Role.BOT:
+            continue
         own = preferences.get(user, alert_preferences.AlertPreferences())
         ids = [device.id for device in subscribed if device.user == user]
         has_email = bool(config.mail.server and account.email and own.email)
@@ -82,7 +83,7 @@ def _reachable(config: Config, contacts: Sequence[AgentContact]) -> Iterator[Des
 
 
 class Alerter:
-    """Escalates alerts. It writes nothing unless there is somebody to notify."""
+    """Escalates alerts. It writes nothing unless there is a destination to notify."""
 
     def __init__(
         self,

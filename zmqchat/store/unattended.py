@@ -1,4 +1,4 @@
-"""Reads the cases that alerts are about: the customer is waiting, and nobody has taken the case."""
+"""Reads the cases that alerts are about: those that are waiting and have not been taken."""
 
 from __future__ import annotations
 
