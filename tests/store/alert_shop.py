@@ -1,0 +1,120 @@
+"""A shop with three agents: the real store, alert job and senders, in simulated time."""
+
+import asyncio
+import contextlib
+import datetime
+
+import msgspec
+
+from tests.store.stores import draft, opened, send
+from zmqchat.chat.alerts import Alerter
+from zmqchat.config import Config
+from zmqchat.config.cards import CardId
+from zmqchat.outbound.alerts import AlertSender
+from zmqchat.outbound.sender import SendResult
+from zmqchat.protocol.client_events import Role
+from zmqchat.settings.encryption import SecretCipher
+from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.merging import SettingsSources
+from zmqchat.store import accounts, cases, devices
+from zmqchat.store.notifications import Medium
+
+AGENTS = ("anna", "ben", "cleo")
+START_MS = int(datetime.datetime.fromisoformat("2027-03-27T00:00Z").timestamp() * 1000)  # Saturday
+DEFAULTS = {
+    "nodes": [],
+    "auth": {"mode": "accounts"},
+    "mail": {"server": "mail.example:587", "sender": "chat@shop.example"},
+    "alerts": {"team": {"email": "team@shop.example"}},
+    "channels": [{"id": "chat", "secret_file": "unused"}],
+}
+
+
+class _Transport:
+    def __init__(self, shop, medium):
+        self.shop, self.medium = shop, medium
+
+    async def send(self, alert, target):
+        ok = self.shop.deliver(f"{self.medium} {alert.agent or target or 'team'}", alert)
+        return SendResult(ok=ok, status=None, response="")
+
+
+class AlertShop:
+    """Replace ``deliver`` to make deliveries fail."""
+
+    def __init__(self):
+        self.now_ms = START_MS
+        self.arrived = []  # pairs such as ("push anna", alert)
+        self.deliver = self.accept
+        self._starts = 0
+
+    def clock(self):
+        return self.now_ms
+
+    def accept(self, destination, alert):
+        self.arrived.append((destination, alert))
+        return True
+
+    async def open(self, store, config):
+        self.store = store
+        for name in AGENTS:
+            account = await store.write(
+                accounts.add_user, name, role=Role.AGENT, password=None, email=f"{name}@a.example"
+            )
+            phone = devices.DeviceUpdate(subscription=devices.PushSubscription(name, "key", "auth"))
+            await store.write(devices.record_use, name, name, account.password_version, phone)
+        secrets = {CardId("channel", one.id): b"https://chat.example/" for one in config.channels}
+        sources = SettingsSources(config, secrets, SecretCipher(b"s" * 32))
+        self.settings = LiveSettings(sources, store, lambda: None)
+        await self.settings.reload()
+        self.replace_node()
+
+    def replace_node(self):
+        """Continue on a node that knows only what is in the database."""
+        self._starts += 1
+        self.job = Alerter(self.settings, self.store, self.clock, lambda: None).job
+        node = (f"n{self._starts}", self.clock, self.settings.teams.viewer_for)
+        self._senders = [
+            AlertSender(self.store, medium, _Transport(self, medium), *node) for medium in Medium
+        ]
+
+    async def write(self, *customers, text="hello", agent=None):
+        await asyncio.gather(*(send(self.store, draft(c, text, agent=agent)) for c in customers))
+
+    async def act(self, customer, act, agent, **options):
+        await self.store.write(cases.act, customer, act, (agent, agent), **options)
+
+    async def decide(self):
+        if await self.job.is_due():
+            await self.job.step()
+
+    async def after(self, seconds):
+        """Let time pass; return the customer, or the kind and size of a list, by destination."""
+        self.now_ms += seconds * 1000
+        before = len(self.arrived)
+        await self.decide()
+        for sender in self._senders:
+            await sender.poll()
+            await sender.flush()
+        return {to: summarize(alert) for to, alert in self.arrived[before:]}
+
+
+def summarize(alert):
+    return alert.customers[0].account if alert.kind == "waiting" else f"{alert.kind} {alert.total}"
+
+
+def to_agents(medium, content, agents=AGENTS):
+    return {f"{medium} {agent}": content for agent in agents}
+
+
+def to_team(content):
+    return {"mail team": content, "channel chat": content}
+
+
+@contextlib.asynccontextmanager
+async def alert_shop(db, **sections):
+    asyncio.get_running_loop().set_debug(False)  # too slow for this many queries
+    shop = AlertShop()
+    async with opened(db, clock=shop.clock) as store:
+        await shop.open(store, msgspec.convert(DEFAULTS | sections, Config))
+        yield shop
