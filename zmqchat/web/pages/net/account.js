@@ -73,6 +73,8 @@ export async function postSignedIn(path, body) {
  */
 export function goToSignIn(isDisabled = false, path = location.pathname.split("/c/")[0]) {
   const next = `?next=${encodeURIComponent(path)}`;
+  // The desk has further history entries, through which a browser could restore it from its cache.
+  addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
   location.replace(`${SIGN_IN_PATH}${next}${isDisabled ? "&disabled" : ""}`);
 }
 
