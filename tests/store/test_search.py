@@ -368,6 +368,9 @@ async def test_search_is_fast_among_many_messages(
 ) -> None:
     monkeypatch.setattr(search_index, "BATCH_MESSAGES", 5000)
     async with opened(db) as store:
+        statements = store._search._statements  # scale the fixed cost along with the time limit
+        rows = statements.initial_scan_rows * messages // 200_000
+        monkeypatch.setattr(statements, "initial_scan_rows", rows)
         db.fill(messages // 400, messages)
         db.run("UPDATE message SET msg = '我在上海工作' WHERE id = 1234")
         db.run("UPDATE message SET msg = '您的订单已发货' WHERE id % 50 = 7")
