@@ -99,9 +99,6 @@ def test_customer_who_arrived_while_offline_has_a_display_name(
 ) -> None:
     """The name is loaded with the list."""
     desk = shift.open()
-    # The first load reads three lists, and must not find the new customer.
-    wait_for(desk, 3, lambda: shift.asked.urls("/api/conversations"))
-    shift.asked.await_responses("/api/conversations")
     shift.traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE}
     windows.peers.customer(staff.urls[1], "Tess", "anybody?").close()
     wait_for(desk, 1, lambda: shift.traffic.received(MESSAGE))

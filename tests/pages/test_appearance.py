@@ -10,6 +10,7 @@ from playwright.sync_api import FilePayload, Page, expect
 
 from tests.pages.traffic import ERROR, MESSAGE, Traffic, wait_for
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
+from tests.support.browser.sites import finish_animations
 from tests.support.browser.staff import Staff
 from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Key, MarkRead
@@ -42,6 +43,7 @@ def is_accessible(page: Page) -> None:
         page.evaluate(AXE_SCRIPT)
     for theme, options, min_passes in (("dark", {"runOnly": COLOR_RULES}, 1), ("light", {}, 11)):
         page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
+        finish_animations(page)
         passes, violations = page.evaluate(RUN_AXE, options)
         assert not violations, f"{theme}: {violations}"
         assert passes >= min_passes
@@ -94,6 +96,7 @@ def test_the_customers_page_is_accessible(
     customer.enter("Mara")
     customer.say("does not leave")
     expect(customer.bubble("does not leave")).to_be_visible()
+    wait_for(customer, 1, lambda: unsent.sent(MESSAGE))
     customer.page.get_by_role("button", name="Settings").click()
     is_accessible(customer.page)
     customer.page.keyboard.press("Escape")
@@ -268,6 +271,7 @@ def test_toasts_come_and_go(windows: Windows, urls: list[str]) -> None:
     customer.enter("Rita")
     expect(customer.status).to_have_text("Connected")
     traffic.wires[0].close()
+    wait_for(customer, 2, traffic.wires)
     expect(customer.status).to_have_text("Connected")
     traffic.wires[-1].close(4503)
     toast = customer.page.locator(".toast", has_text="Disconnected")

@@ -24,7 +24,7 @@ from tests.pages.test_attachments import (
     send,
 )
 from tests.pages.traffic import MESSAGE, Traffic, wait_for
-from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.pages import CustomerPage, Windows, pause_clock
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -120,8 +120,7 @@ def test_persistent_send_failures_are_reported(windows: Windows, urls: list[str]
     for text in texts:
         expect(customer.bubble(text)).to_contain_text("Not sent yet")
         expect(customer.bubble(text).get_by_role("button", name="Delete")).to_be_visible()
-    now = customer.page.evaluate("Date.now()") / 1000
-    customer.page.clock.pause_at(now + 1)  # no automatic retries from here on
+    pause_clock(customer.page)  # no automatic retries from here on
     line.is_cut = False
     for text in texts:
         customer.bubble(text).get_by_role("button", name="Try again").click()

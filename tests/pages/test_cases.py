@@ -46,10 +46,9 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     """The longest-waiting customer is listed first; both agents see assignments and notes."""
     zoe = new_customer(windows, staff.urls[0], ZOE, "my tent leaks")
     windows.peers.customer(staff.urls[1], YAN, "do you ship to Norway?").close()
-    anna, ben = [
-        staff.desk(windows, staff.hire(name), node=node)
-        for node, name in enumerate(("Anna", "Ben"))
-    ]
+    anna = staff.desk(windows, staff.hire("Anna"))
+    account = staff.hire("Ben")  # another test's Ben may still count as online
+    ben = staff.desk(windows, account, node=1)
     for desk in (anna, ben):  # customers of other tests may be waiting too
         desk.open_tab("Waiting")
         desk.page.get_by_role("searchbox", name="Filter by name").fill("Trail")
@@ -77,7 +76,8 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     expect(ben.page.get_by_role("log")).to_contain_text("a regular of ours\nsince 2019")
     expect(ben.page.get_by_role("log")).to_contain_text("Anna took this conversation")
 
-    anna.page.get_by_role("combobox", name="Give to…").select_option("Ben")
+    expect(anna.page.locator(f"#case-give [value={account}]")).to_have_text("Ben")
+    anna.page.get_by_role("combobox", name="Give to…").select_option(account)
     expect(ben.page.locator("#case-whose")).to_have_text("Yours")
     ben.open_tab("Waiting")
     expect(ben.person(ZOE)).to_contain_text("Urgent")  # the assignee must answer
@@ -136,6 +136,7 @@ def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
     anna.open_tab("All")
     anna.select("Kay Trail")
     give = anna.page.get_by_role("combobox", name="Give to…")
+    expect(give).to_be_enabled()  # the colleagues have loaded
     for keys in (["ArrowDown", "Tab"], ["ArrowDown", "Enter"], ["Space", "ArrowDown", "Enter"]):
         press(anna, "Take")
         expect(anna.page.locator("#case-whose")).to_have_text("Yours")

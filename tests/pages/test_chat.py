@@ -9,7 +9,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import PHONE_WIDTH_PX, CustomerPage, DeskPage, Windows
-from tests.support.client import DESK
 from tests.support.processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -232,26 +231,3 @@ def test_fits_a_phone(windows: Windows, urls: list[str], desk: DeskPage) -> None
         expect(page.get_by_role("button", name="Send")).to_be_in_viewport(ratio=1)
         assert page.evaluate("document.documentElement.scrollWidth") == PHONE_WIDTH_PX
         assert page.locator("#log").evaluate("log => log.scrollWidth - log.clientWidth") == 0
-
-
-def write_many(customer: CustomerPage, name: str, count: int) -> None:
-    """Write messages faster than a person, and wait until all are stored."""
-    customer.page.evaluate(
-        """async ([name, desk, count]) => {
-            const address = `/chatMsg/getWebSocketAddress/${name}`;
-            const socket = new WebSocket((await (await fetch(address)).json()).data);
-            await new Promise((resolve) => { socket.onopen = resolve; });
-            const stored = new Promise((resolve) => {
-                socket.onmessage = ({ data }) => {
-                    if (JSON.parse(data).data.msg === `number ${count}`) resolve();
-                };
-            });
-            for (let number = 1; number <= count; number += 1) {
-                const msg = `number ${number}`;
-                socket.send(JSON.stringify({ msg, sender: name, receiver: desk }));
-            }
-            await stored;
-            socket.close();
-        }""",
-        [name, DESK, count],
-    )

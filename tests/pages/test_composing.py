@@ -202,7 +202,6 @@ def test_every_field_is_guarded(
     """An IME Enter submits no form on any page, in Chrome's or Safari's event order."""
     node = staff.urls[0] if path == "/sign-in" else urls[0]
     page = windows.page(f"{node}{path}")
-    page.wait_for_load_state("networkidle")
     assert page.evaluate(GUARDS) == [[name, True] for name in fields]
 
 

@@ -122,7 +122,8 @@ def test_a_whole_day(windows: Windows, staff: Staff) -> None:
 
     # The next day.
     second.page.clock.install()
-    tomorrow = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)
+    sent_at = second.bubble("from the other tab").locator("time").get_attribute("datetime")
+    tomorrow = datetime.datetime.fromisoformat(str(sent_at)) + datetime.timedelta(days=1)
     second.page.clock.set_fixed_time(tomorrow)
     second.page.reload()
     second.sees("from the other tab")

@@ -99,6 +99,7 @@ def test_draft_is_deleted_when_its_message_is_stored(windows: Windows, urls: lis
     assert kept(customer.page) == {"Cleo D": "on its way"}
     customer.page.reload()
     expect(customer.bubble("on its way")).to_be_visible()
+    wait_for(customer, 2, lambda: held.sent(MESSAGE))
     expect(customer.box).to_have_value("")
     assert kept(customer.page) == {"Cleo D": "on its way"}
     customer.page.reload()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import signal
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -12,12 +13,12 @@ from urllib.error import HTTPError
 from urllib.request import urlopen
 
 import pytest
-from playwright.sync_api import Page, Response, WebSocketRoute, expect
+from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
 from tests.pages.traffic import ACK, MESSAGE, PING, SOCKETS, wait_for
-from tests.support.browser.pages import Windows, pin, unpin
+from tests.support.browser.pages import ADDRESSES, Windows, pin, unpin
 from tests.support.client import DESK
-from tests.support.processes import NO_LIMITS, ClusterProcesses
+from tests.support.processes import NO_LIMITS, PATIENCE_S, ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -220,12 +221,15 @@ def test_too_many_requests(windows: Windows, tmp_path: Path) -> None:
     """Pages lose nothing while rate-limited because of another client at their address."""
     refused: list[str] = []
 
-    def note(response: Response) -> None:
-        if response.status == TOO_MANY_REQUESTS and "getWebSocketAddress" in response.url:
-            refused.append(response.url)
+    def refuse(route: Route) -> None:
+        """Pass on a rejection; even during the flood, the node accepts some requests."""
+        while (response := route.fetch()).status != TOO_MANY_REQUESTS:
+            assert time.monotonic() < deadline
+        route.fulfill(response=response)
+        refused.append(response.url)
 
     def ask_too_much(url: str) -> None:
-        while not refused:
+        while not refused and time.monotonic() < deadline:
             with contextlib.suppress(HTTPError):
                 urlopen(f"{url}/api/online").close()
 
@@ -234,10 +238,12 @@ def test_too_many_requests(windows: Windows, tmp_path: Path) -> None:
     with ClusterProcesses(tmp_path, nodes=1, limits=limits) as cluster:
         (url,) = cluster.urls
         desk = windows.desk(url)
+        customer = windows.customer(url)
+        customer.page.route(ADDRESSES, refuse, times=1)
+        deadline = time.monotonic() + PATIENCE_S
         with ThreadPoolExecutor(OTHERS) as others:
             for _ in range(OTHERS):
                 others.submit(ask_too_much, url)
-            customer = windows.customer(url, prepare=lambda page: page.on("response", note))
             customer.enter("Antje")
             wait_for(customer, 1, refused)
         customer.say("hello")

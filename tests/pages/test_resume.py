@@ -27,6 +27,7 @@ def test_a_customer_is_sent_what_it_missed(windows: Windows, urls: list[str]) ->
     customer.enter("Almut")
     customer.say("one")
     customer.sees("one")
+    customer.wait_for_history()
     desk = windows.peers.agent(urls[1])
     desk.say("missed", to="Almut")
     read: list[Request] = []
@@ -61,6 +62,7 @@ def test_too_much_was_missed(windows: Windows, urls: list[str]) -> None:
     customer.enter("Bert")
     customer.say("one")
     customer.sees("one")
+    customer.wait_for_history()
     windows.peers.agent(urls[1]).say("missed", to="Bert")
     assert customer.texts() == ["one"]
     traffic.wires[0].close()

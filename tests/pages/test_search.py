@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
+from tests.pages.traffic import wait_for
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.processes import wait_until
 
@@ -169,6 +170,7 @@ def test_words_that_are_too_common(windows: Windows, desk: DeskPage) -> None:
     desk.page.clock.install()
     search.find("and")
     expect(search.status).to_have_text("Searching…")
+    wait_for(desk, 3, asked)
     desk.page.clock.fast_forward(20_000)
     expect(search.status).to_contain_text("Add another word")
     assert len(asked) == 3

@@ -134,6 +134,7 @@ def test_divider_marks_messages_that_were_unread_on_opening(
     desk.open_tab("All")
     desk.select("Xena")
     desk.sees("new two")
+    expect(desk.page.locator(".new")).to_be_attached()  # read marks load separately
     assert rows(desk)[-4:] == ["read before", "new", "new one", "new two"]  # type: ignore[arg-type]
     expect(desk.person("Xena")).to_have_attribute("data-unread", "false")
     customer.say("live")
@@ -190,11 +191,13 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     desk.open_tab("All")
     desk.select("Egbert")
     customer.say(*numbered(60))
+    expect(desk.person("Edda").locator(".line")).to_have_text("number 60")
     held: list[Route] = []
     hold_read_marks(desk.page, "Edda", held)
     divider, middle = desk.page.locator(".new"), desk.bubble("number 30")
 
     def becomes_known() -> None:
+        wait_for(desk, 1, held)
         while held:
             held.pop().continue_()
 
@@ -319,7 +322,8 @@ def test_nothing_is_marked_read_while_the_user_is_away(windows: Windows, urls: l
 def test_missed_read_marks_arrive_after_reconnect(windows: Windows, urls: list[str]) -> None:
     traffic = Traffic(lets_in=lambda wire, event: wire.number > 1 or event["key"] != READ)
     customer = windows.customer(urls[0], prepare=traffic.prepare)
-    customer.enter("Abel")
+    with customer.page.expect_response("**/api/conversations/Abel"):  # the initial read marks
+        customer.enter("Abel")
     customer.say("read me")
     customer.sees("read me")
     wait_for(customer, 1, lambda: traffic.received(MESSAGE))

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.traffic import Traffic, wait_for
-from tests.support.browser.pages import CustomerPage, Windows
+from tests.support.browser.pages import CustomerPage, Windows, pause_clock
 from tests.support.browser.staff import Staff
 from tests.support.client import DESK
 
@@ -78,13 +78,18 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
     traffic = Traffic()
     desk = windows.desk(urls[1], prepare=traffic.prepare)
     desk.select("Ursula")
-    desk.page.clock.install()
+    pause_clock(desk.page)
     hint = {"conversation": "Ursula", "typing": False, "viewing": True}
     traffic.wires[0].answer({"key": TYPING, "data": {**hint, "user": DESK, "displayName": "me"}})
     traffic.wires[0].answer({"key": TYPING, "data": {**hint, "user": "eve", "displayName": "Eve"}})
     line = desk.page.locator("#typing")
-    expect(line).to_have_text("Eve looking on")
-    desk.page.clock.run_for(FORGOTTEN_MS - 2000)  # real time also passes
+
+    def render() -> str:
+        desk.page.clock.run_for(20)
+        return line.inner_text()
+
+    wait_for(desk, 1, render)
+    desk.page.clock.run_for(FORGOTTEN_MS - 1000)
     expect(line).to_have_text("Eve looking on")
     desk.page.clock.run_for(2000)
     expect(line).to_have_text("")
@@ -94,7 +99,7 @@ def test_typing_is_refreshed_while_it_lasts(windows: Windows, urls: list[str]) -
     """Every 4 s; an idle draft or a hidden page does not count as typing."""
     traffic = Traffic()
     customer = windows.customer(urls[0], prepare=traffic.prepare)
-    customer.page.clock.install()
+    pause_clock(customer.page)
     customer.enter("Xenia")
     expect(customer.status).to_have_text("Connected")
     customer.box.press_sequentially("so")

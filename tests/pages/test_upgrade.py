@@ -10,8 +10,8 @@ from playwright.sync_api import Page, Response, Route, expect
 
 from tests.compat.releases import LAST, by_release, unpack
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
-from tests.support.clusters import HAPROXY, free_ports
-from tests.support.processes import ClusterProcesses, Process
+from tests.support.clusters import HAPROXY, free_ports, is_listening
+from tests.support.processes import ClusterProcesses, Process, wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -60,6 +60,7 @@ def entrances(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, st
             text += ENTRANCE.format(port=port, documents=documents, files=files)
         (folder / "haproxy.cfg").write_text(text)
         with Process(folder / "haproxy.log", (HAPROXY, "-db", "-f", str(folder / "haproxy.cfg"))):
+            wait_until(lambda: all(map(is_listening, ports)), "the balancer", state=lambda: ports)
             yield dict(zip((*WAYS, "old", "new"), (*urls, *cluster.urls), strict=True))
 
 

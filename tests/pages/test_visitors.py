@@ -145,15 +145,15 @@ def test_invalid_identity_is_discarded(visit: Visit, staff: Staff, how: str) -> 
     expect(customer.status).to_have_text("Connected")
     customer.say("never stored")
     customer.box.fill("a draft")
-    first = bearer(customer)
+    first, user = bearer(customer), customer.identity["user"]
     if how == "forged":
         customer.page.evaluate(FORGE)
-    elif how == "erased":
-        staff.erase(customer.identity["user"])
-    else:
-        staff.set_password(customer.identity["user"], PASSWORD)
-    user = customer.identity["user"]
-    customer.page.reload()
+    customer.page.goto("about:blank")  # a connected page could notice first and reload itself
+    if how == "erased":
+        staff.erase(user)
+    elif how == "replaced by a password":
+        staff.set_password(user, PASSWORD)
+    customer.page.goto(staff.urls[0])
     expect(customer.page.get_by_text(GONE)).to_be_visible()
     starts_over(customer, user)
     visit.traffic.lets_out = lambda _wire, _event: True

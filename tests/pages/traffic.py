@@ -98,10 +98,6 @@ class RequestLog:
         """All requested URLs that contain this part."""
         return [request.url for request in self._of(part)]
 
-    def await_responses(self, part: str) -> None:
-        for request in self._of(part):
-            request.response()
-
     def bodies(self, part: str) -> list[Any]:
         """The bodies posted to matching URLs."""
         return [request.post_data_json for request in self._of(part)]

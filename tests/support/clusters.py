@@ -297,6 +297,11 @@ def _check(*argv: str, text: str = "") -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex((HOST, port)) == 0
+
+
 def free_ports(count: int) -> list[int]:
     """Find consecutive free ports: members need each other's ports before they start."""
     while True:

@@ -3,11 +3,10 @@
 import asyncio
 import contextlib
 import re
-import socket
 
 import pytest
 
-from tests.support.clusters import DOCUMENTED, HAPROXY, HOST, MEMBERS, free_ports
+from tests.support.clusters import DOCUMENTED, HAPROXY, HOST, MEMBERS, free_ports, is_listening
 from tests.support.processes import Process, wait_until
 
 
@@ -20,11 +19,6 @@ async def member_behind(port):
 def send_own_port(_reader, writer):
     writer.write(b"%d" % writer.get_extra_info("sockname")[1])
     writer.close()
-
-
-def is_listening(port):
-    with socket.socket() as probe:
-        return probe.connect_ex((HOST, port)) == 0
 
 
 @pytest.mark.skipif(HAPROXY is None, reason="haproxy is missing")

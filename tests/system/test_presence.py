@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.client import DESK, OriginalClient, V1Client, answer, until
-from tests.support.processes import ClusterProcesses
+from tests.support.processes import PATIENCE_S, ClusterProcesses
 from tests.system.meshes import MESHES
 
 pytestmark = pytest.mark.cluster
@@ -16,6 +16,12 @@ pytestmark = pytest.mark.cluster
 
 async def _online(desk: OriginalClient, names: set[str]) -> None:
     await until(f"{names} online", lambda: set(desk.online_list) == names, lambda: desk.online_list)
+
+
+async def _listed(url: str, names: list[str]) -> None:
+    async with asyncio.timeout(PATIENCE_S):
+        while (await answer(f"{url}/api/online"))["data"] != names:  # noqa: ASYNC110
+            await asyncio.sleep(0.02)
 
 
 async def _desk_at(url: str) -> OriginalClient:
@@ -37,7 +43,7 @@ async def test_customers_of_every_node_come_and_go(
         desk = await _desk_at(first)
         await _online(desk, {"u1", "u2", "both"})
         for url in cluster.urls:
-            assert (await answer(f"{url}/api/online"))["data"] == ["both", "u1", "u2"]
+            await _listed(url, ["both", "u1", "u2"])
         await u1.close()
         await _online(desk, {"u2", "both"})
         cluster.kill("n2")

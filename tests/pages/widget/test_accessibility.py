@@ -12,6 +12,7 @@ from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.sites import (
     DENY_FRAMES,
     Shop,
+    finish_animations,
     is_accessible,
     open_page,
 )
@@ -105,6 +106,7 @@ def test_a_phone_with_large_text(windows: Windows, shop: Shop, kind: str) -> Non
     widget = open_page(windows, shop.origin + shop.page(), script=script)
     widget.launcher.tap()
     widget.is_new()
+    finish_animations(widget.page)
     assert widget.iframe.bounding_box() == {"x": 0, "y": 0, "width": 844, "height": 390}
     can_write(widget.page, widget.frame, ZOOMS[kind])
     expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport(ratio=1)

@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Route, expect
 
-from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
+from tests.pages.traffic import wait_for
+from tests.support.browser.pages import PHONE_WIDTH_PX, ChatPage, Windows
 from tests.support.browser.sites import (
     Shop,
     is_accessible,
@@ -28,6 +29,7 @@ def test_a_slow_network(windows: Windows, shop: Shop) -> None:
     widget.launcher.click()
     expect(widget.frame.locator("html.hosted")).to_have_count(1)
     expect(widget.cover).to_be_visible()
+    wait_for(ChatPage(widget.page), 1, held)
     for route in held:
         route.continue_()
     expect(widget.box).to_be_visible()

@@ -27,7 +27,7 @@ def test_unread_messages(windows: Windows, shop: Shop, agent: Peer) -> None:
     agent.say("we look", to=user)
     widget.sees("we look")
     assert widget.said("unread") == []
-    widget.launcher.click()
+    widget.close()
     widget.is_labelled("Open chat")
     agent.say("one", to=user)
     widget.is_labelled("Open chat, 1 unread")
@@ -35,7 +35,7 @@ def test_unread_messages(windows: Windows, shop: Shop, agent: Peer) -> None:
     widget.is_labelled("Open chat, 2 unread")
     expect(widget.page.locator("zmqchat-widget span")).to_have_text("2")
     assert [one["count"] for one in widget.said("unread")] == [1, 2]
-    messages = [(one["from"], one["text"]) for one in widget.said("message")]
+    messages = [(one["from"], one["text"]) for one in widget.wait_for("message", 4)]
     assert messages == [
         ("customer", "call me back"),
         *(("desk", text) for text in ("we look", "one", "two")),
@@ -43,9 +43,10 @@ def test_unread_messages(windows: Windows, shop: Shop, agent: Peer) -> None:
 
     widget.page.reload()
     widget.is_labelled("Open chat, 2 unread")
+    expect(widget.status).to_have_text("Connected")  # the count may come from the history
     agent.say("three", to=user)
     widget.is_labelled("Open chat, 3 unread")
-    assert [one["text"] for one in widget.said("message")] == ["three"]  # the others are old
+    assert [one["text"] for one in widget.wait_for("message")] == ["three"]  # the others are old
 
     widget.launcher.click()
     widget.is_labelled("Close chat")
@@ -72,7 +73,7 @@ def test_messages_that_were_missed(windows: Windows, shop: Shop, agent: Peer) ->
     widget = Widget(windows.page(shop.origin + shop.page(), prepare=prepare))
     widget.launcher.click()
     widget.say("before")
-    widget.launcher.click()
+    widget.close()
     user = widget.user
     widget.page.route(ADDRESSES, lambda route: route.abort())
     traffic.wires[0].close()
@@ -82,7 +83,7 @@ def test_messages_that_were_missed(windows: Windows, shop: Shop, agent: Peer) ->
     widget.is_labelled("Open chat, 1 unread")
     agent.say("live", to=user)
     widget.is_labelled("Open chat, 2 unread")
-    assert [one["text"] for one in widget.said("message")] == ["before", "live"]
+    assert [one["text"] for one in widget.wait_for("message", 2)] == ["before", "live"]
     states = [one["status"] for one in widget.said("status")]
     assert states[:3] == ["connecting", "online", "waiting"]
     assert states[-1] == "online"

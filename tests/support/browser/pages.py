@@ -28,6 +28,10 @@ Prepare = Callable[[Page], None]
 PHONE_WIDTH_PX = 390
 # Console errors that the browser itself logs when a node is down or rejects a request.
 OUTAGE = re.compile(r"net::ERR_|WebSocket connection to .* failed|status of [45]")
+POLL_MS = 20
+# The load event does not wait for modules, which await their translations.
+HAS_STARTED = "() => !document.querySelector('html.unfilled')"
+HAS_LISTS = """() => !document.querySelector("#online-total:empty, #all-panel[aria-busy=true]")"""
 SEND_ALL = """(box, texts) => {
     for (const text of texts) {
         box.value = text;
@@ -66,6 +70,9 @@ class ChatPage:
 
     def texts(self) -> list[str]:
         return self.page.locator(".message > .text").all_inner_texts()
+
+    def wait_for_history(self) -> None:
+        expect(self.log).to_have_attribute("aria-busy", "false")
 
     def is_connected(self, node: str) -> None:
         expect(self.status).to_have_attribute("data-node", node)
@@ -124,9 +131,14 @@ class DeskPage(ChatPage):
         self.selected = page.locator("#selected")
         self._chosen = False  # whether a test has opened a list
 
+    def wait_for_lists(self) -> None:
+        """Wait until the desk has connected and loaded its lists, or has redirected."""
+        self.page.wait_for_function(HAS_LISTS, polling=POLL_MS)
+
     def open_tab(self, name: str) -> None:
         """Show "Waiting", "Mine", "Online" or "All"."""
         self._chosen = True
+        self.wait_for_lists()
         self.page.locator(f"#{name.lower()}-tab").click()
 
     def person(self, name: str) -> Locator:
@@ -171,7 +183,10 @@ class Windows:
     def desk(
         self, url: str, *, node: str | None = None, prepare: Prepare | None = None
     ) -> DeskPage:
-        return DeskPage(self._open(f"{url}/desk", node, prepare))
+        """Open the desk and wait for its lists; `page` opens one that is not expected to load."""
+        desk = DeskPage(self._open(f"{url}/desk", node, prepare))
+        desk.wait_for_lists()
+        return desk
 
     def page(self, address: str, *, prepare: Prepare | None = None) -> Page:
         return self._open(address, None, prepare)
@@ -209,6 +224,7 @@ class Windows:
         if prepare is not None:
             prepare(page)
         page.goto(address)
+        page.wait_for_function(HAS_STARTED, polling=POLL_MS)
         return page
 
     def _on_console(self, message: ConsoleMessage) -> None:
@@ -217,6 +233,14 @@ class Windows:
         self.console.append(f"{message.text} ({message.location['url']})")
         if not (self._outage_expected and OUTAGE.search(message.text)):
             self.complaints.append(message.text)
+
+
+def pause_clock(page: Page) -> None:
+    """Stop the page's clock, so that only the test advances it."""
+    now_s = page.evaluate("Math.ceil(Date.now() / 1000)")
+    page.clock.set_fixed_time(now_s)  # `pause_at` rejects a time that has passed meanwhile
+    page.clock.pause_at(now_s)
+    page.clock.set_system_time(now_s)
 
 
 ADDRESSES = "**/chatMsg/getWebSocketAddress/**"

@@ -59,6 +59,18 @@ DENY = """for (const name of ["localStorage", "sessionStorage"]) {
     Object.defineProperty(window, name, { get });
 }"""
 DENY_FRAMES = f"if (window !== top) {{ {DENY} }}"
+RECORD_CLOSE = """(root) => {
+    delete root.dataset.closed;
+    addEventListener("message", ({ data }) => {
+        if (data.type === "close") root.dataset.closed = "";
+    });
+}"""
+FINISH_ANIMATIONS = """() => {
+    const widget = document.querySelector("zmqchat-widget")?.shadowRoot;
+    for (const animation of [...document.getAnimations(), ...(widget?.getAnimations() ?? [])]) {
+        if (animation.effect.getTiming().iterations < Infinity) animation.finish();
+    }
+}"""
 AXE_VIOLATIONS = """async () => {
     const { violations } = await axe.run({ resultTypes: ["violations"] });
     return violations.flatMap(({ id, nodes }) =>
@@ -179,6 +191,13 @@ class Widget:
         self.name.press("Enter")
         expect(self.name).to_be_hidden()
 
+    def close(self) -> None:
+        """Close the chat, and wait until its frame has been notified."""
+        root = self.frame.locator("html")
+        root.evaluate(RECORD_CLOSE)
+        self.launcher.click()
+        expect(root).to_have_attribute("data-closed", "")
+
     def is_new(self) -> None:
         """Wait for the empty chat of a new visitor."""
         expect(self.box).to_be_visible()
@@ -233,9 +252,15 @@ def open_page(windows: Windows, address: str, *, script: str = DENY_FRAMES) -> W
     return Widget(page)
 
 
+def finish_animations(page: Page | Frame) -> None:
+    """Skip to their end: an element that fades in has the wrong contrast and position."""
+    page.evaluate(FINISH_ANIMATIONS)
+
+
 def is_accessible(page: Page | Frame) -> None:
     """Run the axe accessibility checks."""
     if not page.evaluate("'axe' in window"):
         page.evaluate(AXE_SCRIPT)
+    finish_animations(page)
     violations = page.evaluate(AXE_VIOLATIONS)
     assert not violations, violations

@@ -353,6 +353,7 @@ function renderWithThread() {
 
 function renderNow() {
   lists.show(chat.name, inbox.hasMore);
+  byId("all-panel", HTMLElement).setAttribute("aria-busy", String(!inbox.isLoaded));
   showSelected(chat.name);
   const { isLoaded, people } = presence;
   const total = isLoaded ? t("desk.total", { count: people.size }) : "";
