@@ -1,0 +1,149 @@
+"""Web push from a real node to a push service on this machine."""
+
+import asyncio
+
+import pytest
+
+from tests.outbound.test_live_settings import admin, post
+from tests.store.stores import draft, store_draft
+from tests.support.accounts import ask, data_of
+from tests.support.client import until
+from tests.support.push_service import PushService
+from tests.web.auth.test_rights import world
+from zmqchat.config.alerts import Alerts
+from zmqchat.outbound import alerts
+from zmqchat.outbound.push import render
+from zmqchat.outbound.texts import Translator
+from zmqchat.protocol import web_push
+from zmqchat.settings import push_key
+from zmqchat.settings.encryption import SecretCipher
+from zmqchat.store import devices, restore_hold
+from zmqchat.store.alerts import Alert, WaitingCustomer
+from zmqchat.store.notifications import NotificationKind
+
+LOCAL_PUSH = {"alerts": Alerts(internal_push=True, show_content=True)}
+
+
+@pytest.fixture
+def service():
+    with PushService() as running:
+        yield running
+
+
+async def get_key(here):
+    return data_of(await ask(f"{here.url}/api/push/key", here["root"]))["key"]
+
+
+async def subscribe(here, service, language="en"):
+    phone = service.subscribe(await get_key(here))
+    await post(here, "push/subscribe", **phone.subscription, language=language)
+    return phone
+
+
+async def device_of(here, user="root"):
+    services = here.node.services
+    (device,) = await services.store.read(devices.list_for_user, user, services.clock.now_ms())
+    return device
+
+
+async def send_test(here):
+    return await post(here, f"me/devices/{(await device_of(here)).id}/test")
+
+
+@pytest.mark.parametrize(
+    ("statuses", "title", "body"),
+    [
+        ([503, 201], "zoe is waiting", "Is the tent in stock?"),
+        ([413, 201], "A customer is waiting", "Open the desk to answer."),
+    ],
+)
+async def test_a_waiting_customer_is_pushed(tmp_path, service, monkeypatch, statuses, title, body):
+    monkeypatch.setattr(alerts, "IDLE_INTERVAL_S", 3600)  # the decision must wake the sender
+    async with world(tmp_path, LOCAL_PUSH) as here:
+        phone = await subscribe(here, service)
+        phone.answer = iter(statuses).__next__
+        await store_draft(here.node.services.store, draft("zoe", "Is the tent in stock?"))
+        sender = here.node.services.outbound.alert_senders[0]
+        await until("a push", lambda: sender.sent > 0, lambda: sender.problem)
+
+        assert phone.messages == [
+            {"title": title, "body": body, "tag": "zoe", "url": "/desk/c/zoe", "lang": "en"}
+        ]
+        first, second = phone.requests
+        assert first["Topic"] == second["Topic"]
+        assert 0 < int(second["TTL"]) <= 900
+        metrics = (await ask(f"{here.url}/metrics", here["root"])).body.decode()
+        assert 'zmqchat_events_sent_total{receiver="push alerts"} 1.0' in metrics
+
+
+async def test_a_device_is_tested_and_unsubscribed(tmp_path, service):
+    async with world(tmp_path, LOCAL_PUSH) as here:
+        phone = await subscribe(here, service, "zh-CN")
+        assert (await send_test(here))["ok"]
+        assert [message["title"] for message in phone.messages] == ["测试通知"]
+        phone.answer = lambda: 400 if "Topic" in phone.requests[-1] else 201
+        assert (await send_test(here))["ok"]
+        phone.answer, phone.response_headers = lambda: 429, {"Retry-After": "30"}
+        assert (await send_test(here))["retryAfterS"] == 30
+        await post(here, "push/unsubscribe")
+        assert (await send_test(here))["reason"] == "incomplete"
+
+        for gone in (404, 410):
+            phone = await subscribe(here, service)
+            phone.answer = lambda status=gone: status
+            assert (await send_test(here))["status"] == gone
+            assert (await device_of(here)).subscription is None
+
+        other = await device_of(here, "anna")
+        assert (
+            await ask(f"{here.url}/api/me/devices/{other.id}/test", admin(here), {})
+        ).code == 404
+
+        phone = await subscribe(here, service)
+        await here.node.services.store.write(restore_hold.begin)
+        assert (await send_test(here))["reason"] == "restore_hold"
+        assert phone.requests == []
+
+
+async def test_internal_push_services_are_rejected_by_default(tmp_path, service):
+    async with world(tmp_path) as here:
+        subscription = service.subscribe().subscription
+        response = await ask(f"{here.url}/api/push/subscribe", admin(here), subscription)
+        assert response.code == 400
+        assert b"endpoint: expected an https" in response.body
+        subscription["endpoint"] = subscription["endpoint"].replace("http:", "https:")
+        await post(here, "push/subscribe", **subscription)
+        assert (await send_test(here))["reason"] == "not_public"
+
+
+async def test_the_key_is_created_once_and_replaced_only_if_unreadable(tmp_path, service):
+    async with world(tmp_path, LOCAL_PUSH) as here:
+        (key,) = set(await asyncio.gather(*(get_key(here) for _ in range(4))))
+        await subscribe(here, service)
+
+        async def key_with_secret(secret):
+            store, cipher = here.node.services.store, SecretCipher(secret)
+            return web_push.public_key(await store.write(push_key.get_or_create, cipher))
+
+        assert await key_with_secret(b"set for the first time") == key
+        assert (await device_of(here)).subscription is not None
+        assert await key_with_secret(b"changed") != key
+        assert (await device_of(here)).subscription is None
+
+
+@pytest.mark.parametrize(
+    ("total", "show_content", "expected"),
+    [
+        (1, False, ("A customer is waiting", "Open the desk to answer.", "/desk/c/shop%3AAda")),
+        (1, True, ("Ada is waiting", "Hello", "/desk/c/shop%3AAda")),
+        (2, False, ("2 customers are waiting", "Open the desk to answer.", "/desk")),
+        (2, True, ("2 customers are waiting", "Ada, Bo", "/desk")),
+        (999, True, ("999 customers are waiting", "Ada, Bo, Cy…", "/desk")),
+    ],
+)
+def test_names_and_words_are_shown_only_if_allowed(total, show_content, expected):
+    names = ["Ada", "Bo", "Cy", "Di"][:total]
+    customers = [WaitingCustomer(f"shop:{name}", name, 0, words="Hello") for name in names]
+    alert = Alert(1, NotificationKind.SUMMARY, 0, "anna", customers, total)
+    message = render(alert, Translator("en"), show_content=show_content)
+    assert (message.title, message.body, message.url) == expected
