@@ -1,0 +1,53 @@
+"""One agent with the desk open on two devices."""
+
+import time
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.traffic import wait_for
+from zmqchat.store import looking
+from zmqchat.store.transactions import open_database
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+SET_VISIBILITY = """(value) => {
+    Object.defineProperty(document, "visibilityState", { value, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"));
+}"""
+
+
+def test_looking_and_away_follow_the_device_in_use(windows, staff):
+    name = staff.hire("Anna")
+    computer = staff.desk(windows, name, prepare=lambda page: page.clock.install())
+    away = computer.page.locator("#away")
+
+    def wait_until_looking(*agents):
+        with open_database(f"sqlite:///{staff.cluster.database}") as transactions:
+
+            def matches():
+                found = looking.list_agents(transactions.database, int(time.time() * 1000))
+                return [found] if found == set(agents) else []
+
+            wait_for(computer, 1, matches)
+
+    wait_until_looking(name)
+    computer.page.evaluate(SET_VISIBILITY, "hidden")
+    wait_until_looking()
+    computer.page.evaluate(SET_VISIBILITY, "visible")
+    wait_until_looking(name)
+    computer.page.clock.fast_forward("05:00")
+    wait_until_looking()
+
+    phone = staff.desk(windows, name, node=1)
+    wait_until_looking(name)
+    with computer.page.expect_response(lambda one: "idle" in (one.request.post_data or "")) as idle:
+        computer.page.clock.fast_forward("10:00")
+    assert idle.value.json()["data"] == {"away": False}
+    expect(away).to_have_attribute("aria-pressed", "false")
+
+    phone.page.goto("about:blank")
+    wait_until_looking()
+    expect(away).to_have_attribute("aria-pressed", "true")
+    computer.page.keyboard.press("Shift")
+    wait_until_looking(name)
