@@ -45,6 +45,7 @@ export class Chat {
   /** @type {OpenConversation | null} */
   #current = null;
   #hasReplied = false; // whether the user has written since opening the conversation
+  #targetRow = ""; // key of the extra row to scroll to once it is loaded
   #scheduleRender = coalesce(() => this.#renderNow());
 
   /**
@@ -75,11 +76,11 @@ export class Chat {
       onPage: (/** @type {Message[]} */ messages) => this.#onPage(messages),
       onChanged: this.#scheduleRender,
       onRefused: (/** @type {Refused} */ refused, /** @type {string} */ conversation) => {
-        this.#thread.initPosition(); // older messages are unavailable
+        this.#stopSeeking(); // older messages are unavailable
         onRefused(refused, conversation);
       },
       onUnreachable: () => {
-        this.#thread.initPosition();
+        this.#stopSeeking();
         onProblem(t("chat.older_failed"));
       },
     };
@@ -167,10 +168,7 @@ export class Chat {
     this.#scheduleRender();
   }
 
-  /**
-   * Scroll to a message in the open conversation.
-   * @param {number} seq
-   */
+  /** @param {number} seq a message in the open conversation to scroll to */
   goTo(seq) {
     if (this.#current === null) return;
     const { name, loaded, oldest, upTo } = this.#current.state;
@@ -179,12 +177,24 @@ export class Chat {
     this.#scheduleRender();
   }
 
+  /** @param {string} key an extra row to scroll to; older messages are loaded as needed */
+  goToRow(key) {
+    this.#targetRow = key;
+    this.#scheduleRender();
+  }
+
+  #stopSeeking() {
+    this.#targetRow = "";
+    this.#thread.initPosition();
+  }
+
   /** Close the open conversation. */
   close() {
     this.#current?.close();
     this.#current = null;
     this.#readReporter.reset();
     this.#hasReplied = false;
+    this.#targetRow = "";
     this.#thread.clear();
     this.#attachments.open(null);
     this.composer.text = "";
@@ -317,7 +327,7 @@ export class Chat {
     const { side, desk } = this.#view;
     this.#hasReplied = true;
     const receiver = side === desk ? this.name : desk;
-    this.#thread.initPosition();
+    this.#stopSeeking();
     this.#thread.scrollToEnd();
     this.#outgoing.send({ conversation: this.name, sender: side, receiver }, text, files);
     this.#renderNow();
@@ -356,6 +366,11 @@ export class Chat {
     if (unread !== null && !this.#thread.isPositioned) this.#scrollToUnread(unread, stored);
     const extraRows = loaded ? this.#extraRows() : [];
     const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
+    const target = extraRows.find(({ key }) => key === this.#targetRow);
+    if (target && inRange.includes(target)) {
+      this.#targetRow = "";
+      this.#thread.seek(target.key);
+    } else if (target) this.#current.loadOlder();
     const rows = buildRows(interleave(stored, unsent), this.#hasReplied ? null : unread, inRange);
     this.#thread.show(rows, this.#current.state, unread?.after ?? Infinity);
     this.#readReporter.report();

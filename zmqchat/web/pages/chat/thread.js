@@ -119,10 +119,10 @@ export class Thread {
 
   /**
    * Scroll to a search result as soon as it is rendered.
-   * @param {number} seq
+   * @param {number | string} key a message's seq, or an extra row's key
    */
-  seek(seq) {
-    this.#targetKey = String(seq);
+  seek(key) {
+    this.#targetKey = String(key);
     this.#isSearchResult = true;
     this.#isFollowing = false;
     this.#isPositioned = true;

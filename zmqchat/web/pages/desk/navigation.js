@@ -53,14 +53,18 @@ export class Navigation {
   }
 
   /**
+   * Open a conversation at a message or a case entry, ready for a reply.
    * @param {string} name
-   * @param {number} seq the message to show; 0 for the default position
+   * @param {number} [seq] the message to show; 0 for the default position
+   * @param {number | null} [entry] id of the case entry to show
    */
-  jump(name, seq) {
+  jump(name, seq = 0, entry = null) {
     const { chat, panes, select } = this.#components;
     if (name === chat.name && seq > 0) chat.goTo(seq);
     else select(name, seq);
+    if (entry !== null) chat.goToRow(`entry ${entry}`);
     panes.showChat();
+    focusComposer();
   }
 
   /** @param {1 | -1} delta offset in the current list */
