@@ -72,3 +72,9 @@ def test_minified_scripts_are_still_valid() -> None:
     command = [node, "--experimental-vm-modules", "--eval", PARSE_MODULES]
     checked = subprocess.run(command, input=json.dumps(sources), capture_output=True, text=True)
     assert checked.stdout == "broken.js: SyntaxError\n", checked.stderr
+
+
+def test_a_stylesheet_includes_the_files_it_imports(tmp_path: Path) -> None:
+    (tmp_path / "part.css").write_text("a { top: 0; }")
+    (tmp_path / "page.css").write_text('@import "part.css";\nb { top: 0; }')
+    assert read_minified(tmp_path / "page.css") == b"a{top:0}b{top:0}"

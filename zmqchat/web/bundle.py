@@ -10,6 +10,8 @@ imports. The texts in ``i18n/`` are left out: a browser loads only those of its 
 
 A module that is only imported as ``() => import("./module.js")`` is lazy. The lazy modules of a
 page form a second script, which is loaded on first use; see ``ui/on-demand.js``.
+
+In a stylesheet, ``@import "name.css";`` is replaced by that file.
 """
 
 from __future__ import annotations
@@ -34,6 +36,7 @@ _MODULE = r'"(?P<module>\.{1,2}/(?!i18n/)(?:[\w-]+/)?[\w-]+\.js)"'
 _IMPORT = re.compile(rf"import(?:\{{(?P<names>[^}}]*)\}}from)?{_MODULE};?")
 _DYNAMIC_IMPORT = re.compile(rf"(?P<lazy>\(\)=>)?\bimport\({_MODULE}\)")
 _EXPORT = re.compile(r"\bexport (?=(?:async )?(?:function|class|const) (?P<name>\w+))")
+_CSS_IMPORT = re.compile(rb'@import ?"([\w-]+\.css)";')
 
 _WIDGET = (
     "widget/i18n.js",
@@ -68,10 +71,13 @@ class PageScripts(NamedTuple):
 
 def read_minified(path: Path) -> bytes:
     """Return the current content of a file without comments and indentation."""
-    return _minify_cached(path, path.stat().st_mtime_ns)
+    content = _minify_cached(path, path.stat().st_mtime_ns)
+    if path.suffix != ".css":
+        return content
+    return _CSS_IMPORT.sub(lambda match: read_minified(path.with_name(match[1].decode())), content)
 
 
-@functools.lru_cache(maxsize=256)
+@functools.lru_cache(maxsize=512)  # large enough to cache every file
 def _minify_cached(path: Path, _changed_ns: int) -> bytes:
     minify = _MINIFY.get(path.suffix)
     text = path.read_bytes()

@@ -41,7 +41,7 @@ export const observers = [];
  *
  * @typedef {object} SessionObserver
  * @property {(event: any) => void} onEvent
- * @property {(state: import("../net/connection.js").State) => void} onState
+ * @property {(state: import("../net/connection.js").State) => void} [onState]
  *
  * @typedef {object} SessionOptions
  * @property {string | null} [agent] display name of the signed-in agent
@@ -84,7 +84,7 @@ export function startSession(user, options = {}) {
     onState: (state) => {
       status.show(state);
       showConnectionToast(state.name, status.text);
-      for (const observer of observers) observer.onState(state);
+      for (const observer of observers) observer.onState?.(state);
       if (state.name === "online") return;
       chat.disconnected();
       options.onDisconnected?.();

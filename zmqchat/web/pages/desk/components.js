@@ -1,0 +1,266 @@
+/** Creates the desk's components and connects them to each other. */
+
+import { goToSignIn } from "../net/account.js";
+import { onDisabled, requireSignIn } from "./agent.js";
+import { AwayStatus } from "./away.js";
+import { ChangeSync } from "./changes.js";
+import { Checklist } from "./checklist.js";
+import { ClosedStrip } from "./closed-strip.js";
+import { deskPath } from "./address.js";
+import { CustomerDetails } from "./customer-details.js";
+import { CustomerPanel } from "./customer-panel.js";
+import { byId, coalesce } from "../ui/dom.js";
+import { CaseBar } from "./case-bar.js";
+import { CaseEntries, entryText } from "./entries.js";
+import { Inbox } from "./inbox.js";
+import { Lists } from "./lists.js";
+import { LookingReporter } from "./looking.js";
+import { Mentions, showMention } from "./mentions.js";
+import { Navigation } from "./navigation.js";
+import { MessageAlerts } from "../ui/notices.js";
+import { Panes } from "./panes.js";
+import { Presence } from "./presence.js";
+import { KEY } from "../net/protocol.js";
+import { Refused, Unreachable } from "../net/rest.js";
+import { ErasureHandler } from "./removal.js";
+import { ReplyPicker } from "./replies.js";
+import { Roster } from "./roster.js";
+import { Search } from "./search.js";
+import { accounts, api, credentials, desk, names, startSession } from "../chat/session.js";
+import { SetupStatus } from "../ui/setup-status.js";
+import { recordActivity } from "../ui/visibility.js";
+import { NoteForm } from "./note-form.js";
+import { Team } from "./team.js";
+import { TeamDirectory } from "./team-directory.js";
+import { TypingTracker, TypingReporter } from "../chat/typing.js";
+
+/** @type {(() => void)[]} called shortly after any change */
+export const renderers = [];
+export const render = coalesce(() => {
+  for (const renderer of renderers) renderer();
+});
+export const account = accounts ? await requireSignIn() : null;
+if (account) credentials.useCookie(account.xsrf);
+export const isReadOnly = account?.auditor ?? false;
+byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
+
+const log = byId("log", HTMLElement);
+export const roster = new Roster();
+/** @type {Set<string>} accounts whose display names were requested */
+const requestedNames = new Set();
+export const presence = new Presence((node) => api.listOnline(node), names, render);
+export const inbox = new Inbox(api, roster, names, render, (removed) => removal.removeFromLists(removed));
+export const typingTracker = new TypingTracker(account?.user ?? desk, render);
+export const customer = new CustomerPanel(api, { roster, presence, names, typingTracker }, render);
+export const details = new CustomerDetails(api, render, onCase);
+export const away = account && !isReadOnly ? new AwayStatus(api, account.user) : null;
+export const looking = new LookingReporter((event) => connection.send(event));
+export const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
+export const team = account ? new Team(account.user, names, () => api.listTeam(), render) : null;
+export const directory = account ? new TeamDirectory(account.user, api, renderWithThread) : null;
+export const mentions =
+  account && team
+    ? new Mentions(api, account, {
+        colleagues: () => team.others,
+        shown: () => (log.clientHeight > 0 ? chat.name : null),
+        onChanged: render,
+      })
+    : null;
+export const caseBar = new CaseBar(api, team, directory, onCase);
+/** @type {import("./entries.js").NameLookup} */
+const getName = {
+  agent: (user) => team?.getName(user) ?? user,
+  team: (id) => directory?.getName(id) || id,
+};
+export const entries = new CaseEntries(
+  api,
+  getName,
+  renderWithThread,
+  (name) => removal.closeHidden(name),
+);
+new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
+  put: (text) => chat.composer.replaceText(text),
+  names: () => {
+    const customer = chat.name ?? "";
+    const name = accounts && !names.has(customer) ? "" : names.get(customer);
+    return { name, agent: account?.displayName ?? desk };
+  },
+  customer: () => ({ message: chat.lastReceivedText, language: details.language }),
+});
+export const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
+export const lists = new Lists(
+  { roster, presence, names, typingTracker, team, directory, mentions },
+  {
+    desk,
+    isReadOnly,
+    hasDraft: (name) =>
+      (name !== chat.name && chat.hasDraft(name)) || noteForm.hasDraft(name),
+    onSelect: (name, byPointer) => navigation.open(name, byPointer),
+    onMore: () => reportErrors(inbox.loadMore()),
+    onChanged: render,
+  },
+);
+export const buttons = {
+  back: byId("back", HTMLButtonElement),
+  details: byId("details", HTMLButtonElement),
+  close: byId("close-details", HTMLButtonElement),
+  next: byId("case-next", HTMLButtonElement),
+};
+export const panes = new Panes(byId("desk", HTMLElement), buttons, {
+  focusList: () => lists.focus(),
+  onChanged: () => typingReporter.report(),
+});
+export const search = new Search({
+  api,
+  names,
+  onJump: (name, seq) => navigation.jump(name, seq),
+  findByName: lists.findByName.bind(lists),
+});
+export const alerts = new MessageAlerts({
+  isIncoming: ({ sender }) => sender !== desk && !isReadOnly,
+  isOpen: (conversation) => conversation === chat.name && log.clientHeight > 0,
+  getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
+  onOpen: (name) => navigation.open(name),
+  getUrl: deskPath,
+});
+export const closedStrip = new ClosedStrip(api, (name) => navigation.goTo(name));
+export const changes = new ChangeSync({
+  send: (event) => connection.send(event),
+  onHeads: (heads) => {
+    for (const head of heads) roster.onHeadChange(head);
+    catchUp(heads.map(({ conversation }) => conversation));
+    render();
+  },
+  onReload: () => reportErrors(inbox.reload()),
+});
+
+const session = startSession(account?.user ?? desk, {
+  agent: account?.displayName ?? desk,
+  extraRows: () => entries.extraRows,
+  onErased: (conversation) => removal.onErased(conversation),
+  onNotFound: (conversation) => removal.closeHidden(conversation),
+  beforeSend: (event) => (isReadOnly && event.key === KEY.READ ? null : event),
+  onRead: markReadByDesk,
+  onDisconnected: () => {
+    changes.disconnected();
+    away?.disconnected();
+  },
+  onEnded: (closeKind) => {
+    if (account && closeKind === "banned") onDisabled(account.user);
+  },
+  onSignIn: account ? () => goToSignIn() : undefined,
+});
+export const chat = session.chat;
+export const connection = session.connection;
+
+export const typingReporter = new TypingReporter({
+  send: (event) => connection.send(event),
+  field: byId("text", HTMLTextAreaElement),
+  isViewing: () => document.hasFocus() && log.clientHeight > 0,
+});
+/** @type {Navigation} */
+export const navigation = new Navigation({ chat, lists, panes, search, select });
+/** @type {ErasureHandler} */
+export const removal = new ErasureHandler(
+  { caseBar, chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
+  { close: closeConversation, onChanged: render },
+);
+
+/**
+ * Load missing display names and latest messages, which only the conversation list provides.
+ * @param {string[]} conversations the conversations named in an event
+ */
+export function catchUp(conversations) {
+  const nameless = accounts ? conversations.filter((name) => !names.has(name)) : [];
+  const missing = nameless.filter((name) => !requestedNames.has(name)); // request only once
+  for (const name of missing) requestedNames.add(name);
+  if (missing.length > 0 || roster.hasGaps) reportErrors(inbox.catchUp());
+}
+
+/** @param {import("../net/protocol.js").CaseChange} change */
+export function onCase(change) {
+  const { conversation, entry } = change;
+  const count = roster.summary(conversation).case?.entries ?? Infinity;
+  if (mentions && change.case.entries > count + (entry ? 1 : 0)) reportErrors(mentions.reload());
+  roster.onCaseChange(change);
+  reportErrors(entries.onCaseChange(change));
+  if (entry?.kind === "block" || entry?.kind === "unblock") {
+    reportErrors(details.onProfileChanged(conversation));
+  }
+  catchUp([conversation]);
+  reportErrors(directory?.reloadIfUnknown(change.case.team));
+  const isAutoAssigned = entry?.reason && entry.to === account?.user;
+  if (entry && (isAutoAssigned || mentions?.add(conversation, entry))) {
+    onMention(conversation, entry);
+  }
+  render();
+}
+
+/**
+ * @param {string} conversation
+ * @param {import("../net/protocol.js").CaseEntry} entry an entry addressed to this agent
+ */
+function onMention(conversation, entry) {
+  const msg = entry.msg || entryText(entry, getName);
+  alerts.onMention(conversation, { ...entry, msg });
+  showMention(entry, names.get(conversation), () => navigation.goTo(conversation));
+}
+
+/**
+ * @param {string} conversation
+ * @param {number} seq
+ */
+export function markReadByDesk(conversation, seq) {
+  roster.markReadByDesk(conversation, seq);
+  render();
+}
+
+/**
+ * @param {string} name
+ * @param {number} [from] seq of the message to begin with
+ */
+function select(name, from = 0) {
+  recordActivity();
+  mentions?.open(name);
+  if (name !== chat.name) openConversation(name, from);
+}
+
+/**
+ * @param {string} name
+ * @param {number} [from] seq of the message to begin with
+ */
+export function openConversation(name, from) {
+  panes.saveConversation(name);
+  chat.open(name, from);
+  chat.composer.setVisible(!isReadOnly);
+  typingReporter.open(name);
+  noteForm.open(name);
+  reportErrors(entries.open(name));
+  reportErrors(details.open(name));
+  reportErrors(directory?.reloadIfStale());
+  render();
+}
+
+export function closeConversation() {
+  panes.saveConversation(null);
+  chat.composer.setVisible(false);
+  panes.showLists();
+  typingReporter.open(null);
+  chat.close();
+  render();
+}
+
+function renderWithThread() {
+  chat.extraRowsChanged();
+  render();
+}
+
+/** @param {Promise<void> | undefined} request */
+export async function reportErrors(request) {
+  try {
+    await request;
+  } catch (error) {
+    if (error instanceof Refused) session.onRefused(error);
+    else if (!(error instanceof Unreachable)) throw error; // Unreachable was already retried
+  }
+}

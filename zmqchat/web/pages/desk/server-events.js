@@ -1,0 +1,99 @@
+/** Dispatches server events to the desk's components. */
+
+import { currentAccount } from "../net/account.js";
+import { KEY } from "../net/protocol.js";
+import { desk, names, observers } from "../chat/session.js";
+import { showForRole } from "../ui/app-header.js";
+import {
+  alerts,
+  away,
+  catchUp,
+  changes,
+  chat,
+  details,
+  directory,
+  entries,
+  inbox,
+  isReadOnly,
+  looking,
+  markReadByDesk,
+  mentions,
+  onCase,
+  presence,
+  removal,
+  render,
+  reportErrors,
+  roster,
+  search,
+  setup,
+  team,
+  typingReporter,
+  typingTracker,
+} from "./components.js";
+
+/** @type {Record<number, (event: any) => void>} */
+const handlers = {
+  [KEY.WELCOME]: ({ data }) => {
+    alerts.connected(data.time);
+    reportErrors(presence.follow(data.nodes[0]));
+    changes.connected(data.time);
+    typingReporter.connected();
+    away?.connected();
+    looking.connected(data);
+    setup?.refresh();
+    mentions?.connected();
+    reportErrors(directory?.reload());
+    reportErrors(entries.open(chat.name)); // entries may have been missed
+    if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));
+  },
+  [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
+  [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),
+  [KEY.MESSAGE]: ({ data }) => {
+    roster.onMessage(data);
+    typingTracker.onMessage(data);
+    alerts.onMessage(data);
+    catchUp([data.conversation]);
+    render();
+  },
+  [KEY.CASE]: ({ data }) => {
+    roster.unhide(data.conversation);
+    onCase(data);
+  },
+  [KEY.HIDDEN]: ({ data }) => {
+    if (data.conversation === null) reportErrors(onAccessChanged());
+    else removal.onHidden(data.conversation);
+  },
+  [KEY.CUSTOMER]: ({ data }) => {
+    names.update({ [data.conversation]: data.displayName });
+    reportErrors(details.onProfileChanged(data.conversation));
+  },
+  [KEY.TEAM]: ({ data }) => {
+    away?.onTeamEvent(data.here);
+    if (team) reportErrors(team.onTeamEvent(data.here, data.gone).then(() => mentions?.update()));
+  },
+  [KEY.TYPING]: ({ data }) => typingTracker.onTyping(data),
+  [KEY.READ]: ({ data }) => {
+    if (data.reader === desk) markReadByDesk(data.conversation, data.seq);
+  },
+  [KEY.RESUME]: ({ data }) => {
+    if (data.heads) changes.onResponse(data);
+  },
+  [KEY.ERASED]: ({ data }) => {
+    if (data.conversation === null) reportErrors(removal.onUnknownErased());
+    else removal.onErased(data.conversation);
+  },
+};
+
+export function handleServerEvents() {
+  observers.push({ onEvent: (event) => handlers[event.key]?.(event) });
+}
+
+/** Reload everything that depends on the agent's teams and role. */
+async function onAccessChanged() {
+  search.close();
+  const loads = [inbox.reload(), presence.reload(), directory?.reload(), mentions?.reload()];
+  for (const load of [...loads, entries.open(chat.name)]) reportErrors(load);
+  const current = await currentAccount();
+  if (Boolean(current.auditor) === isReadOnly) showForRole(current);
+  else location.reload();
+}
