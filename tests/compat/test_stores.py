@@ -25,7 +25,7 @@ from zmqchat.store import (
     announcements,
     audit_log,
     backup,
-    cases,
+    case_entries,
     conversations,
     customer_profile,
     event_queue,
@@ -161,7 +161,7 @@ async def test_records_introduced_by_the_last_release_are_readable(old: Old) -> 
         assert (ours.case.status, ours.case.assignee, ours.case.urgent) == ("open", "ben", True)
         assert ours.case.waiting_since is not None
         assert rude.case.status == "done"
-        entries = await store.read(cases.list_entries, "mia")
+        entries = await store.read(case_entries.list_entries, "mia")
         assert [(one.kind, one.msg) for one in entries] == [
             ("done", ""),
             ("good", "Quick!"),

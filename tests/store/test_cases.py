@@ -12,7 +12,7 @@ from tests.store.stores import TempDatabase, draft, one_batch, opened, send, sto
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Status
 from zmqchat.protocol.client_events import Role, iso_time
-from zmqchat.store import accounts, audit_log, cases, conversations
+from zmqchat.store import accounts, audit_log, case_entries, cases, conversations
 
 ANNA, BEN = ("anna", "Anna"), ("ben", "Ben")
 OPEN, DONE = Status.OPEN, Status.DONE
@@ -139,7 +139,7 @@ async def test_only_one_of_two_agents_takes_a_case(db: TempDatabase) -> None:
         assert (await store.read(conversations.get_states, ["u1"]))[0].case == case
         taken, _ = await store.write(cases.act, "u1", Act.TAKE, BEN, seen="anna")
         assert taken.assignee == "ben"
-        entries = await store.read(cases.list_entries, "u1")
+        entries = await store.read(case_entries.list_entries, "u1")
         assert [(entry.kind, entry.agent) for entry in entries] == [
             ("take", "Anna"),
             ("take", "Ben"),
@@ -180,8 +180,8 @@ async def test_note_is_idempotent_and_does_not_end_wait(db: TempDatabase) -> Non
             case, entry = await store.write(cases.add_note, "u1", ANNA, "a VIP", "c1")
             assert (entry.kind, entry.msg, entry.agent) == (NOTE, "a VIP", "Anna")
             assert (_shown(case), case.entries) == (_shown(before), 1)
-        assert await store.read(cases.list_entries, "u1") == [entry]
-        assert await store.read(cases.list_entries, "u1", entry.id) == []
+        assert await store.read(case_entries.list_entries, "u1") == [entry]
+        assert await store.read(case_entries.list_entries, "u1", entry.id) == []
 
 
 async def test_waiting_list_has_longest_wait_first(db: TempDatabase) -> None:
@@ -279,7 +279,7 @@ async def test_assignments_and_mentions_are_listed_until_agent_acts(db: TempData
         await store.write(cases.add_note, "u3", BEN, "@anna", None)
 
         async def found(agent: str, since_ms: int = 0) -> list[tuple[str, str]]:
-            rows = await store.read(cases.addressed_to, agent, since_ms)
+            rows = await store.read(case_entries.addressed_to, agent, since_ms)
             return [(customer, entry.msg) for customer, entry in rows]
 
         assert await found("ben") == [("u1", ""), ("u2", "@ben, please look")]

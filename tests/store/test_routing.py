@@ -12,7 +12,7 @@ from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, AssignmentReason, Route
 from zmqchat.protocol.client_events import Role
-from zmqchat.store import accounts, assignment, bots, cases
+from zmqchat.store import accounts, assignment, bots, case_entries, cases
 from zmqchat.store.assignment import Assignment
 from zmqchat.store.routing import Router
 from zmqchat.store.visibility import Viewer
@@ -90,7 +90,7 @@ async def test_giving_a_case_to_a_team(db):
             case, entry = await store.write(cases.act, "u", Act.GIVE, ANNA, **change)
             assert (case.team, case.assignee) == expected
             assert entry.team == change.get("team")
-            assert (await store.read(cases.list_entries, "u"))[-1] == entry
+            assert (await store.read(case_entries.list_entries, "u"))[-1] == entry
 
 
 async def test_access_is_checked_inside_the_transaction(db):

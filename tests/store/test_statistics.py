@@ -17,7 +17,7 @@ from tests.store.stores import TempDatabase, draft, one_batch, opened, send, sto
 from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Act, Rating
 from zmqchat.protocol.client_events import Role
-from zmqchat.store import accounts, cases, statistics
+from zmqchat.store import accounts, case_entries, cases, statistics
 
 DAY_MS = 24 * 3600 * 1000
 NAMES = ["shop:1", "shop:2", "forum:1", "v-1@shop", "v-2@b2b", "v-3", "u:v", "ann"]
@@ -201,7 +201,7 @@ async def test_rating_can_be_changed_while_case_is_closed(db: TempDatabase) -> N
             assert after.entries > before.entries  # so that pages read them again
             assert await store.read(cases.find_rating, "u1") == second
             await store_draft(store, draft("u1", "one more thing"))
-        entries = await store.read(cases.list_entries, "u1")
+        entries = await store.read(case_entries.list_entries, "u1")
         assert [(one.kind, one.msg) for one in entries] == [("done", ""), ("good", "sorry")] * 2
 
 

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from peewee import JOIN, fn
 
 from zmqchat.protocol.cases import Act, AssignmentReason, Case, Entry
-from zmqchat.store import cases, settings
+from zmqchat.store import case_entries, cases, settings
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -126,12 +126,12 @@ def assign(
                 continue
             name = case.conversation
             unchanged = (table.customer == name) & (table.case_version == case.version)
-            if not cases.update_case(database, now_ms, unchanged, {table.assignee: agent}):
+            if not case_entries.update_case(database, now_ms, unchanged, {table.assignee: agent}):
                 continue
             if agent is not None:
                 counts[agent] += 1
             kind = Act.GIVE_BACK if agent is None else Act.GIVE
-            changes[name] = cases.add_entry(
+            changes[name] = case_entries.add_entry(
                 database, now_ms, name, kind, SYSTEM_AUTHOR, to=agent, reason=str(reason)
             )
     return changes

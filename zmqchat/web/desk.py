@@ -11,7 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.names import check_name, is_blank, parse_name
-from zmqchat.store import accounts, cases, conversations, looking, replies
+from zmqchat.store import accounts, case_entries, cases, conversations, looking, replies
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.visibility import visible
 from zmqchat.web.auth.rights import Right
@@ -109,7 +109,7 @@ class CaseEntriesHandler(ApiHandler):
         after = self.number("after", 0, MAX_NUMBER) or 0
         conversation, store = await self.checked_conversation(user), self.services.store
         states = await store.read(conversations.get_states, [conversation])
-        rows = await store.read(cases.list_entries, conversation, after)
+        rows = await store.read(case_entries.list_entries, conversation, after)
         await self.log_read(ReadKind.OPENED, conversation)
         await self.respond_large(rows, case=states[0].case if states else None)
 
@@ -158,7 +158,7 @@ class MentionsHandler(ApiHandler):
         store = self.services.store
         since_ms = await store.time_ms() - cases.WEEK_MS
         rows = await store.read(
-            cases.addressed_to, self.caller.user, since_ms, visible(self.viewer)
+            case_entries.addressed_to, self.caller.user, since_ms, visible(self.viewer)
         )
         await self.respond_large([Mention(*row) for row in rows])
 
