@@ -1,6 +1,7 @@
 /** Loads rarely used modules after the page has started; see web/bundle.py. */
 
 import { t } from "../i18n.js";
+import { byId, make } from "./dom.js";
 import { showError } from "./toasts.js";
 
 /**
@@ -22,4 +23,22 @@ export function onDemand(load) {
     if (module === null) showError(t("desk.not_loaded"));
     return module;
   };
+}
+
+/** @type {Map<string, Promise<unknown>>} */
+const stylesheets = new Map();
+
+/**
+ * Load a lazy module's stylesheet. If that fails, the module still works, unstyled.
+ * @param {string} name a file in styles/
+ */
+export async function loadStyles(name) {
+  if (!stylesheets.has(name)) {
+    const link = make("link");
+    link.rel = "stylesheet";
+    link.href = new URL(name, byId("tokens", HTMLLinkElement).href).href;
+    stylesheets.set(name, new Promise((resolve) => (link.onload = link.onerror = resolve)));
+    document.head.append(link);
+  }
+  await stylesheets.get(name);
 }

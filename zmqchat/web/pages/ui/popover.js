@@ -1,0 +1,87 @@
+/**
+ * A panel next to the button that opened it; on phones, a sheet. Escape or a click outside closes
+ * it, and the focus returns. It is a modal dialog, because Safari 15 lacks the Popover API.
+ */
+
+import { t } from "../i18n.js";
+import { icon, make } from "./dom.js";
+import { loadStyles } from "./on-demand.js";
+
+await loadStyles("popover.css");
+
+const MARGIN_PX = 8;
+
+export class Popover {
+  element = make("dialog", "popover");
+  #anchor;
+  #onClose;
+
+  /**
+   * Open a popover.
+   * @param {object} options
+   * @param {string} options.id
+   * @param {string} options.title
+   * @param {HTMLElement} options.anchor if it is hidden, the popover opens at the top of the page
+   * @param {Node[]} options.content
+   * @param {Node[]} [options.actions] shown next to the title
+   * @param {HTMLElement} [options.focus]
+   * @param {() => void} [options.onClose]
+   */
+  constructor({ id, title, anchor, content, actions = [], focus, onClose }) {
+    const { element } = this;
+    this.#anchor = anchor;
+    this.#onClose = onClose;
+    document.getElementById(id)?.dispatchEvent(new Event("close")); // opened twice while loading
+    element.id = id;
+    element.setAttribute("aria-label", title);
+    const head = make("div", "popover-head", make("h2", "", title), ...actions);
+    head.append(this.#makeCloseButton());
+    element.append(make("div", "popover-body", head, ...content));
+    this.#listen();
+    document.body.append(element);
+    anchor.setAttribute("aria-expanded", "true");
+    element.showModal();
+    this.#place();
+    focus?.focus();
+  }
+
+  close() {
+    if (!this.element.isConnected) return;
+    this.element.close();
+    this.element.remove();
+    removeEventListener("resize", this.#place);
+    this.#anchor.setAttribute("aria-expanded", "false");
+    this.#onClose?.();
+  }
+
+  #makeCloseButton() {
+    const button = make("button", "quiet", icon("remove"));
+    button.setAttribute("aria-label", t("files.close"));
+    button.addEventListener("click", () => this.close());
+    return button;
+  }
+
+  #listen() {
+    const { element } = this;
+    let pressedBackdrop = false; // a text selection may also end on the backdrop
+    element.addEventListener("pointerdown", ({ target }) => (pressedBackdrop = target === element));
+    element.addEventListener("click", ({ target, detail }) => {
+      if (pressedBackdrop && target === element && detail < 2) this.close();
+    });
+    element.addEventListener("keydown", (event) => event.stopPropagation()); // no page shortcuts
+    for (const type of ["cancel", "close"]) element.addEventListener(type, () => this.close());
+    addEventListener("resize", this.#place);
+  }
+
+  /** Align with the anchor, on the side that has more room. */
+  #place = () => {
+    const { style, dataset, offsetWidth } = this.element;
+    const { top, bottom, left, width } = this.#anchor.getBoundingClientRect();
+    const isAbove = top > innerHeight - bottom;
+    const spare = innerWidth - offsetWidth;
+    const x = width === 0 ? spare / 2 : Math.min(left, spare - MARGIN_PX);
+    dataset.side = isAbove ? "above" : "below";
+    style.setProperty("--popover-x", `${Math.max(x, MARGIN_PX)}px`);
+    style.setProperty("--popover-y", `${(isAbove ? innerHeight - top : bottom) + MARGIN_PX}px`);
+  };
+}
