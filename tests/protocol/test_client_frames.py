@@ -113,6 +113,10 @@ def test_resume_responses() -> None:
                         "entries": 1,
                         "urgent": False,
                         "team": None,
+                        "labels": [],
+                        "snoozed": False,
+                        "snoozedUntil": None,
+                        "reminder": None,
                     },
                 }
             ],

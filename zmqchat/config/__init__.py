@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from zmqchat.config.alerts import Alerts
 from zmqchat.config.channels import ChannelConfig
+from zmqchat.config.desk import AutoClose, DeskConfig
 from zmqchat.config.formats import parse_address, sqlite_path
 from zmqchat.config.limits import AgentLimits, CustomerLimits, Limits
 from zmqchat.config.loading import NODE_VARIABLE, default_config, effective_log, join, load

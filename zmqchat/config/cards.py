@@ -17,6 +17,7 @@ import msgspec
 
 from zmqchat.config.alerts import Alerts
 from zmqchat.config.channels import ChannelConfig
+from zmqchat.config.desk import DeskConfig
 from zmqchat.config.key_specs import EDITABLE, KeySpec, keys
 from zmqchat.config.outbound import Mail, Webhook
 from zmqchat.config.schema import Config
@@ -39,6 +40,7 @@ DEFAULTS: dict[str, msgspec.Struct] = {
     "routing": Routing(),
     "read_log": ReadLog(),
     "alerts": Alerts(),
+    "desk": DeskConfig(),
 }
 LIST_SECTIONS = ("site", "webhook", "team", "channel")
 SINGLE_SECTIONS = tuple(section for section in DEFAULTS if section not in LIST_SECTIONS)

@@ -13,6 +13,7 @@ import msgspec
 
 from zmqchat.config.alerts import Alerts
 from zmqchat.config.channels import ChannelConfig
+from zmqchat.config.desk import DeskConfig
 from zmqchat.config.formats import (
     DATABASE,
     LABEL,
@@ -77,6 +78,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     routing: Routing = Routing()
     read_log: ReadLog = ReadLog()
     alerts: Alerts = Alerts()
+    desk: DeskConfig = DeskConfig()
     files: Files = Files()
     retention: Retention = Retention()
     limits: Limits = Limits()

@@ -91,6 +91,10 @@ class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
     entries: int  # number of entries
     urgent: bool = False  # urgent cases are listed first
     team: str | None = None  # the team's id
+    labels: tuple[int, ...] = ()  # ids of the current topic's labels; some may have been deleted
+    snoozed: bool = False
+    snoozed_until: str | None = None  # ISO 8601; None if snoozed until the customer writes
+    reminder: str | None = None  # the reason for snoozing; remains until the case is handled
 
 
 class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):

@@ -29,7 +29,11 @@ def make_case(
     entries: int,
     is_urgent: int,
     team: str | None,
+    labels: str | None,
+    is_topic_ended: int,
 ) -> Case:
+    if is_topic_ended and not is_done:  # the customer has started a new topic
+        labels = None
     return Case(
         Status.DONE if is_done else Status.OPEN,
         None if waiting_since is None else client_events.iso_time(waiting_since),
@@ -38,6 +42,7 @@ def make_case(
         entries,
         bool(is_urgent),
         team,
+        tuple(map(int, labels.strip(",").split(","))) if labels else (),
     )
 
 
@@ -108,6 +113,8 @@ CASE_ROW = (
     ConversationTable.entries,
     ConversationTable.is_urgent,
     ConversationTable.team,
+    ConversationTable.labels,
+    ConversationTable.is_topic_ended,
 )
 MESSAGE_COLUMNS = ", ".join(map(_column, MessageRow._fields))
 FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)

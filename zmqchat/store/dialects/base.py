@@ -116,10 +116,12 @@ class HeadRow(NamedTuple):
     entries: int
     is_urgent: int
     team: str | None
+    labels: str | None
+    is_topic_ended: int
     waited_since: int | None  # start of the most recently ended wait, or 0 if there was none
 
     def to_case(self) -> Case:
-        return make_case(*self[5:12])
+        return make_case(*self[5:-1])
 
 
 HEAD_COLUMNS = ", ".join(HeadRow._fields)

@@ -46,25 +46,7 @@ _MAX_ROWS = 256  # rows per statement: 3,072 of the 32,766 values that SQLite al
 
 _cached_sql = functools.cache(expand_rows)
 _encode = msgspec.json.Encoder().encode
-_decode_heads = msgspec.json.Decoder(
-    list[
-        tuple[
-            int,
-            str,
-            int,
-            int,
-            int,
-            int,
-            int | None,
-            str | None,
-            int,
-            int,
-            int,
-            str | None,
-            int | None,
-        ]
-    ]
-).decode
+_decode_heads = msgspec.json.Decoder(list[HeadRow]).decode
 _decode_logins = msgspec.json.Decoder(list[tuple[str, int, str, int]]).decode
 
 
@@ -143,7 +125,7 @@ class SqliteStatements:
             " FROM conversation WHERE customer IN ([?])"
         )
         results = _execute(cursor, sql, one_column(customers))
-        return [HeadRow._make(row) for (text,) in results for row in _decode_heads(text)]
+        return [row for (text,) in results for row in _decode_heads(text)]
 
     def set_teams(self, cursor: Cursor, teams: Sequence[tuple[str, int]]) -> None:
         sql = (

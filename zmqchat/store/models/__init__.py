@@ -53,6 +53,7 @@ from zmqchat.store.models.settings import (
     SiteSightingTable,
 )
 from zmqchat.store.models.teams import ReadLogTable, TeamMemberTable
+from zmqchat.store.models.topics import LabelTable, TopicLabelTable, TopicTable
 
 __all__ = [
     "AUDITOR_DISABLED_AT",
@@ -73,6 +74,7 @@ __all__ = [
     "EventTable",
     "FileChunkTable",
     "FileTable",
+    "LabelTable",
     "LoginTable",
     "LookingTable",
     "MessageTable",
@@ -92,6 +94,8 @@ __all__ = [
     "SiteSightingTable",
     "Table",
     "TeamMemberTable",
+    "TopicLabelTable",
+    "TopicTable",
     "UserTable",
     "UserWordTable",
     "WebhookDeliveryTable",

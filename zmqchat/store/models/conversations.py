@@ -28,6 +28,13 @@ class ConversationTable(Table):
     # Start of the wait that was answered last; 0 if there was none.
     waited_since = peewee.BigIntegerField(null=True)
     team = peewee.CharField(32, null=True, index=True)  # the team may have been deleted
+    # A copy of the newest stored topic's label ids, such as ",3,7,", and whether it has ended.
+    labels = peewee.CharField(255, null=True)
+    is_topic_ended = peewee.BooleanField(default=False)
+    snoozed_at = peewee.BigIntegerField(null=True, index=True)
+    snoozed_until = peewee.BigIntegerField(null=True)
+    reminder = peewee.TextField(null=True)
+    back_since = peewee.BigIntegerField(null=True)
 
     class Meta:
         indexes = ((("assignee", "is_done", "updated_at"), False),)

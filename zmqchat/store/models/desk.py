@@ -35,9 +35,10 @@ class CaseEntryTable(Table):
     create_time = peewee.BigIntegerField()
     team = peewee.CharField(32, null=True)  # the team that the case was assigned to
     reason = peewee.CharField(16, null=True)  # set for automatic changes
+    seq = peewee.BigIntegerField(null=True)  # of the message before it; older nodes don't set it
 
     class Meta:
-        indexes = ((("kind", "create_time"), False),)
+        indexes = ((("kind", "create_time"), False), (("kind", "seq"), False))
 
 
 class CustomerDetailsTable(Table):

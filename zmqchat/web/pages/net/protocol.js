@@ -80,6 +80,10 @@
  * @property {number} entries number of case entries
  * @property {boolean} urgent
  * @property {string | null} [team] the team's id
+ * @property {number[]} [labels] ids of the current topic's labels
+ * @property {boolean} [snoozed]
+ * @property {string | null} [snoozedUntil] ISO 8601; null if snoozed until the customer writes
+ * @property {string | null} [reminder] the reason for snoozing; remains until the case is handled
  *
  * @typedef {object} CaseEntry An action on a case, or an internal note.
  * @property {number} id

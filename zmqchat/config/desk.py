@@ -1,0 +1,33 @@
+"""The ``desk`` section of nodes.yaml; see `schema`."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta
+
+from zmqchat.config.key_specs import EDITABLE
+
+_Delay = Annotated[int, Meta(ge=1, le=30 * 86_400)]
+
+
+class AutoClose(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Automatic closing of conversations in which the customer has stopped replying."""
+
+    enabled: Annotated[bool, "Remind the customer, then mark the conversation as done."] = False
+    remind_after_s: Annotated[_Delay, "Seconds from the last answer to the reminder."] = 86_400
+    close_after_s: Annotated[_Delay, "Seconds from the reminder to closing."] = 86_400
+    reminder: Annotated[dict[str, str], "The reminder, instead of the built-in text."] = {}
+
+
+class DeskConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """How conversations are closed; see docs/agents.md."""
+
+    ask_label: Annotated[
+        bool, EDITABLE, "Ask for a label when an agent closes a conversation that has none."
+    ] = False
+    keep_done_on_thanks: Annotated[
+        bool, EDITABLE, "Leave a conversation done if the customer only says thanks."
+    ] = True
+    auto_close: Annotated[AutoClose, EDITABLE] = AutoClose()

@@ -1,0 +1,44 @@
+"""Tables for topics and their labels."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.models.base import Table
+from zmqchat.store.models.conversations import ConversationTable
+from zmqchat.store.models.desk import CaseEntryTable
+
+
+class LabelTable(Table):
+    """A label that agents can add to topics."""
+
+    id = peewee.BigAutoField()
+    name = peewee.CharField(32)
+    folded_name = peewee.CharField(96, unique=True)  # case folding can triple the length
+    colour = peewee.SmallIntegerField()
+
+
+class TopicTable(Table):
+    """A topic; see `topics`. An open topic may have no row yet."""
+
+    id = peewee.BigAutoField()
+    conversation = peewee.ForeignKeyField(ConversationTable, index=False, on_delete="CASCADE")
+    first_seq = peewee.BigIntegerField()
+    started_at = peewee.BigIntegerField()
+    ended_at = peewee.BigIntegerField(null=True, index=True)
+    entry = peewee.ForeignKeyField(CaseEntryTable, null=True, on_delete="CASCADE")  # that ended it
+    team = peewee.CharField(32, null=True)  # the conversation's team when the topic ended
+
+    class Meta:
+        indexes = ((("conversation", "first_seq"), True),)
+
+
+class TopicLabelTable(Table):
+    """A label of a topic."""
+
+    id = peewee.BigAutoField()
+    topic = peewee.ForeignKeyField(TopicTable, index=False, on_delete="CASCADE")
+    label = peewee.ForeignKeyField(LabelTable, on_delete="CASCADE")
+
+    class Meta:
+        indexes = ((("topic", "label"), True),)
