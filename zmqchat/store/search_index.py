@@ -25,7 +25,7 @@ from peewee import fn
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store import settings
 from zmqchat.store.bigrams import tokenize
-from zmqchat.store.customer_search import SOURCES, WordIndexer
+from zmqchat.store.customer_search import ADDRESSES, NAMES
 from zmqchat.store.dialects.base import Clock, Database, SearchStatements, expand_rows
 from zmqchat.store.ids import lowest_id
 from zmqchat.store.index_writer import IndexWriter
@@ -39,6 +39,7 @@ from zmqchat.store.models import (
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
+from zmqchat.store.word_index import WordIndexer
 
 log = logging.getLogger(__name__)
 
@@ -172,7 +173,7 @@ class Indexer:
         self._search = search
         self._writer = IndexWriter(transactions)
         self._word_indexers = [
-            WordIndexer(transactions, clock, self._writer, source) for source in SOURCES
+            WordIndexer(transactions, clock, self._writer, source) for source in (NAMES, ADDRESSES)
         ]
         # Conversation id reached by the startup sweep, or None when it is done.
         self._sweep_cursor: int | None = MAX_NUMBER
