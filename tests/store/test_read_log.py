@@ -1,6 +1,7 @@
 """Read log entries: repeats, long texts, erased customers and expiry."""
 
 from tests.store.stores import draft, opened, store_draft
+from tests.store.test_customer_search import add_customer
 from tests.store.test_events import clock
 from zmqchat.store import privacy, read_log
 from zmqchat.store.purge import DAY_MS
@@ -35,3 +36,13 @@ async def test_erased_customer_is_not_logged(db):
             privacy.erase(transactions, "u1", desk="super_admin")
         await store.write(read_log.record, ReadAccess("anna", ReadKind.OPENED, "u1"))
         assert await logged(store) == []
+
+
+async def test_erasure_clears_partly_typed_searches(db):
+    async with opened(db) as store:
+        await add_customer(store, "u1", "Tom Meier", email="t.meier@example.com")
+        for text in ("to", "tom mei", "T.Meier@ex", "tomato"):
+            await store.write(read_log.record, ReadAccess("anna", ReadKind.SEARCHED, detail=text))
+        with open_database(db.url) as transactions:
+            privacy.erase(transactions, "u1", desk="super_admin")
+        assert [entry.detail for entry in await logged(store)] == ["tomato", None, None, "to"]

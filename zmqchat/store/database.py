@@ -13,7 +13,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StoreUnavailable
-from zmqchat.store import files, migrate, nodes, scheduled
+from zmqchat.store import files, migrate, nodes, note_search, scheduled
 from zmqchat.store.dialects import dialect_from_url
 from zmqchat.store.dialects.base import Clock, Database, Dialect
 from zmqchat.store.erased_names import ErasedNames
@@ -21,7 +21,16 @@ from zmqchat.store.events import Events, Receiver
 from zmqchat.store.ids import MessageIds
 from zmqchat.store.migrate import SchemaState
 from zmqchat.store.queue import Append, LogIn, Mark
-from zmqchat.store.records import Draft, Login, NodeRecord, Outcome, SearchPage, Side, Upload
+from zmqchat.store.records import (
+    Draft,
+    FoundNote,
+    Login,
+    NodeRecord,
+    Outcome,
+    SearchPage,
+    Side,
+    Upload,
+)
 from zmqchat.store.routing import Router
 from zmqchat.store.search import MessageSearch
 from zmqchat.store.search_index import Indexer
@@ -234,14 +243,22 @@ class Store:
         self, q: str, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
     ) -> SearchPage:
         search = self._search.for_viewer(viewer)
+        return await self._run_search(lambda: search.page(q, before, limit))
+
+    async def search_notes(
+        self, q: str, limit: int, viewer: Viewer = UNRESTRICTED
+    ) -> tuple[list[FoundNote], bool]:
+        return await self._run_search(lambda: note_search.find(self._database, q, limit, viewer))
+
+    async def _run_search(self, search: Callable[[], _Result]) -> _Result:
         async with self._search_lock:
             try:
-                return await self._threads.run(lambda: search.page(q, before, limit))
+                return await self._threads.run(search)
             except QueryTimeout:
                 raise Refused(ErrorCode.TOO_COMMON) from None
 
     async def index_batch(self) -> float:
-        """Index some messages and customers for search; return the seconds until the next call.
+        """Index a batch for search; return the seconds until the next call.
 
         Any number of nodes may do this at any time.
         """

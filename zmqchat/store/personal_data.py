@@ -134,7 +134,8 @@ def _erase_reads(database: Database, person: Person) -> int:
     terms += [account.display_name, account.email] if account else []
     for term in filter(None, terms):
         # Not a substring match: a customer named "e" would clear most of the log.
-        matches = fn.LOWER(table.detail) == fn.LOWER(term)
+        prefixes = [term[:end] for end in range(4, len(term))]  # searched for while typing
+        matches = fn.LOWER(table.detail).in_([fn.LOWER(text) for text in (*prefixes, term)])
         rows += table.update(detail=None).where(matches).execute(database)
     return rows
 

@@ -23,11 +23,13 @@ from zmqchat.store import (
     audit_log,
 )
 from zmqchat.store.models import (
+    CaseEntryTable,
     ConversationTable,
     CustomerDetailsTable,
     DetailsWordTable,
     ErasureTable,
     MessageTable,
+    NoteWordTable,
     SearchMarkTable,
     SearchTextTable,
     Table,
@@ -133,6 +135,7 @@ def count_orphans(transactions: Transactions) -> dict[str, int]:
         (SearchMarkTable, SearchMarkTable.conversation, ConversationTable.id),
         (UserWordTable, UserWordTable.owner, UserTable.id),
         (DetailsWordTable, DetailsWordTable.owner, CustomerDetailsTable.id),
+        (NoteWordTable, NoteWordTable.owner, CaseEntryTable.id),
     )
     counts = {}
     for model, owner, key in owners:

@@ -89,6 +89,16 @@ class FoundCustomer(msgspec.Struct, frozen=True):
     email: str  # "" if none is known
 
 
+class FoundNote(msgspec.Struct, frozen=True, rename="camel"):
+    """An internal note found by a search."""
+
+    id: int  # of the case entry
+    conversation: str
+    agent: str  # the author's display name
+    msg: str
+    create_time: str  # ISO 8601
+
+
 class SearchPage(msgspec.Struct, frozen=True):
     """A page of search results, newest first."""
 

@@ -36,6 +36,7 @@ from zmqchat.store.models import (
     SettingTable,
     fetch_rows,
 )
+from zmqchat.store.note_search import NOTES
 from zmqchat.store.records import LOOK_BACK_MS
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
@@ -173,7 +174,8 @@ class Indexer:
         self._search = search
         self._writer = IndexWriter(transactions)
         self._word_indexers = [
-            WordIndexer(transactions, clock, self._writer, source) for source in (NAMES, ADDRESSES)
+            WordIndexer(transactions, clock, self._writer, source)
+            for source in (NAMES, ADDRESSES, NOTES)
         ]
         # Conversation id reached by the startup sweep, or None when it is done.
         self._sweep_cursor: int | None = MAX_NUMBER
@@ -186,7 +188,7 @@ class Indexer:
         self._writer.close()
 
     def run(self) -> float:
-        """Index some messages and customers; return the seconds until the next call."""
+        """Index some messages, customers and notes; return the seconds until the next call."""
         if self._should_pause():
             return POLL_INTERVAL_S
         self._is_idle = not self._stored_recently(1, IDLE_MS)

@@ -10,6 +10,7 @@ from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     DetailsWordTable,
     FileChunkTable,
+    NoteWordTable,
     SearchMarkTable,
     SearchTextTable,
     SettingTable,
@@ -23,7 +24,7 @@ from zmqchat.store.transactions import ProgressCallback
 BATCH_ROWS = 500
 BATCH_FILE_CHUNKS = 4
 
-_DERIVED_TABLES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordTable)
+_DERIVED_TABLES = (SearchTextTable, SearchMarkTable, UserWordTable, DetailsWordTable, NoteWordTable)
 
 
 def replace_rows(source: Database, target: Database, report: ProgressCallback) -> None:

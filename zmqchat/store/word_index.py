@@ -25,7 +25,6 @@ class WordSource(NamedTuple):
     extract_words: Callable[..., set[str]]  # called with the values of the columns
     word: type[Table]
     since: str  # key of the setting that records indexing progress
-    conditions: tuple[Any, ...] = ()  # select the rows to index
 
     @property
     def model(self) -> Any:
@@ -62,8 +61,7 @@ class WordIndexer:
         since_ms, last = self._position
         settled_ms = self._clock(reader.cursor()) - LOOK_BACK_MS  # older changes are visible
         later = (changed > since_ms) | (key > last)
-        query = model.select(key, changed, *self._source.columns)
-        query = query.where(changed >= since_ms, later, *self._source.conditions)
+        query = model.select(key, changed, *self._source.columns).where(changed >= since_ms, later)
         rows = fetch_rows(reader, query.order_by(changed, key).limit(BATCH_ROWS))
         new_words = self._extract_batch(rows)
         if rows:

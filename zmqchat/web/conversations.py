@@ -13,7 +13,7 @@ from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store import accounts, conversations, customer_search
 from zmqchat.store.paging import first_page
 from zmqchat.store.read_log import ReadKind
-from zmqchat.store.records import ConversationHead, FoundCustomer, Hit
+from zmqchat.store.records import ConversationHead, FoundCustomer, FoundNote, Hit
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.handler import ApiHandler
 from zmqchat.web.operations import DisplayNames, Only, bounded_int, operation
@@ -140,7 +140,7 @@ class SearchHandler(ApiHandler):
     @operation(
         "/api/search",
         Right.AGENT,
-        "Search messages and customers",
+        "Search messages, notes and customers",
         query={"q": str, "before": str, "limit": bounded_int(SEARCH_MAX)},
         response=list[Hit],
         extra={
@@ -149,6 +149,8 @@ class SearchHandler(ApiHandler):
             "complete": bool,
             "displayNames": DisplayNames,
             "customers": list[FoundCustomer],
+            "notes": list[FoundNote],
+            "hasMoreNotes": bool,
         },
     )
     async def get(self) -> None:
@@ -162,7 +164,8 @@ class SearchHandler(ApiHandler):
         contain fewer than `limit` messages, or none at all.
 
         The first page also has `customers`, matched by the beginning of any word of their name or
-        e-mail address. Changes to those become searchable after a few seconds.
+        e-mail address. Changes to those become searchable after a few seconds. It also has up to
+        `limit` internal `notes`, newest first, which are matched by the beginnings of words.
         """
         limit = self.limit(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None
@@ -172,7 +175,9 @@ class SearchHandler(ApiHandler):
         await self.log_read(ReadKind.SEARCHED, detail=q)
         store = self.services.store
         customers = [] if before else await store.read(customer_search.find, q, self.viewer)
+        notes, more = ([], False) if before else await store.search_notes(q, limit, self.viewer)
         names = {hit.conversation for hit in found.hits} | {customer.user for customer in customers}
+        names |= {note.conversation for note in notes}
         display_names = await store.read(accounts.display_names, names)
         await self.respond_large(
             found.hits,
@@ -181,4 +186,6 @@ class SearchHandler(ApiHandler):
             next=found.next,
             complete=found.complete,
             customers=customers,
+            notes=notes,
+            hasMoreNotes=more,
         )

@@ -448,7 +448,14 @@ def strangers(agent: str) -> list[Person]:
 def rows_of(here: World) -> dict[str, int]:
     """Count the rows of each table, except the audit log and the search index."""
     with open_database(here.database) as transactions, transactions.database.connection_context():
-        by_themselves = {"audit", "search_mark", "search_text", "user_word", "details_word"}
+        by_themselves = {
+            "audit",
+            "search_mark",
+            "search_text",
+            "user_word",
+            "details_word",
+            "note_word",
+        }
         tables = [m for m in models.tables() if m._meta.table_name not in by_themselves]
         return {
             model._meta.table_name: model.select().bind(transactions.database).count()

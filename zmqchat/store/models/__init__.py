@@ -42,6 +42,7 @@ from zmqchat.store.models.devices import AlertPreferenceTable, DeviceTable, Look
 from zmqchat.store.models.outbound import EventTable, WebhookDeliveryTable
 from zmqchat.store.models.search import (
     DetailsWordTable,
+    NoteWordTable,
     SearchMarkTable,
     SearchTextTable,
     UserWordTable,
@@ -79,6 +80,7 @@ __all__ = [
     "LookingTable",
     "MessageTable",
     "NodeTable",
+    "NoteWordTable",
     "NotificationTable",
     "PictureTable",
     "ReadLogTable",

@@ -32,7 +32,7 @@ class CaseEntryTable(Table):
     given_to = peewee.CharField(64, null=True, index=True)
     msg = peewee.TextField()
     client_id = peewee.CharField(64, null=True)
-    create_time = peewee.BigIntegerField()
+    create_time = peewee.BigIntegerField(index=True)
     team = peewee.CharField(32, null=True)  # the team that the case was assigned to
     reason = peewee.CharField(16, null=True)  # set for automatic changes
     seq = peewee.BigIntegerField(null=True)  # of the message before it; older nodes don't set it

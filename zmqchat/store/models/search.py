@@ -9,6 +9,7 @@ from zmqchat.store.models.accounts import (
 )
 from zmqchat.store.models.base import Table
 from zmqchat.store.models.desk import (
+    CaseEntryTable,
     CustomerDetailsTable,
 )
 
@@ -43,6 +44,17 @@ class DetailsWordTable(Table):
 
     id = peewee.BigAutoField()
     owner = peewee.ForeignKeyField(CustomerDetailsTable, on_delete="CASCADE")
+    word = peewee.CharField(64)
+
+    class Meta:
+        indexes = ((("word", "owner"), False),)
+
+
+class NoteWordTable(Table):
+    """The beginning of a word in an internal note; see `note_search`."""
+
+    id = peewee.BigAutoField()
+    owner = peewee.ForeignKeyField(CaseEntryTable, on_delete="CASCADE")
     word = peewee.CharField(64)
 
     class Meta:

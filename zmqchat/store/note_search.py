@@ -1,0 +1,105 @@
+"""Prefix search over internal notes.
+
+The word index returns candidates, which are then checked against the query. The newest notes are
+always checked, because they may not be indexed yet.
+"""
+
+from __future__ import annotations
+
+import itertools
+import unicodedata
+from typing import Any
+
+from zmqchat.protocol.cases import NOTE, Act
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.search_text import fold
+from zmqchat.store import settings
+from zmqchat.store.bigrams import SearchQuery, encode_char
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import CaseEntryTable, ConversationTable, NoteWordTable, fetch_rows
+from zmqchat.store.paging import first_page
+from zmqchat.store.records import FoundNote
+from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
+from zmqchat.store.word_index import WordSource, has_prefix
+
+WORD_CHARS = 12  # indexed characters per word
+MAX_WORDS = 2000  # maximum distinct words to index per note
+MAX_LOOKUPS = 4  # maximum query words to look up in the index
+MAX_CANDIDATES = 200
+NEWEST_ENTRIES = 100
+
+_KINDS = (NOTE, Act.GIVE)  # an assignment may carry a note
+_CASED = ("Ll", "Lu")
+
+
+def extract_words(text: str) -> set[str]:
+    """Return the beginning of each word.
+
+    Every digit begins a word, and so does every character of a script such as Chinese.
+
+    >>> sorted(extract_words("@Zoë: A42, 上海"))
+    ['2', '42', 'a42', 'zoe', '上海', '海']
+    """
+    runs = "".join(char if encode_char(char) else " " for char in fold(text)).split()
+    words = dict.fromkeys(
+        run[at : at + WORD_CHARS]
+        for run in runs
+        for at in range(len(run))
+        if at == 0 or any(unicodedata.category(char) not in _CASED for char in run[at - 1 : at + 1])
+    )
+    return set(itertools.islice(words, MAX_WORDS))
+
+
+NOTES = WordSource(
+    changed_at=CaseEntryTable.create_time,
+    columns=(CaseEntryTable.kind, CaseEntryTable.msg),
+    extract_words=lambda kind, msg: extract_words(msg) if kind in _KINDS else set(),
+    word=NoteWordTable,
+    since=settings.NOTE_WORDS_SINCE,
+)
+
+
+def find(
+    database: Database, q: str, limit: int, viewer: Viewer = UNRESTRICTED
+) -> tuple[list[FoundNote], bool]:
+    """Return the newest notes with all words of ``q``, and whether there may be more."""
+    terms, entry = SearchQuery.read(q), CaseEntryTable
+    longest = sorted(terms.selective_runs, key=len, reverse=True)[:MAX_LOOKUPS]
+    prefixes = [run[:WORD_CHARS] for run in longest]
+    lookups = (
+        entry.id.in_(NoteWordTable.select(NoteWordTable.owner).where(has_prefix(NoteWordTable, p)))
+        for p in prefixes
+    )
+    indexed = _read(database, viewer, *lookups)
+    newest = entry.select(entry.id, entry.kind).order_by(entry.id.desc()).limit(NEWEST_ENTRIES)
+    ids = [entry_id for entry_id, kind in fetch_rows(database, newest) if kind in _KINDS]
+    found = {note for note in indexed if terms.matches(note.msg)}
+    found |= {
+        note
+        for note in _read(database, viewer, entry.id.in_(ids))
+        if note not in found and terms.matches(note.msg) and _has_prefixes(note.msg, prefixes)
+    }
+    page, has_more = first_page(sorted(found, key=lambda note: note.id, reverse=True), limit)
+    return page, has_more or len(indexed) == MAX_CANDIDATES
+
+
+def _has_prefixes(text: str, prefixes: list[str]) -> bool:
+    words = extract_words(text)
+    return all(any(word.startswith(prefix) for word in words) for prefix in prefixes)
+
+
+def _read(database: Database, viewer: Viewer, *conditions: Any) -> list[FoundNote]:
+    entry = CaseEntryTable
+    query = (
+        entry.select(
+            entry.id, ConversationTable.customer, entry.agent, entry.msg, entry.create_time
+        )
+        .join(ConversationTable)
+        .where(*conditions, visible(viewer))
+        .order_by(entry.id.desc())
+        .limit(MAX_CANDIDATES)
+    )
+    return [
+        FoundNote(entry_id, customer, agent, msg, iso_time(at))
+        for entry_id, customer, agent, msg, at in fetch_rows(database, query)
+    ]
