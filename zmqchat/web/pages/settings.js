@@ -13,6 +13,7 @@ import { account, credentials } from "./settings/api.js";
 import { assignmentPage } from "./settings/assignment.js";
 import { loadCards } from "./settings/cards.js";
 import { dataPage } from "./settings/data.js";
+import { deskPage } from "./settings/desk.js";
 import { hoursPage } from "./settings/hours.js";
 import { mailPage } from "./settings/mail.js";
 import { hasUnsaved, navigate, reloadPage } from "./settings/setting.js";
@@ -32,6 +33,7 @@ const PAGES = {
   hours: hoursPage,
   teams: teamsPage,
   assignment: assignmentPage,
+  desk: deskPage,
   alerts: alertsPage,
   mail: mailPage,
   webhooks: webhooksPage,

@@ -16,6 +16,7 @@ export const phrases = Object.freeze({
   "pages.old_nodes":
     "These servers still run the previous version and ignore the settings here: {nodes}. Websites, appearance, texts, opening hours, e-mail and webhooks that you set up now will work for every customer once all servers are upgraded.",
   "pages.teams": "Teams and routing",
+  "pages.desk": "Desk",
   "pages.alerts": "Alerts",
   "pages.assignment": "Assignment",
   "pages.read_log": "Read log",
@@ -500,6 +501,24 @@ export const phrases = Object.freeze({
   "access.old_nodes":
     "These servers still run the previous version: {nodes}. They ignore teams and show every conversation to every agent. You can limit who sees what, and add auditors, once all servers are upgraded.",
 
+  "closing.title": "Closing conversations",
+  "closing.thanks": "Stay done after a “Thanks!”",
+  "closing.thanks_hint": "Any other message puts the customer back in the queue.",
+  "closing.ask_label": "Ask for a label when closing",
+  "closing.ask_label_hint": "Only if the conversation has no label yet.",
+  "closing.automatic": "Automatic closing",
+  "closing.enable": "Close conversations when the customer stops replying",
+  "closing.enable_hint":
+    "The customer gets a reminder first. Waiting, snoozed and urgent conversations stay open.",
+  "closing.remind": "Send the reminder after",
+  "closing.remind_hint":
+    "Counted from your team's last activity. Your backlog of older conversations is left alone.",
+  "closing.text": "Reminder",
+  "closing.text_hint": "Leave it empty to use the built-in text. Add languages under Texts.",
+  "closing.built_in":
+    "Do you still need help? If not, we'll close this chat. You can write to us again any time.",
+  "closing.close": "Close after",
+  "closing.close_hint": "Counted from the reminder.",
   "assignment.title": "Automatic assignment",
   "assignment.enable": "Assign conversations automatically",
   "assignment.hint":
