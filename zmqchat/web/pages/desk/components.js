@@ -113,8 +113,11 @@ export const panes = new Panes(byId("desk", HTMLElement), buttons, {
 export const search = new Search({
   api,
   names,
-  onJump: (name, seq) => navigation.jump(name, seq),
-  findByName: lists.findByName.bind(lists),
+  roster,
+  presence,
+  directory,
+  onJump: (name, seq, entry) => navigation.jump(name, seq, entry),
+  focusList: () => lists.focus(),
 });
 export const alerts = new MessageAlerts({
   isIncoming: ({ sender }) => sender !== desk && !isReadOnly,

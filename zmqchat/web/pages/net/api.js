@@ -3,8 +3,6 @@
  *
  * @typedef {import("./protocol.js").Message} Message
  * @typedef {import("./protocol.js").Head} Head
- * @typedef {import("./protocol.js").FoundCustomer} FoundCustomer
- * @typedef {import("./protocol.js").Hit} Hit
  * @typedef {import("./protocol.js").Names} Names
  * @typedef {import("./protocol.js").Case} Case
  * @typedef {import("./protocol.js").CaseEntry} CaseEntry
@@ -299,12 +297,10 @@ export class Api {
   }
 
   /**
-   * Search all messages and customers.
+   * Search all messages, notes and customers.
    * @param {string} q
    * @param {string} [before] the cursor from the previous response
-   * @returns {Promise<{hits: Hit[], customers: FoundCustomer[], displayNames: Names,
-   *   next: string | null, complete: boolean}>} results, newest first. `complete` is false while
-   *   some messages are not indexed yet. Only the first page includes customers.
+   * @returns {Promise<import("./protocol.js").SearchPage>}
    */
   async search(q, before) {
     const result = await this.#request({
@@ -313,8 +309,8 @@ export class Api {
       timeoutMs: SEARCH_TIMEOUT_MS,
       timeoutCode: "too_common",
     });
-    const { data, customers = [], displayNames = {}, next, complete } = result;
-    return { hits: data, customers, displayNames, next, complete };
+    const { data, customers = [], notes = [], hasMoreNotes, displayNames, next, complete } = result;
+    return { hits: data, customers, notes, hasMoreNotes, displayNames, next, complete };
   }
 
   /** @param {RestRequest} request */

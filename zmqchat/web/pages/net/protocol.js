@@ -194,6 +194,18 @@
  * @property {string} user
  * @property {string} email "" if none is known
  *
+ * @typedef {Pick<CaseEntry, "id" | "agent" | "msg" | "createTime"> & {conversation: string}}
+ *   FoundNote
+ *
+ * @typedef {object} SearchPage Only the first page has customers and notes.
+ * @property {Hit[]} hits newest first
+ * @property {FoundCustomer[]} customers
+ * @property {FoundNote[]} notes
+ * @property {boolean} hasMoreNotes
+ * @property {Names} [displayNames]
+ * @property {string | null} next
+ * @property {boolean} complete false while some messages are not indexed yet
+ *
  * @typedef {Record<string, string>} Names Display names by account name, where they differ.
  *
  * @typedef {object} Identity A visitor's account and authentication token.

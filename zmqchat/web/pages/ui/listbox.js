@@ -4,7 +4,7 @@
  *
  * @typedef {object} ListOption
  * @property {string} key
- * @property {string} label
+ * @property {string | Node} label
  * @property {string} [group] the heading of consecutive options
  * @property {string} [detail]
  * @property {Node} [icon]

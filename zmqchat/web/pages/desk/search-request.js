@@ -1,0 +1,61 @@
+/** The server's results for one query, loaded page by page. */
+
+import { describeError } from "../net/failures.js";
+import { matcher, tokenize } from "../ui/search-text.js";
+
+export class SearchRequest {
+  /** @type {import("../net/protocol.js").FoundCustomer[]} */
+  customers = [];
+  /** @type {import("../net/protocol.js").Hit[]} */
+  hits = [];
+  /** @type {import("../net/protocol.js").FoundNote[]} */
+  notes = [];
+  hasMoreNotes = false;
+  isComplete = true;
+  /** @type {string | null} the cursor of the next page of messages */
+  next = null;
+  /** @type {unknown} */
+  error = null;
+
+  /**
+   * @param {string} query
+   * @param {SearchRequest} [previous] its matching results are shown until the response arrives
+   */
+  constructor(query, previous) {
+    this.query = query;
+    /** Whether the server accepts the query: a single ASCII character matches too much. */
+    this.isSelective = tokenize(query).some((word) => !/^\w$/.test(word));
+    this.isPending = this.isSelective;
+    if (!previous || !this.isSelective) return;
+    const matches = matcher(query);
+    this.customers = previous.customers.filter(({ email }) => matches(email));
+    this.hits = previous.hits.filter(({ message }) => matches(message.msg));
+    this.notes = previous.notes.filter(({ msg }) => matches(msg));
+  }
+
+  /**
+   * Load the next page, or record the error.
+   * @param {import("./search-groups.js").SearchSources} sources
+   */
+  async load({ api, names }) {
+    try {
+      const page = await api.search(this.query, this.next ?? undefined);
+      names.update(page.displayNames);
+      if (this.next === null) {
+        this.customers = page.customers;
+        this.notes = page.notes;
+        this.hasMoreNotes = page.hasMoreNotes;
+        this.hits = [];
+      }
+      this.hits.push(...page.hits);
+      this.next = page.next;
+      this.isComplete = page.complete;
+      this.error = null;
+    } catch (error) {
+      describeError(error); // rethrows anything but a request error
+      this.error = error;
+    } finally {
+      this.isPending = false;
+    }
+  }
+}
