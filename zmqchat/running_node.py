@@ -21,6 +21,7 @@ from zmqchat.store.maintenance import StoreClock, maintenance_tasks
 from zmqchat.store.read_log import read_log_expiry_job
 from zmqchat.store.records import NodeRecord
 from zmqchat.store.retention import retention_job
+from zmqchat.store.snooze import snooze_job
 from zmqchat.store.timed_worker import TimedWorker
 from zmqchat.tasks import Tasks
 from zmqchat.web.app import make_app
@@ -69,6 +70,7 @@ class RunningNode:
         tokens = Tokens(secret, config.cluster)
         self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
         jobs = [
+            snooze_job(store, clock.now_ms, chat.cases.publish),
             chat.assigner.job,
             Alerter(settings, store, clock.now_ms, self._outbound.send_alerts_soon).job,
             retention_job(store, lambda: settings.config.retention, clock.now_ms),

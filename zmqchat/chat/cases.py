@@ -21,7 +21,7 @@ from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating, Status
 from zmqchat.protocol.client_events import Rate
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
-from zmqchat.store import cases
+from zmqchat.store import cases, snooze
 from zmqchat.store.database import Store
 from zmqchat.store.records import ConversationState
 from zmqchat.tasks import Tasks
@@ -66,6 +66,7 @@ class Cases:
         seq: int | None = None,
         *,
         team: str | None = None,
+        msg: str = "",
     ) -> tuple[Case, Entry]:
         """Apply an action to a case.
 
@@ -81,8 +82,25 @@ class Cases:
             seen=seen,
             seq=seq,
             team=team,
+            msg=msg,
             viewer=viewer,
         )
+        self.publish(conversation, *changed)
+        return changed
+
+    async def snooze(
+        self, agent: Identity, conversation: str, until_ms: int | None, msg: str, seq: int | None
+    ) -> tuple[Case, Entry]:
+        author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
+        changed = await self._store.write(
+            snooze.start, conversation, author, until_ms, msg, seq, viewer
+        )
+        self.publish(conversation, *changed)
+        return changed
+
+    async def unsnooze(self, agent: Identity, conversation: str) -> tuple[Case, Entry]:
+        author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
+        changed = await self._store.write(snooze.cancel, conversation, author, viewer)
         self.publish(conversation, *changed)
         return changed
 

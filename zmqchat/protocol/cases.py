@@ -14,6 +14,9 @@
     unblock                    same     unchanged                      unchanged
     mark as urgent             open     since the last question        unchanged
     mark as not urgent         same     unchanged                      unchanged
+    snooze                     open     none                           unchanged
+    unsnooze                   open     as before, if not answered     unchanged
+    a snooze ends              open     now                            unchanged
 
 A customer who is already waiting keeps the earlier time. Agent actions, internal notes and the
 customer's rating are recorded as case entries. Customers are only notified that they can rate a
@@ -51,6 +54,8 @@ class Act(enum.StrEnum):
     UNBLOCK = "unblock"
     URGENT = "urgent"  # cleared when the case is marked as done
     NOT_URGENT = "not_urgent"
+    SNOOZE = "snooze"  # not an entry kind; see `SnoozeReason`
+    UNSNOOZE = "unsnooze"  # likewise
 
 
 class Rating(enum.StrEnum):
@@ -67,6 +72,14 @@ class AssignmentReason(enum.StrEnum):
     KNOWN_AGENT = "known_agent"  # the agent was the last to answer this customer
     AGENT_LEFT = "agent_left"  # the previous assignee is away or disconnected
     NO_RESPONSE = "no_response"  # the previous assignee did not respond in time
+
+
+class SnoozeReason(enum.StrEnum):
+    """`Entry.reason` for snoozing, which reuses entry kinds: old pages fail on unknown ones."""
+
+    SNOOZED = "snoozed"  # a note with the reminder
+    UNSNOOZED = "unsnoozed"  # an empty note
+    SNOOZE_ENDED = "snooze_ended"  # a ``wait`` with the reminder, for the agent in `Entry.to`
 
 
 NOTE = "note"  # `Entry.kind` for an agent's internal note

@@ -10,6 +10,7 @@ from peewee import JOIN, fn
 
 from zmqchat.protocol.cases import Act, AssignmentReason, Case, Entry
 from zmqchat.store import case_entries, cases, settings
+from zmqchat.store.case_entries import SYSTEM_AUTHOR
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -18,9 +19,9 @@ from zmqchat.store.models import (
     UserTable,
     fetch_rows,
 )
+from zmqchat.store.snooze import IS_SNOOZED
 from zmqchat.store.transactions import Transactions
 
-SYSTEM_AUTHOR = ("", "zmqchat")  # account and display name in automatic entries
 _LOCK_KEY = "assignment_lock"
 
 # Unlike IS NOT NULL, a range always uses the index.
@@ -95,11 +96,11 @@ def _tried_agents(database: Database) -> dict[str, list[str]]:
 
 
 def count_open_cases(database: Database, agents: Collection[str]) -> dict[str, int]:
-    """Count each agent's open cases."""
+    """Count each agent's open cases, except snoozed ones."""
     table = ConversationTable
     query = (
         table.select(table.assignee, fn.COUNT(table.id))
-        .where(table.assignee.in_(list(agents)) & (table.is_done == 0))
+        .where(table.assignee.in_(list(agents)) & (table.is_done == 0) & ~IS_SNOOZED)
         .group_by(table.assignee)
     )
     return dict.fromkeys(agents, 0) | dict(fetch_rows(database, query))

@@ -32,6 +32,7 @@ _ENTRY_ROW = (
     CaseEntryTable.reason,
 )
 
+SYSTEM_AUTHOR = ("", "zmqchat")  # account and display name in automatic entries
 MAX_ENTRIES = 500  # per case; the newest are returned
 
 

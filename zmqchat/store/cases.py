@@ -9,7 +9,7 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating
-from zmqchat.store import accounts
+from zmqchat.store import accounts, snooze
 from zmqchat.store.case_entries import add_entry, check_access, read_case, read_entries, update_case
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
@@ -22,7 +22,7 @@ from zmqchat.store.models import (
 from zmqchat.store.paging import batched
 from zmqchat.store.transactions import Transactions
 from zmqchat.store.visibility import UNRESTRICTED, Viewer
-from zmqchat.store.waits import end_wait, is_answered, last_wait
+from zmqchat.store.waits import is_answered, last_wait
 
 ASSIGNMENT_ACTS = {Act.TAKE, Act.GIVE, Act.GIVE_BACK}
 # After these actions the customer waits for an answer.
@@ -45,6 +45,7 @@ def act(
     seen: str | None = None,
     seq: int | None = None,
     team: str | None = None,
+    msg: str = "",
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
     """Apply an agent's action to a case. ``agent`` is an (account, display name) pair.
@@ -53,9 +54,10 @@ def act(
     same time, the second is refused with ``taken``. Closing a case is refused with ``unread`` if
     the customer is waiting and has written after ``seq``, the newest message that the agent has
     seen. ``give`` also moves the case to ``team``, if set; "" removes it from its team.
+    Its ``msg`` is a note for the recipient.
     """
     if act is not Act.GIVE:
-        to = team = None
+        to, team, msg = None, None, ""
     # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
     with transactions.exclusive() if act is Act.BLOCK else transactions.write() as now_ms:
         database, events = transactions.database, transactions.events
@@ -95,8 +97,10 @@ def act(
         if resumed_wait_id is not None:  # the wait continues, and must not count twice
             EndedWaitTable.delete().where(EndedWaitTable.id == resumed_wait_id).execute(database)
         if closes_case:
-            end_wait(database, now_ms, conversation)
-        case, entry = add_entry(database, now_ms, conversation, act, agent, to=to, team=team)
+            snooze.end_wait_and_snooze(database, now_ms, conversation)
+        case, entry = add_entry(
+            database, now_ms, conversation, act, agent, to=to, team=team, msg=msg
+        )
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
 

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from peewee import Select, Value, fn
 
 from zmqchat.protocol.client_events import Role
-from zmqchat.store import audit_log, files
+from zmqchat.store import audit_log, files, snooze
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     AlertStepTable,
@@ -125,7 +125,10 @@ PURGE_RULES = (
         lambda cutoff_ms: ScheduledMessageTable.due_at < cutoff_ms,
     ),
     PurgeRule(
-        "case entries", CaseEntryTable, lambda cutoff_ms: CaseEntryTable.create_time < cutoff_ms
+        "case entries",
+        CaseEntryTable,
+        lambda cutoff_ms: CaseEntryTable.create_time < cutoff_ms,
+        snooze.purge_reminders,
     ),
     PurgeRule("announcements", AnnouncementTable, _old_announcement),
     PurgeRule("waits", EndedWaitTable, lambda cutoff_ms: EndedWaitTable.ended_at < cutoff_ms),

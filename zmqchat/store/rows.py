@@ -31,9 +31,15 @@ def make_case(
     team: str | None,
     labels: str | None,
     is_topic_ended: int,
+    snoozed_until: int | None,
+    reminder: str | None,
+    back_since: int | None,
 ) -> Case:
     if is_topic_ended and not is_done:  # the customer has started a new topic
         labels = None
+    if is_done or back_since not in (None, waiting_since):  # handled; see `snooze`
+        reminder = None
+    snoozed = reminder is not None and waiting_since is None
     return Case(
         Status.DONE if is_done else Status.OPEN,
         None if waiting_since is None else client_events.iso_time(waiting_since),
@@ -43,6 +49,9 @@ def make_case(
         bool(is_urgent),
         team,
         tuple(map(int, labels.strip(",").split(","))) if labels else (),
+        snoozed,
+        client_events.iso_time(snoozed_until) if snoozed and snoozed_until else None,
+        reminder,
     )
 
 
@@ -115,6 +124,9 @@ CASE_ROW = (
     ConversationTable.team,
     ConversationTable.labels,
     ConversationTable.is_topic_ended,
+    ConversationTable.snoozed_until,
+    ConversationTable.reminder,
+    ConversationTable.back_since,
 )
 MESSAGE_COLUMNS = ", ".join(map(_column, MessageRow._fields))
 FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)

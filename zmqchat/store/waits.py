@@ -9,7 +9,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
-from zmqchat.store.models import ConversationTable, EndedWaitTable, fetch_rows
+from zmqchat.store.models import ConversationTable, EndedWaitTable, MessageTable, fetch_rows
 
 
 def end_wait(database: Database, now_ms: int, conversation: str) -> None:
@@ -54,3 +54,45 @@ def is_answered(database: Database, last: LastWait | None, act: Act) -> bool:
         return last.agent is not None
     account = accounts.find(database, last.agent)
     return account is None or account.role is not Role.BOT
+
+
+def _ended_by_snooze(row_id: int, snoozed_at: int) -> Any:
+    wait = EndedWaitTable
+    return (wait.conversation == row_id) & (wait.ended_at == snoozed_at) & wait.agent.is_null()
+
+
+def resume_snoozed_wait(database: Database, row_id: int, snoozed_at: int) -> int | None:
+    """Delete the unanswered wait that a snooze interrupted, if any, and return its start."""
+    wait = EndedWaitTable
+    query = wait.select(wait.id, wait.since).where(_ended_by_snooze(row_id, snoozed_at))
+    for wait_id, since in fetch_rows(database, query.order_by(wait.id)):
+        wait.delete().where(wait.id == wait_id).execute(database)
+        return int(since)
+    return None
+
+
+def correct_after_snooze(
+    database: Database, row_id: int, customer: str, snoozed_at: int, back_since: int | None
+) -> None:
+    """Make the recorded waits match what the customer experienced.
+
+    Snoozing ends a wait, and returning starts one. For the customer, an unanswered question is one
+    continuous wait, and a reminder is none.
+    """
+    wait, message = EndedWaitTable, MessageTable
+    query = message.select(message.create_time, message.author).order_by(message.seq).limit(1)
+    first = query.where((message.conversation == row_id) & (message.create_time > snoozed_at))
+    for at, author in fetch_rows(database, first):
+        if author != customer and (back_since is None or at < back_since):  # answered meanwhile
+            answered = wait.update(ended_at=at, agent=author)
+            answered.where(_ended_by_snooze(row_id, snoozed_at)).execute(database)
+    if back_since is None:
+        return
+    is_return = (wait.conversation == row_id) & (wait.since == back_since)
+    for (ended_at,) in fetch_rows(database, wait.select(wait.ended_at).where(is_return).limit(1)):
+        since = resume_snoozed_wait(database, row_id, snoozed_at)
+        if since is None:
+            asked = (message.author == customer) & message.create_time.between(back_since, ended_at)
+            since = query.where((message.conversation == row_id) & asked).bind(database).scalar()
+        change = wait.delete() if since is None else wait.update(since=since)
+        change.where(is_return).execute(database)

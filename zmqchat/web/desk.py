@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import datetime
 from typing import Annotated
 
 import msgspec
@@ -29,6 +30,8 @@ class CaseAct(msgspec.Struct):
     seen: str | None = None  # the assignee that the agent's page shows
     seq: Number | None = None  # the newest message that the agent's page shows
     team: str | None = None  # the new team's id; "" removes the case from its team
+    msg: str = ""  # a note for the new assignee, or the reminder of a snooze
+    until: Annotated[datetime.datetime, msgspec.Meta(tz=True)] | None = None
 
 
 class CaseResult(msgspec.Struct):
@@ -69,7 +72,7 @@ class CaseActsHandler(ApiHandler):
     @operation(
         "/api/conversations/{user}/case",
         Right.AGENT,
-        "Take, assign, close or reopen a case",
+        "Take, assign, snooze, close or reopen a case",
         request=CaseAct,
         response=CaseResult,
     )
@@ -81,17 +84,31 @@ class CaseActsHandler(ApiHandler):
         seen; if a newer message is awaiting a reply, the request fails with `unread`.
 
         `give` also accepts a `team`, or `""` for none. Without `to`, the case becomes unassigned.
+        Its `msg` is a note for colleagues.
+
+        `snooze` takes the case out of the queue until the customer writes, or until the time in
+        `until`, at most a year ahead. Its `msg` is the reminder, and `seq` works as for `done`.
         """
         conversation = await self.checked_conversation(user)
         body = self.body(CaseAct)
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
-        changed = await self.services.chat.cases.act(
-            self.caller, conversation, body.act, body.to, body.seen, body.seq, team=body.team
-        )
+        _check_length(body.msg)
+        changed = await self._apply(conversation, body)
         if body.act is Act.BLOCK:
             self.services.chat.revocation.recheck.run_soon()  # other nodes see it within seconds
         self.respond(CaseResult(*changed))
+
+    async def _apply(self, conversation: str, body: CaseAct) -> tuple[Case, Entry]:
+        service, agent, msg = self.services.chat.cases, self.caller, body.msg.strip()
+        if body.act is Act.SNOOZE:
+            until_ms = None if body.until is None else round(body.until.timestamp() * 1000)
+            return await service.snooze(agent, conversation, until_ms, msg, body.seq)
+        if body.act is Act.UNSNOOZE:
+            return await service.unsnooze(agent, conversation)
+        return await service.act(
+            agent, conversation, body.act, body.to, body.seen, body.seq, team=body.team, msg=msg
+        )
 
 
 class CaseEntriesHandler(ApiHandler):

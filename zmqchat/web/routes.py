@@ -25,6 +25,7 @@ from zmqchat.web import (
     statistics,
     teams,
     trace,
+    workload,
 )
 from zmqchat.web.auth import api as auth
 from zmqchat.web.auth import password_reset, unsubscribe, visitor_cookie
@@ -40,7 +41,7 @@ SECTIONS = {
     "Devices and alert preferences": (devices,),
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
-    "Desk": (desk, alerts),
+    "Desk": (desk, workload, alerts),
     "Push notifications": (push,),
     "Administration": (staff, teams, statistics, read_log),
     "Settings": (cards, sites, outbound, status),

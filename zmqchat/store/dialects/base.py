@@ -118,6 +118,9 @@ class HeadRow(NamedTuple):
     team: str | None
     labels: str | None
     is_topic_ended: int
+    snoozed_until: int | None
+    reminder: str | None
+    back_since: int | None
     waited_since: int | None  # start of the most recently ended wait, or 0 if there was none
 
     def to_case(self) -> Case:

@@ -1,0 +1,219 @@
+"""Snoozed cases.
+
+    state     reminder  back_since       waiting_since
+    snoozed   set       null             null
+    back      set       null, or equal to waiting_since, which is set
+    handled   set       set              null, or a later wait
+
+A message changes only ``waiting_since``, on nodes of any release, and the state follows from that.
+The timed job catches up: it sets ``back_since``, and clears the columns of handled cases.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from peewee import fn
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.cases import NOTE, Act, Case, Entry, SnoozeReason
+from zmqchat.store import waits
+from zmqchat.store.case_entries import (
+    SYSTEM_AUTHOR,
+    add_entry,
+    check_access,
+    read_case,
+    read_entries,
+    update_case,
+)
+from zmqchat.store.database import Store
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable, fetch_rows
+from zmqchat.store.timed_worker import TimedJob
+from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer
+
+MAX_SNOOZE_MS = 366 * 24 * 3600 * 1000
+MAX_DUE = 20  # per step of the timed job
+
+IS_SNOOZED = (
+    ConversationTable.snoozed_at.is_null(False)
+    & ConversationTable.back_since.is_null()
+    & ConversationTable.waiting_since.is_null()
+    & (ConversationTable.is_done == 0)
+)
+
+
+class _SnoozeRow(NamedTuple):
+    """The columns of a conversation that snoozing depends on."""
+
+    id: int
+    customer: str
+    last_seq: int
+    is_done: int
+    assignee: str | None
+    waiting_since: int | None
+    snoozed_at: int | None
+    back_since: int | None
+    reminder: str | None
+
+
+def start(
+    transactions: Transactions,
+    conversation: str,
+    agent: tuple[str, str],
+    until_ms: int | None,
+    reminder: str = "",
+    seq: int | None = None,
+    viewer: Viewer = UNRESTRICTED,
+) -> tuple[Case, Entry]:
+    """Snooze a case until the customer writes, or until a time if that comes first.
+
+    Refused with ``unread`` if the customer is waiting and has written after ``seq``.
+    """
+    database, table = transactions.database, ConversationTable
+    with transactions.write() as now_ms:
+        if until_ms is not None and not now_ms < until_ms <= now_ms + MAX_SNOOZE_MS:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "until: expected a time within the next year")
+        row = _lock(database, conversation, viewer)
+        if row.is_done:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "act: cannot snooze a case that is done")
+        if seq is not None and row.last_seq > seq and row.waiting_since is not None:
+            raise Refused(ErrorCode.UNREAD)
+        values: dict[Any, Any] = {table.snoozed_until: until_ms, table.reminder: reminder}
+        if not read_case(database, conversation).snoozed:
+            end_wait_and_snooze(database, now_ms, conversation)
+            values[table.snoozed_at] = now_ms
+        update_case(database, now_ms, table.id == row.id, values)
+        reason = str(SnoozeReason.SNOOZED)
+        return add_entry(database, now_ms, conversation, NOTE, agent, msg=reminder, reason=reason)
+
+
+def cancel(
+    transactions: Transactions,
+    conversation: str,
+    agent: tuple[str, str],
+    viewer: Viewer = UNRESTRICTED,
+) -> tuple[Case, Entry]:
+    """Undo a snooze. An unanswered customer regains their place in the queue."""
+    database, events, table = transactions.database, transactions.events, ConversationTable
+    with transactions.write() as now_ms:
+        row = _lock(database, conversation, viewer)
+        if row.snoozed_at is None or not read_case(database, conversation).snoozed:
+            raise Refused(ErrorCode.BAD_ARGUMENT, "act: the case is not snoozed")
+        before = events.before(database.cursor(), [conversation])
+        _clear(database, row)
+        since = waits.resume_snoozed_wait(database, row.id, row.snoozed_at)
+        update_case(database, now_ms, table.id == row.id, {table.waiting_since: since})
+        reason = str(SnoozeReason.UNSNOOZED)
+        case, entry = add_entry(database, now_ms, conversation, NOTE, agent, reason=reason)
+        events.add_change(database.cursor(), before, conversation, case, now_ms)
+        return case, entry
+
+
+def end_wait_and_snooze(database: Database, now_ms: int, conversation: str) -> None:
+    """Take a case out of the queue, and drop its reminder."""
+    row = _lock(database, conversation)
+    waits.end_wait(database, now_ms, conversation)
+    _clear(database, row)
+
+
+def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
+    """Clear the text of reminders whose entries were purged; their cases still come back."""
+    table, entry = ConversationTable, CaseEntryTable
+    is_snooze = (entry.conversation == table.id) & (entry.reason == str(SnoozeReason.SNOOZED))
+    remaining = entry.select().where(is_snooze & entry.id.not_in(purged_entries))
+    expired = (table.snoozed_at >= 0) & (table.reminder != "") & ~fn.EXISTS(remaining)
+    table.update(reminder="").where(expired).execute(database)
+
+
+def list_due(database: Database, now_ms: int) -> list[str]:
+    """List conversations that need `advance`."""
+    query = ConversationTable.select(ConversationTable.customer).where(_is_due(now_ms))
+    return [name for (name,) in fetch_rows(database, query.limit(MAX_DUE))]
+
+
+def _is_due(now_ms: int) -> Any:
+    table, wait = ConversationTable, EndedWaitTable
+    # A bot may have answered the customer before the job saw them waiting.
+    wrote = wait.select().where((wait.conversation == table.id) & (wait.since > table.snoozed_at))
+    returns = table.back_since.is_null() & (
+        (table.snoozed_until <= now_ms)
+        | table.waiting_since.is_null(False)
+        | ((table.updated_at > table.snoozed_at) & fn.EXISTS(wrote))
+    )
+    is_handled = (table.is_done == 1) | (table.back_since != fn.COALESCE(table.waiting_since, -1))
+    return (table.snoozed_at >= 0) & (returns | is_handled)  # the range selects the index
+
+
+def advance(transactions: Transactions, conversation: str) -> tuple[Case, Entry] | None:
+    """Move a due case to its next state. Returns the change if agents can see it."""
+    database, table = transactions.database, ConversationTable
+    with transactions.write() as now_ms:
+        row = _lock(database, conversation)
+        if not table.select().where((table.id == row.id) & _is_due(now_ms)).exists(database):
+            return None
+        if row.is_done or row.back_since is not None:
+            _clear(database, row)
+        elif row.waiting_since is not None:
+            table.update(back_since=row.waiting_since).where(table.id == row.id).execute(database)
+        else:
+            return _wake(transactions, now_ms, row)
+        return None
+
+
+def _wake(transactions: Transactions, now_ms: int, row: _SnoozeRow) -> tuple[Case, Entry]:
+    database, events, table = transactions.database, transactions.events, ConversationTable
+    before = events.before(database.cursor(), [row.customer])
+    values = {table.waiting_since: now_ms, table.back_since: now_ms}
+    update_case(database, now_ms, table.id == row.id, values)
+    is_snooze = CaseEntryTable.reason == str(SnoozeReason.SNOOZED)
+    authors = (entry.author for entry in read_entries(database, row.customer, is_snooze, 1))
+    case, entry = add_entry(
+        database,
+        now_ms,
+        row.customer,
+        Act.WAIT,
+        SYSTEM_AUTHOR,
+        to=row.assignee or next(authors, None),
+        msg=row.reminder or "",
+        reason=str(SnoozeReason.SNOOZE_ENDED),
+    )
+    events.add_change(database.cursor(), before, row.customer, case, now_ms)
+    return case, entry
+
+
+def _lock(database: Database, conversation: str, viewer: Viewer = UNRESTRICTED) -> _SnoozeRow:
+    check_access(database, viewer, conversation)
+    table, where = ConversationTable, ConversationTable.customer == conversation
+    table.update(entries=table.entries).where(where).execute(database)
+    columns = (getattr(table, name) for name in _SnoozeRow._fields)
+    for row in fetch_rows(database, table.select(*columns).where(where)):
+        return _SnoozeRow(*row)
+    raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
+
+
+def _clear(database: Database, row: _SnoozeRow) -> None:
+    if row.snoozed_at is None:
+        return
+    back_since = row.back_since or row.waiting_since
+    waits.correct_after_snooze(database, row.id, row.customer, row.snoozed_at, back_since)
+    values = dict.fromkeys(("snoozed_at", "snoozed_until", "reminder", "back_since"))
+    ConversationTable.update(values).where(ConversationTable.id == row.id).execute(database)
+
+
+def snooze_job(
+    store: Store, now_ms: Callable[[], int], publish: Callable[[str, Case, Entry], None]
+) -> TimedJob:
+    async def is_due() -> bool:
+        return bool(await store.read(list_due, now_ms()))
+
+    async def step() -> None:
+        for conversation in await store.read(list_due, now_ms()):
+            with contextlib.suppress(Refused):  # erased in the meantime
+                if changed := await store.write(advance, conversation):
+                    publish(conversation, *changed)
+
+    return TimedJob("snoozed cases", is_due, step)

@@ -1,0 +1,39 @@
+"""Counts open and waiting cases by assignee."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+import msgspec
+from peewee import fn
+
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, fetch_rows
+from zmqchat.store.snooze import IS_SNOOZED
+from zmqchat.store.visibility import Viewer, visible
+
+
+class CaseCounts(msgspec.Struct, rename="camel"):
+    """The number of open cases, and how many of them are waiting."""
+
+    open: int
+    waiting: int
+    waiting_since: str | None  # the start of the longest wait
+
+
+def read(
+    database: Database, agents: Collection[str], viewer: Viewer
+) -> dict[str | None, CaseCounts]:
+    """Count the visible cases of these agents, and under None the unassigned ones."""
+    table, since = ConversationTable, ConversationTable.waiting_since
+    query = (
+        table.select(table.assignee, fn.COUNT(table.id), fn.COUNT(since), fn.MIN(since))
+        .where(table.is_done == 0, ~IS_SNOOZED, visible(viewer))
+        .group_by(table.assignee)
+    )
+    counts = {name: CaseCounts(0, 0, None) for name in (None, *agents)}
+    for where in (table.assignee.in_(list(agents)), table.assignee.is_null()):  # both use the index
+        for name, total, waiting, oldest in fetch_rows(database, query.where(where)):
+            counts[name] = CaseCounts(total, waiting, None if oldest is None else iso_time(oldest))
+    return counts
