@@ -8,12 +8,15 @@
 import { byId, setText } from "../ui/dom.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { retryDelayMs } from "../net/backoff.js";
+import { onDemand } from "../ui/on-demand.js";
 import { setAway } from "../ui/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { t, watchLanguage } from "../i18n.js";
 
 const IDLE_MS = 10 * 60_000;
 const INPUT_EVENTS = Object.freeze(["keydown", "pointerdown", "wheel"]);
+
+const loadMenu = onDemand(() => import("./status-menu.js"));
 
 export class AwayStatus {
   #api;
@@ -32,7 +35,7 @@ export class AwayStatus {
     this.#api = api;
     this.#user = user;
     this.#button.hidden = false;
-    this.#button.addEventListener("click", () => this.#toggle());
+    this.#button.addEventListener("click", () => this.#openMenu());
     for (const type of INPUT_EVENTS) {
       addEventListener(type, ({ target }) => this.#onInput(target), { passive: true });
     }
@@ -70,13 +73,18 @@ export class AwayStatus {
 
   /** @param {EventTarget | null} target */
   #onInput(target) {
-    if (target instanceof Node && this.#button.contains(target)) return; // handled on click
+    if (target instanceof Element && target.closest("#away, #status-menu")) return; // see #choose
     this.#restartIdleTimer();
     if (this.#isAway && !this.#isManual) this.#setStatus(false, false);
   }
 
-  async #toggle() {
-    const isAway = !this.#isAway;
+  async #openMenu() {
+    (await loadMenu())?.openStatusMenu(this.#button, this.#isAway, (away) => this.#choose(away));
+  }
+
+  /** @param {boolean} isAway */
+  async #choose(isAway) {
+    this.#restartIdleTimer();
     if (await this.#setStatus(isAway, isAway)) {
       showToast(t(isAway ? "away.left" : "away.back"), "good");
     }
@@ -126,8 +134,8 @@ export class AwayStatus {
 
   #render() {
     setAway(this.#isAway);
-    this.#button.setAttribute("aria-pressed", String(this.#isAway));
+    this.#button.classList.toggle("away", this.#isAway);
     setText(this.#button, t(this.#isAway ? "away.is" : "away.is_not"));
-    this.#button.title = t("away.hint");
+    this.#button.title = t("away.title");
   }
 }

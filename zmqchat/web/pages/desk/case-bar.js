@@ -80,9 +80,7 @@ export class CaseBar {
     if (current === null) return;
     const isDone = current.status === "done";
     this.#urgentButton.setAttribute("aria-pressed", String(current.urgent));
-    setText(this.#urgentButton, t(current.urgent ? "case.urgent" : "case.mark_urgent"));
-    const labels = [this.#directory?.getName(current.team), this.#assigneeText(current)];
-    setText(this.#assigneeLabel, labels.filter(Boolean).join(" · "));
+    this.#urgentButton.ariaLabel = t(current.urgent ? "case.urgent" : "case.mark_urgent");
     setText(this.#doneButton, t(isDone ? "case.reopen" : "case.done"));
     setText(this.#waitButton, t("case.wait"));
     this.#waitButton.hidden = isDone || current.waitingSince !== null;

@@ -51,7 +51,7 @@ const requestedNames = new Set();
 export const presence = new Presence((node) => api.listOnline(node), names, render);
 export const inbox = new Inbox(api, roster, names, render, (removed) => removal.removeFromLists(removed));
 export const typingTracker = new TypingTracker(account?.user ?? desk, render);
-export const customer = new CustomerPanel(api, { roster, presence, names, typingTracker }, render);
+export const customer = new CustomerPanel(api, { roster, names, typingTracker }, render);
 export const details = new CustomerDetails(api, render, onCase);
 export const away = account && !isReadOnly ? new AwayStatus(api, account.user) : null;
 export const looking = new LookingReporter((event) => connection.send(event));

@@ -1,5 +1,5 @@
 /**
- * A summary of the selected customer: name, presence and message statistics.
+ * A summary of the selected customer: name and message statistics.
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").Message} Message
@@ -9,22 +9,13 @@
 import { formatFullTime, showTime } from "./relative-time.js";
 import { typingText } from "../chat/typing-text.js";
 import { byId, setText } from "../ui/dom.js";
-import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { Refused, Unreachable } from "../net/rest.js";
 import { t } from "../i18n.js";
-
-/** @type {Readonly<Record<"online" | "unknown" | "offline", import("../i18n.js").Key>>} */
-const PRESENCE_KEYS = Object.freeze({
-  online: "presence.online",
-  unknown: "presence.unknown",
-  offline: "presence.offline",
-});
 
 export class CustomerPanel {
   #api;
   #sources;
   #onChanged;
-  #avatar = makeAvatar();
   #name = "";
   /** @type {Message | null} the oldest stored message */
   #oldestMessage = null;
@@ -34,7 +25,6 @@ export class CustomerPanel {
    * @param {Api} api
    * @param {object} sources
    * @param {import("./roster.js").Roster} sources.roster
-   * @param {import("./presence.js").Presence} sources.presence
    * @param {import("../ui/display-names.js").DisplayNames} sources.names
    * @param {import("../chat/typing.js").TypingTracker} sources.typingTracker
    * @param {() => void} onChanged called when data has loaded
@@ -43,7 +33,6 @@ export class CustomerPanel {
     this.#api = api;
     this.#sources = sources;
     this.#onChanged = onChanged;
-    byId("customer-avatar", HTMLElement).append(this.#avatar);
   }
 
   /** @param {string | null} name the customer's account; null if none is selected */
@@ -51,16 +40,11 @@ export class CustomerPanel {
     byId("customer-known", HTMLElement).hidden = name === null;
     if (name === null) return;
     const { names, typingTracker, roster } = this.#sources;
-    const displayName = names.get(name);
-    const presence = this.#sources.presence.people.get(name) ?? "offline";
     const summary = roster.summary(name);
     const colleagues = typingTracker.get(name).filter(({ user }) => user !== name);
     const activity = typingText(colleagues, name);
     this.#loadOldest(name, summary);
-    updateAvatar(this.#avatar, { account: name, displayName });
-    byId("customer-avatar", HTMLElement).dataset.presence = presence;
-    setText(byId("customer-name", HTMLElement), displayName);
-    setText(byId("customer-presence", HTMLElement), t(PRESENCE_KEYS[presence]));
+    setText(byId("customer-name", HTMLElement), names.get(name));
     setText(byId("customer-account", HTMLElement), name);
     setText(byId("colleague-activity", HTMLElement), activity || t("customer.nobody_else"));
     this.#showMessageStats(summary);

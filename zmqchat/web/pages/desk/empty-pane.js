@@ -1,22 +1,51 @@
 /** The placeholder shown while no conversation is open. It suggests what to do next. */
 
 import { byId, setText } from "../ui/dom.js";
+import { KeyedList } from "../ui/keyed-list.js";
 import { t } from "../i18n.js";
+import { account, chat, inbox, lists, navigation, roster } from "./components.js";
+import { makeRow } from "./rows.js";
 
-/**
- * @param {object} state
- * @param {boolean} state.isOpen whether a conversation is open
- * @param {boolean} state.isNew whether no customer has written yet
- * @param {number} state.waiting number of waiting customers
- */
-export function showEmptyPane({ isOpen, isNew, waiting }) {
+const MAX_SNOOZED_ROWS = 5;
+
+/** @type {KeyedList<string>} */
+const snoozedRows = new KeyedList(byId("coming-back-list", HTMLElement), {
+  getKey: (name) => name,
+  make: makeRow,
+  update: (item, name) => {
+    lists.rows.update(item, name, {});
+    item.onclick = () => navigation.open(name, true);
+  },
+});
+
+/** @param {number} waiting number of waiting customers */
+export function showEmptyPane(waiting) {
+  const isOpen = chat.name !== null;
   const pane = byId("empty-pane", HTMLElement);
-  pane.hidden = isOpen;
+  const state = getState(waiting);
+  byId("desk", HTMLElement).classList.toggle("idle", !isOpen);
+  pane.hidden = isOpen || !inbox.isLoaded;
+  pane.dataset.state = state;
   if (isOpen) setText(byId("hidden-notice", HTMLElement), "");
-  pane.classList.toggle("has-waiting", waiting > 0);
-  byId("first-steps", HTMLElement).hidden = !isNew;
-  const idleText = t(isNew ? "first.title" : "desk.choose");
-  const text = waiting ? t("desk.waiting_count", { count: waiting }) : idleText;
+  const [title, text] = {
+    waiting: [t("desk.waiting_count", { count: waiting }), ""],
+    answered: [t("desk.caught_up"), t("desk.choose")],
+    setup: [t("desk.no_conversations"), t("first.title")],
+    empty: [t("desk.no_conversations"), t("desk.nobody_wrote")],
+  }[state];
+  setText(byId("empty-pane-title", HTMLElement), title);
   setText(byId("empty-pane-text", HTMLElement), text);
-  byId("open-waiting", HTMLElement).hidden = waiting === 0;
+  byId("first-steps", HTMLElement).hidden = state !== "setup";
+  byId("open-waiting", HTMLElement).hidden = state !== "waiting";
+  const snoozed = isOpen || waiting > 0 ? [] : lists.snoozed.slice(0, MAX_SNOOZED_ROWS);
+  byId("coming-back", HTMLElement).hidden = snoozed.length === 0;
+  snoozedRows.show(snoozed);
+}
+
+/** @param {number} waiting */
+function getState(waiting) {
+  if (waiting > 0) return "waiting";
+  if (roster.names.length > 0) return "answered";
+  // An agent's lists may be empty only because all conversations belong to other teams.
+  return account === null || account.role === "admin" ? "setup" : "empty";
 }

@@ -1,57 +1,56 @@
 /**
- * The desk's four lists: waiting, mine, online and all.
+ * The desk's lists: waiting, mine, online, all and snoozed.
  *
- * The waiting list has urgent cases first, then the longest wait, and omits cases assigned to
- * available colleagues. The other lists are sorted by latest message. Customers without messages
- * follow in name order. Closed cases are hidden or moved to the end, except in "all".
+ * The waiting and snoozed lists are sorted in queue.js, and omit cases assigned to available
+ * colleagues. The other lists are sorted by latest message. Customers without messages follow in
+ * name order. Closed cases are hidden or moved to the end, except in "all".
  *
- * @typedef {import("./roster.js").Roster} Roster
- * @typedef {import("./presence.js").Presence} Presence
- * @typedef {import("./team.js").Team} Team
- * @typedef {import("./mentions.js").Mentions} Mentions
- * @typedef {import("../ui/display-names.js").DisplayNames} DisplayNames
- * @typedef {import("../chat/typing.js").TypingTracker} TypingTracker
+ * @typedef {"waiting" | "mine" | "online" | "all" | "snoozed"} ListName
+ * @typedef {(caseState: import("../net/protocol.js").Case | null) => boolean} CaseFilter
  *
- * @typedef {"waiting" | "mine" | "online" | "all"} ListName
+ * @typedef {object} ListSources the last three are null if all agents share one account
+ * @property {import("./roster.js").Roster} roster
+ * @property {import("./presence.js").Presence} presence
+ * @property {import("../ui/display-names.js").DisplayNames} names
+ * @property {import("../chat/typing.js").TypingTracker} typingTracker
+ * @property {import("./team.js").Team | null} team
+ * @property {import("./team-directory.js").TeamDirectory | null} directory
+ * @property {import("./mentions.js").Mentions | null} mentions
  */
 
 import { byId, setText } from "../ui/dom.js";
-import { Filter } from "./filter.js";
 import { PeopleList } from "./people.js";
-import { typingText } from "../chat/typing-text.js";
+import { findOverdue, sortSnoozed, sortWaiting } from "./queue.js";
+import { RowRenderer } from "./rows.js";
 import { matcher } from "../ui/search-text.js";
 import { currentLocale, t } from "../i18n.js";
 
-const MAX_LINE_CHARS = 120; // as much as fits in a row
 const MAX_NAME_MATCHES = 5;
 
 /** @type {readonly ListName[]} */
-const LISTS = Object.freeze(["waiting", "mine", "online", "all"]);
+const LISTS = Object.freeze(["waiting", "mine", "online", "all", "snoozed"]);
 
 export class Lists {
+  rows;
   #sources;
-  #desk;
-  #hasDraft;
-  #filter;
-  #onSelect;
+  #onChanged;
+  /** @type {CaseFilter | null} */
+  #filter = null;
   /** @type {string | null} */
   #selected = null;
   /** @type {Map<string, number>} number of customers per display name */
   #nameCounts = new Map();
-  /** @type {Record<ListName, PeopleList>} */
-  #lists;
-  /** @type {Record<ListName, string[]>} the rows of each list */
-  #rows = { waiting: [], mine: [], online: [], all: [] };
+  /** @type {Record<string, PeopleList>} */
+  #lists = {};
+  /** @type {Record<string, string[]>} the accounts in each list */
+  #accounts = {};
+  /** @type {Set<string>} the highlighted waits of the current list */
+  #overdue = new Set();
+  /** @type {import("./queue.js").CaseLookup} */
+  #getCase = (name) => this.#sources.roster.summary(name).case;
 
   /**
-   * @param {object} sources
-   * @param {Roster} sources.roster
-   * @param {Presence} sources.presence
-   * @param {DisplayNames} sources.names
-   * @param {TypingTracker} sources.typingTracker
-   * @param {Team | null} sources.team null if all agents share one account
-   * @param {import("./team-directory.js").TeamDirectory | null} sources.directory
-   * @param {Mentions | null} sources.mentions null if all agents share one account
+   * @param {ListSources} sources
    * @param {object} options
    * @param {string} options.desk the desk's account
    * @param {boolean} options.isReadOnly whether the agent is an auditor
@@ -62,35 +61,30 @@ export class Lists {
    */
   constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onMore, onChanged }) {
     this.#sources = sources;
-    this.#desk = desk;
-    this.#hasDraft = hasDraft;
-    this.#onSelect = onSelect;
-    const parts = { onSelect, onMore, onRelease: onChanged };
-    const list = (/** @type {ListName} */ name) => {
-      const getPerson = (/** @type {string} */ person) => this.#buildRow(person, name);
-      return new PeopleList(byId(`${name}-panel`, HTMLElement), { ...parts, getPerson });
-    };
-    this.#lists = {
-      waiting: list("waiting"),
-      mine: list("mine"),
-      online: list("online"),
-      all: list("all"),
-    };
+    this.#onChanged = onChanged;
+    this.rows = new RowRenderer(sources, desk, hasDraft);
+    for (const list of LISTS) {
+      this.#lists[list] = new PeopleList(byId(`${list}-panel`, HTMLElement), {
+        updateRow: (item, name) => this.#updateRow(item, name, list),
+        onSelect,
+        onMore,
+        onRelease: onChanged,
+      });
+    }
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
-    this.#filter = new Filter(byId("filter", HTMLInputElement), {
-      onChanged: () => {
-        this.reset();
-        onChanged();
-      },
-      onDown: () => this.focus(),
-      onEnter: () => this.#selectFirst(),
-    });
-    byId("tabs", HTMLElement).addEventListener("change", () => this.#filter.clear());
+    byId("tabs", HTMLElement).addEventListener("change", onChanged);
   }
 
   /** @returns {string[]} the accounts in the current list, in order */
   get shown() {
-    return this.#rows[this.#currentList];
+    return this.#accounts[this.#currentList] ?? [];
+  }
+
+  /** @param {CaseFilter | null} filter applies to every list; null removes it */
+  setFilter(filter) {
+    this.#filter = filter;
+    this.reset();
+    this.#onChanged();
   }
 
   /**
@@ -98,7 +92,7 @@ export class Lists {
    * @param {boolean} hasMore whether older conversations remain to be loaded
    */
   show(selected, hasMore) {
-    const { roster, presence, names } = this.#sources;
+    const { roster, presence } = this.#sources;
     const { people, isLoaded } = presence;
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
@@ -109,22 +103,21 @@ export class Lists {
       mine: t("desk.nothing_mine"),
       online: isLoaded ? t("desk.nobody_online") : "",
       all: t("desk.nobody_wrote"),
+      snoozed: t("desk.nothing_snoozed"),
     };
     const unfiltered = this.#buildLists(waiting);
-    const accepts = (/** @type {string} */ name) =>
-      this.#filter.accepts(names.get(name), name, this.#teamName(name));
-    for (const name of LISTS) {
-      this.#rows[name] = unfiltered[name].filter(accepts);
-      const more = hasMore && name === "all";
-      const notFound = t(more ? "people.none_found_yet" : "people.none_found");
-      const emptyText = this.#filter.isEmpty ? empty[name] : notFound;
-      const below = name === "waiting" ? othersText : "";
-      const footer = this.#rows[name].length > 0 ? below : emptyText;
-      this.#lists[name].show(this.#rows[name], { selected, footer, hasMore: more });
-      const count = `${unfiltered[name].length}${more ? "+" : ""}`;
-      setText(byId(`${name}-count`, HTMLElement), count);
+    for (const list of LISTS) {
+      const shown = unfiltered[list].filter((name) => this.#filter?.(this.#getCase(name)) ?? true);
+      this.#accounts[list] = shown;
+      if (list === this.#currentList) this.#overdue = findOverdue(shown, this.#getCase, Date.now());
+      const more = hasMore && list === "all";
+      const emptyText = unfiltered[list].length > 0 ? t("people.none_match") : empty[list];
+      const below = list === "waiting" ? othersText : "";
+      const footer = shown.length > 0 ? below : emptyText;
+      this.#lists[list].show(shown, { selected, footer, hasMore: more });
+      setText(byId(`${list}-count`, HTMLElement), `${shown.length}${more ? "+" : ""}`);
     }
-    this.#showWaitingBadge(this.myWaitingCount);
+    this.#showTabs(unfiltered);
   }
 
   /** Release the frozen row order, after a filter change or an erasure. */
@@ -132,13 +125,15 @@ export class Lists {
     for (const name of LISTS) this.#lists[name].reset();
   }
 
-  /** @param {number} count */
-  #showWaitingBadge(count) {
-    const badge = byId("mine-waiting", HTMLElement);
-    const [number, label] = /** @type {HTMLElement[]} */ ([...badge.children]);
-    badge.hidden = count === 0;
-    setText(number, String(count));
-    setText(label, t("desk.mine_waiting", { count }));
+  /** @param {Record<ListName, string[]>} lists */
+  #showTabs({ waiting, snoozed }) {
+    const count = waiting.filter((name) => this.#isMine(name)).length;
+    const dot = byId("mine-waiting", HTMLElement);
+    dot.hidden = count === 0;
+    setText(/** @type {HTMLElement} */ (dot.firstChild), t("desk.mine_waiting", { count }));
+    const snoozedTab = byId("snoozed-tab", HTMLElement);
+    snoozedTab.hidden = snoozed.length === 0 && this.#currentList !== "snoozed";
+    snoozedTab.title = t("desk.snoozed");
   }
 
   /**
@@ -160,7 +155,6 @@ export class Lists {
 
   /** @param {string} name account to scroll into view, if it is in the current list */
   reveal(name) {
-    if (!this.shown.includes(name)) this.#filter.clear();
     this.#lists[this.#currentList].reveal(name);
   }
 
@@ -176,12 +170,13 @@ export class Lists {
 
   /**
    * @param {string | null} current the open conversation
+   * @param {boolean} [fromTop] start at the top of the list instead of after `current`
    * @returns {string | null} the next waiting conversation that is assigned to this agent or that
    *   no colleague is viewing; conversations of other teams come last
    */
-  nextWaiting(current) {
+  nextWaiting(current, fromTop = false) {
     const { waiting } = this;
-    const after = waiting.indexOf(current ?? "") + 1;
+    const after = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
     const others = [...waiting.slice(after), ...waiting.slice(0, after)];
     const isFree = (/** @type {string} */ name) =>
       name !== current && (this.#isMine(name) || this.#colleagueActivity(name).length === 0);
@@ -192,10 +187,11 @@ export class Lists {
     return free.find(isOwn) ?? free[0] ?? null;
   }
 
-  /** @param {string} name */
-  #teamName(name) {
-    const { roster, directory } = this.#sources;
-    return directory?.getName(roster.summary(name).case?.team) ?? "";
+  /** @returns {string[]} conversations that will come back to this agent or to any agent */
+  get snoozed() {
+    const { roster, team } = this.#sources;
+    const all = sortSnoozed(roster.names, this.#getCase);
+    return all.filter((name) => !team?.reservedFor(this.#getCase(name)));
   }
 
   /**
@@ -220,12 +216,8 @@ export class Lists {
   /** Return the waiting customers, and how many more are waiting for available colleagues. */
   #findWaiting() {
     const { roster, team } = this.#sources;
-    const since = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? "";
-    const all = roster.names.filter((name) => since(name) !== "");
-    const waiting = all.filter((name) => !team?.reservedFor(roster.summary(name).case));
-    const isUrgent = (/** @type {string} */ name) => roster.summary(name).case?.urgent ?? false;
-    const rank = (/** @type {string} */ name) => `${isUrgent(name) ? 0 : 1}${since(name)}`;
-    waiting.sort((left, right) => (rank(left) < rank(right) ? -1 : 1));
+    const all = sortWaiting(roster.names, this.#getCase);
+    const waiting = all.filter((name) => !team?.reservedFor(this.#getCase(name)));
     return { waiting, others: all.length - waiting.length };
   }
 
@@ -240,7 +232,7 @@ export class Lists {
     withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
     const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
     const isMine = (/** @type {string} */ name) => this.#isMine(name);
-    const waits = (/** @type {string} */ name) => roster.summary(name).case?.waitingSince ?? null;
+    const { snoozed } = this;
     const mine = roster.names.filter((name) => isMine(name) && !isDone(name));
     const mentioned = roster.names.filter((name) => mentions?.isListed(name));
     const online = roster.names.filter((name) => presence.people.has(name));
@@ -250,7 +242,8 @@ export class Lists {
         ...new Set([
           ...waiting.filter(isMine),
           ...mentioned,
-          ...mine.filter((name) => waits(name) === null),
+          ...mine.filter((name) => !this.#getCase(name)?.snoozed),
+          ...snoozed.filter(isMine),
         ]),
       ],
       online: [
@@ -259,16 +252,12 @@ export class Lists {
         ...online.filter(isDone),
       ],
       all: roster.names,
+      snoozed,
     };
   }
 
   get #currentList() {
     return LISTS.find((name) => !byId(`${name}-panel`, HTMLElement).hidden) ?? "all";
-  }
-
-  #selectFirst() {
-    const [first] = this.shown;
-    if (first !== undefined) this.#onSelect(first);
   }
 
   /** @param {string[]} accounts */
@@ -281,45 +270,16 @@ export class Lists {
   }
 
   /**
+   * @param {HTMLElement} item
    * @param {string} name
    * @param {ListName} list the list that shows the row
-   * @returns {import("./people.js").Person}
    */
-  #buildRow(name, list) {
-    const { roster, presence, names, typingTracker, team, mentions } = this.#sources;
-    const displayName = names.get(name);
-    const { newest, lastTime, case: caseState } = roster.summary(name);
-    const mine = list === "waiting" ? t("case.is_mine") : ""; // as opposed to unassigned
-    const assignee = this.#isMine(name) ? mine : (team?.assigneeName(caseState) ?? "");
-    const viewing = this.#colleagueActivity(name).filter((hint) => !hint.typing);
-    const typing = typingTracker.get(name).filter((hint) => hint.typing);
-    return {
-      name,
-      displayName,
+  #updateRow(item, name, list) {
+    this.rows.update(item, name, {
+      isSelected: name === this.#selected,
+      isOverdue: this.#overdue.has(name),
+      isInQueue: list === "waiting",
       hasDuplicateName: this.hasDuplicateName(name),
-      presence: presence.people.get(name) ?? "offline",
-      unread: roster.unreadCount(name),
-      selected: name === this.#selected,
-      line: newest ? this.#preview(newest) : "",
-      isFile: Boolean(newest?.file),
-      time: lastTime,
-      waitingSince: caseState?.waitingSince ?? "",
-      isDone: caseState?.status === "done",
-      isUrgent: caseState?.urgent ?? false,
-      assignee: assignee || typingText(viewing, name),
-      teamName: this.#teamName(name),
-      from: mentions?.getAuthor(name) ?? "",
-      hasDraft: this.#hasDraft(name),
-      typingLabel: typingText(typing, name),
-    };
-  }
-
-  /** @param {import("../net/protocol.js").Message} message */
-  #preview({ sender, agent, msg }) {
-    const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // split surrogate
-    const text = start.replace(/\s+/g, " ");
-    if (sender !== this.#desk) return text;
-    const isNamed = agent !== null && agent !== this.#desk;
-    return t("people.by", { name: isNamed ? agent : t("people.desk"), text });
+    });
   }
 }

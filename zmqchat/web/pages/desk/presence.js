@@ -14,6 +14,19 @@
  */
 
 import { CoalescedLoad } from "../net/coalesced-load.js";
+import { t } from "../i18n.js";
+
+/** @type {Readonly<Record<"online" | "unknown" | "offline", import("../i18n.js").Key>>} */
+const PRESENCE_KEYS = Object.freeze({
+  online: "presence.online",
+  unknown: "presence.unknown",
+  offline: "presence.offline",
+});
+
+/** @param {keyof typeof PRESENCE_KEYS} state */
+export function presenceText(state) {
+  return t(PRESENCE_KEYS[state]);
+}
 
 export class Presence {
   /** Status by account: "online", or "unknown" if its node may be down. */

@@ -9,6 +9,8 @@ const REFRESH_MS = 30_000;
 
 const formatDay = dateFormatter({ month: "short", day: "numeric" });
 const formatDayWithYear = dateFormatter({ year: "numeric", month: "numeric", day: "numeric" });
+const formatClock = dateFormatter({ timeStyle: "short" });
+const formatWeekday = dateFormatter({ weekday: "short", hour: "numeric", minute: "numeric" });
 const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" });
 
 /**
@@ -24,10 +26,19 @@ export function relativeTime(date, now = Date.now()) {
   return sameYear ? formatDay(date) : formatDayWithYear(date);
 }
 
-/** @param {Date} since */
-export function formatWaitTime(since) {
+/** @param {Date} date a time in the future */
+export function formatDueTime(date) {
+  if (date.toDateString() === new Date().toDateString()) return formatClock(date);
+  return date.getTime() - Date.now() < 6 * DAY_MS ? formatWeekday(date) : formatDay(date);
+}
+
+/**
+ * @param {Date} since
+ * @param {string} [justNow] the text for the first minute
+ */
+export function formatWaitTime(since, justNow = t("ago.now")) {
   const isNow = Date.now() - since.getTime() < MINUTE_MS;
-  return isNow ? relativeTime(since) : t("ago.waits", { time: relativeTime(since) });
+  return isNow ? justNow : t("ago.waits", { time: relativeTime(since) });
 }
 
 /**

@@ -70,6 +70,11 @@ export class Team {
   }
 
   /** @param {Case | null} caseState */
+  getAssignee(caseState) {
+    return this.#colleagues.get(caseState?.assignee ?? "");
+  }
+
+  /** @param {Case | null} caseState */
   isMine(caseState) {
     return caseState?.assignee === this.#ownUser;
   }

@@ -5,7 +5,7 @@ import { closeHandledNotifications } from "./handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
 import { showEmptyPane } from "./empty-pane.js";
 import { names } from "../chat/session.js";
-import { typingText } from "../chat/typing-text.js";
+import { showConversationHead } from "./conversation-head.js";
 import { t, watchLanguage } from "../i18n.js";
 import {
   buttons,
@@ -24,7 +24,6 @@ import {
   renderers,
   reportErrors,
   roster,
-  typingTracker,
 } from "./components.js";
 
 export function startRendering() {
@@ -45,8 +44,7 @@ function renderNow() {
   mentions?.showCount();
   const waiting = lists.waiting.length;
   buttons.next.disabled = !lists.waiting.some((name) => name !== chat.name);
-  const isNew = inbox.isLoaded && roster.names.length === 0;
-  showEmptyPane({ isOpen: chat.name !== null, isNew, waiting });
+  showEmptyPane(waiting);
   const title = t("desk.name");
   document.title = waiting ? `(${waiting}) ${title}` : title;
   if (!inbox.isLoaded || isReadOnly) return;
@@ -56,15 +54,11 @@ function renderNow() {
 
 /** @param {string | null} name */
 function showSelected(name) {
-  const displayName = name === null ? t("desk.nobody") : names.get(name);
-  const activity = name === null ? "" : typingText(typingTracker.get(name), name);
-  setText(byId("selected", HTMLElement), displayName);
-  const suffix = name !== null && lists.hasDuplicateName(name) && displayName !== name ? name : "";
-  setText(byId("selected-account", HTMLElement), suffix);
-  setText(byId("typing", HTMLElement), activity);
-  buttons.details.hidden = name === null;
   const summary = roster.summary(name ?? "");
-  caseBar.show(name, name === null ? null : (summary.case ?? entries.case), summary.lastSeq);
+  const caseState = name === null ? null : (summary.case ?? entries.case);
+  showConversationHead(name, caseState);
+  caseBar.show(name, caseState, summary.lastSeq);
   customer.show(name);
-  if (name !== null) details.show(displayName, presence.people.has(name), entries.earlierClosures);
+  if (name === null) return;
+  details.show(names.get(name), presence.people.has(name), entries.earlierClosures);
 }

@@ -8,7 +8,6 @@
 
 import { KeyedList } from "../ui/keyed-list.js";
 
-const ROW_REM = 4.25; // row height, as in people.css
 const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
 
 /** @type {Readonly<Record<string, (at: number, page: number) => number>>} */
@@ -73,7 +72,7 @@ export class VirtualList {
     if (!this.#indexes.has(this.#activeKey)) {
       this.#activeKey = keys[Math.min(at, keys.length - 1)] ?? "";
     }
-    this.#list.style.height = `${keys.length * ROW_REM}rem`;
+    this.#list.style.height = `calc(${keys.length} * var(--row-height))`;
     if (shift !== 0) this.#panel.scrollTop += shift * rowHeightPx();
     this.#render();
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#focus();
@@ -184,7 +183,7 @@ export class VirtualList {
   #position(item, key) {
     const index = this.#indexes.get(key) ?? 0;
     item.dataset.key = key;
-    item.style.insetBlockStart = `${index * ROW_REM}rem`;
+    item.style.insetBlockStart = `calc(${index} * var(--row-height))`;
     item.setAttribute("aria-posinset", String(index + 1));
     item.setAttribute("aria-setsize", String(this.#keys.length));
     const button = item.querySelector("button");
@@ -216,5 +215,6 @@ export class VirtualList {
 }
 
 function rowHeightPx() {
-  return ROW_REM * Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
+  const style = getComputedStyle(document.documentElement);
+  return parseFloat(style.getPropertyValue("--row-height")) * parseFloat(style.fontSize);
 }

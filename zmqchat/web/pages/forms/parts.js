@@ -1,5 +1,6 @@
 /** Layout parts of forms: cards, panels, hints and buttons. Styled by forms.css. */
 
+import { copyText } from "../ui/clipboard.js";
 import { icon, make } from "../ui/dom.js";
 import { t } from "../i18n.js";
 
@@ -127,17 +128,8 @@ export function copyButton(label, source, style = "light") {
   element.append(text);
   return element;
 
-  /** @param {ClipboardEvent} event receives plain text, even while the source is hidden */
-  function setClipboard(event) {
-    event.clipboardData?.setData("text/plain", source.textContent ?? "");
-    event.preventDefault();
-  }
-
   function copy() {
-    getSelection()?.selectAllChildren(source);
-    document.addEventListener("copy", setClipboard);
-    const isCopied = document.execCommand("copy"); // navigator.clipboard requires HTTPS
-    document.removeEventListener("copy", setClipboard);
+    const isCopied = copyText(source);
     if (!isCopied) source.scrollIntoView({ block: "center" });
     text.textContent = t(isCopied ? "form.copied" : "form.copy_manually");
     setTimeout(() => (text.textContent = label), COPIED_MS);

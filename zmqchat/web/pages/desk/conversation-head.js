@@ -1,0 +1,74 @@
+/**
+ * The heading of the open conversation: the customer, a status line, and the link to it.
+ *
+ * @typedef {import("../net/protocol.js").Case} Case
+ */
+
+import { names } from "../chat/session.js";
+import { typingText } from "../chat/typing-text.js";
+import { copyText } from "../ui/clipboard.js";
+import { byId, setText } from "../ui/dom.js";
+import { showError, showToast } from "../ui/toasts.js";
+import { t } from "../i18n.js";
+import { deskPath } from "./address.js";
+import { directory, lists, presence, team, typingTracker } from "./components.js";
+import { presenceText } from "./presence.js";
+import { isBack } from "./queue.js";
+import { formatDueTime, formatWaitTime } from "./relative-time.js";
+
+/**
+ * @param {string | null} name the open conversation
+ * @param {Case | null} caseState
+ */
+export function showConversationHead(name, caseState) {
+  const displayName = name === null ? t("desk.nobody") : names.get(name);
+  const texts = {
+    selected: displayName,
+    "selected-account": name && lists.hasDuplicateName(name) && displayName !== name && name,
+    "customer-presence": name && presenceText(presence.people.get(name) ?? "offline"),
+    "case-timing": caseState && timingText(caseState),
+    "case-whose": caseState && ownerText(caseState),
+    "case-reminder": caseState && reminderText(caseState),
+    typing: name && typingText(typingTracker.get(name), name),
+  };
+  for (const [id, text] of Object.entries(texts)) setText(byId(id, HTMLElement), text || "");
+  const linkButton = byId("copy-link", HTMLElement);
+  linkButton.title = t("case.copy_link");
+  linkButton.onclick = () => copyLink(name);
+}
+
+/** @param {Case} caseState */
+function timingText({ waitingSince, snoozed, snoozedUntil }) {
+  if (snoozed) {
+    if (!snoozedUntil) return t("case.snoozed_until_reply");
+    return t("case.snoozed_until", { time: formatDueTime(new Date(snoozedUntil)) });
+  }
+  return waitingSince && formatWaitTime(new Date(waitingSince), t("case.waiting"));
+}
+
+/** @param {Case} caseState */
+function reminderText(caseState) {
+  const text = (caseState.snoozed || isBack(caseState)) && caseState.reminder;
+  return text && t("case.reminder", { text });
+}
+
+/** @param {Case} caseState */
+function ownerText(caseState) {
+  return [directory?.getName(caseState.team), assigneeText(caseState)].filter(Boolean).join(" · ");
+}
+
+/** @param {Case} caseState */
+function assigneeText(caseState) {
+  if (caseState.status === "done") return t("case.is_done");
+  if (team?.isMine(caseState)) return t("case.is_mine");
+  const name = team?.assigneeName(caseState);
+  return name && t("case.is_of", { name });
+}
+
+/** @param {string | null} name */
+function copyLink(name) {
+  const isCopied = copyText(byId("selected", HTMLElement), location.origin + deskPath(name));
+  getSelection()?.removeAllRanges();
+  if (isCopied) showToast(t("case.link_copied"), "good");
+  else showError(t("case.link_not_copied"));
+}

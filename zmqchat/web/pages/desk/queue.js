@@ -1,0 +1,68 @@
+/**
+ * The order of waiting and snoozed conversations, and which waits are highlighted.
+ *
+ * @typedef {import("../net/protocol.js").Case} Case
+ * @typedef {(name: string) => Case | null} CaseLookup
+ */
+
+const LONG_WAIT_MS = 10 * 60_000;
+const ROWS_PER_HIGHLIGHT = 10;
+
+/**
+ * Whether a case has come back from a snooze and still needs attention.
+ * @param {Case | null} caseState
+ */
+export function isBack(caseState) {
+  return Boolean(caseState?.waitingSince) && typeof caseState?.reminder === "string";
+}
+
+/**
+ * @param {string[]} names
+ * @param {CaseLookup} getCase
+ * @returns {string[]} the waiting ones: back from a snooze, then urgent, then by longest wait
+ */
+export function sortWaiting(names, getCase) {
+  return sortByKey(names, (name) => {
+    const caseState = getCase(name);
+    const group = isBack(caseState) ? 0 : caseState?.urgent ? 1 : 2;
+    return caseState?.waitingSince && group + caseState.waitingSince;
+  });
+}
+
+/**
+ * @param {string[]} names
+ * @param {CaseLookup} getCase
+ * @returns {string[]} the snoozed ones, soonest first, and those without a time last
+ */
+export function sortSnoozed(names, getCase) {
+  return sortByKey(names, (name) => {
+    const caseState = getCase(name);
+    return caseState?.snoozed ? (caseState.snoozedUntil ?? "never") : null;
+  });
+}
+
+/**
+ * Select the waits to show in red. Only the longest tenth qualifies, so that red still stands out
+ * when the whole queue is slow.
+ * @param {string[]} names
+ * @param {CaseLookup} getCase
+ * @param {number} now milliseconds since 1970
+ */
+export function findOverdue(names, getCase, now) {
+  const since = (/** @type {string} */ name) => getCase(name)?.waitingSince ?? "";
+  const waiting = sortByKey(names, since);
+  const longest = waiting.slice(0, Math.max(1, Math.floor(waiting.length / ROWS_PER_HIGHLIGHT)));
+  return new Set(longest.filter((name) => now - Date.parse(since(name)) > LONG_WAIT_MS));
+}
+
+/**
+ * @param {string[]} names
+ * @param {(name: string) => string | null | undefined} getKey names without a key are dropped
+ */
+function sortByKey(names, getKey) {
+  return names
+    .map((name) => ({ name, key: getKey(name) ?? "" }))
+    .filter(({ key }) => key !== "")
+    .sort((left, right) => (left.key < right.key ? -1 : 1))
+    .map(({ name }) => name);
+}

@@ -1,0 +1,209 @@
+/**
+ * Renders the row of a conversation. The first line has the customer, a label and a time; the
+ * second has the latest message, the team and the assignee's avatar.
+ *
+ * @typedef {import("../net/protocol.js").Case} Case
+ * @typedef {(className: string) => HTMLElement} PartLookup
+ *
+ * @typedef {object} RowState
+ * @property {boolean} [isSelected]
+ * @property {boolean} [isOverdue]
+ * @property {boolean} [isInQueue] whether every row of the list is waiting
+ * @property {boolean} [hasDuplicateName] whether another customer has the same display name
+ */
+
+import { makeFileMarker, updateFileMarker } from "../chat/attachment.js";
+import { typingText } from "../chat/typing-text.js";
+import { makeAvatar, updateAvatar } from "../ui/avatar.js";
+import { icon, make, setText } from "../ui/dom.js";
+import { t } from "../i18n.js";
+import { presenceText } from "./presence.js";
+import { isBack } from "./queue.js";
+import { formatDueTime, formatWaitTime, relativeTime, showTime } from "./relative-time.js";
+
+const MAX_LINE_CHARS = 120; // as much as fits in a row
+
+export function makeRow() {
+  const first = make(
+    "span",
+    "first",
+    make("span", "who", make("bdi", "name"), make("bdi", "account")),
+    make("span", "unread unseen"),
+    make("span", "urgent", icon("flag"), make("span", "unseen")),
+    make("span", "label", make("bdi", "label-name"), make("span", "label-count")),
+    make("time", "when"),
+  );
+  const second = make(
+    "span",
+    "second",
+    icon("clock"),
+    makeFileMarker(),
+    make("bdi", "line"),
+    make("bdi", "tag"),
+    make("bdi", "team-name"),
+    make("span", "assignee", makeAvatar(), make("span", "unseen")),
+    make("span", "presence unseen"),
+  );
+  const row = make("button", "person", first, second);
+  row.type = "button";
+  return make("li", "", row);
+}
+
+export class RowRenderer {
+  /** @type {(ids: NonNullable<Case["labels"]>) => {name: string, color: number}[]} */
+  getLabels = () => [];
+  #sources;
+  #desk;
+  #hasDraft;
+
+  /**
+   * @param {import("./lists.js").ListSources} sources
+   * @param {string} desk the desk's account
+   * @param {(name: string) => boolean} hasDraft
+   */
+  constructor(sources, desk, hasDraft) {
+    this.#sources = sources;
+    this.#desk = desk;
+    this.#hasDraft = hasDraft;
+  }
+
+  /**
+   * @param {HTMLElement} item created by `makeRow`
+   * @param {string} name the customer's account
+   * @param {RowState} state
+   */
+  update(item, name, state) {
+    const { roster, presence, names, mentions } = this.#sources;
+    /** @type {PartLookup} */
+    const part = (className) => /** @type {HTMLElement} */ (item.querySelector(`.${className}`));
+    const summary = roster.summary(name);
+    const unread = roster.unreadCount(name);
+    const from = mentions?.getAuthor(name) ?? "";
+    const online = presence.people.get(name);
+    const row = part("person");
+    row.dataset.name = name;
+    row.dataset.presence = online ?? "offline";
+    row.dataset.unread = String(unread > 0 || from !== "" || isBack(summary.case));
+    row.setAttribute("aria-current", String(state.isSelected ?? false));
+    setText(part("name"), names.get(name));
+    setText(part("account"), state.hasDuplicateName ? name : "");
+    showText(part("unread"), unread > 0 ? `${unread} ${t("presence.unread")}` : "");
+    showText(part("presence"), online ? presenceText(online) : "");
+    showSymbol(part("urgent"), summary.case?.urgent ? t("case.urgent") : "");
+    showRowTime(/** @type {HTMLTimeElement} */ (part("when")), summary, state);
+    this.#showLabels(part, summary.case);
+    this.#showLine(part, name);
+    this.#showTag(part, name, from);
+    this.#showAssignee(part, summary.case);
+  }
+
+  /**
+   * @param {PartLookup} part
+   * @param {Case | null} caseState
+   */
+  #showLabels(part, caseState) {
+    const labels = this.getLabels(caseState?.labels ?? []);
+    const chip = part("label");
+    chip.hidden = labels.length === 0;
+    chip.title = labels.map(({ name }) => name).join(", ");
+    chip.dataset.color = String(labels[0]?.color ?? "");
+    setText(part("label-name"), labels[0]?.name ?? "");
+    showText(part("label-count"), labels.length > 1 ? `+${labels.length - 1}` : "");
+  }
+
+  /**
+   * Show who is typing, or else the reminder of a snooze, or else the latest message.
+   * @param {PartLookup} part
+   * @param {string} name
+   */
+  #showLine(part, name) {
+    const { roster, typingTracker } = this.#sources;
+    const { newest, case: caseState } = roster.summary(name);
+    const typing = typingText(typingTracker.get(name).filter((hint) => hint.typing), name);
+    const hasClock = caseState?.snoozed || isBack(caseState);
+    const text = (hasClock && caseState?.reminder) || (newest ? this.#preview(newest) : "");
+    setText(part("line"), typing || (isBack(caseState) ? t("people.back", { text }) : text));
+    part("line").classList.toggle("doing", typing !== "");
+    part("icon-clock").hidden = !hasClock;
+    updateFileMarker(part("file-sign"), Boolean(newest?.file) && !typing && !hasClock);
+  }
+
+  /**
+   * Show the most important remark, or else the team.
+   * @param {PartLookup} part
+   * @param {string} name
+   * @param {string} from the colleague who assigned or mentioned this agent, or ""
+   */
+  #showTag(part, name, from) {
+    const { roster, typingTracker, directory } = this.#sources;
+    const caseState = roster.summary(name).case;
+    const viewers = typingTracker
+      .get(name)
+      .filter(({ user, typing }) => !typing && user !== name && user !== caseState?.assignee);
+    const tag =
+      (from && t("people.from", { name: from })) ||
+      (this.#hasDraft(name) && t("people.draft")) ||
+      (caseState?.status === "done" && t("people.done")) ||
+      (caseState?.snoozed && t("desk.snoozed")) ||
+      typingText(viewers, name);
+    showText(part("tag"), tag);
+    part("tag").classList.toggle("from", from !== "");
+    showText(part("team-name"), tag ? "" : (directory?.getName(caseState?.team) ?? ""));
+  }
+
+  /**
+   * @param {PartLookup} part
+   * @param {Case | null} caseState
+   */
+  #showAssignee(part, caseState) {
+    const { team } = this.#sources;
+    const isMine = team?.isMine(caseState);
+    const label = isMine ? t("case.is_mine") : (team?.assigneeName(caseState) ?? "");
+    const colleague = team?.getAssignee(caseState);
+    showSymbol(part("assignee"), colleague ? label : "");
+    part("assignee").classList.toggle("absent", !isMine && !team?.reservedFor(caseState));
+    updateAvatar(part("avatar"), colleague ? { ...colleague, account: colleague.user } : null);
+  }
+
+  /** @param {import("../net/protocol.js").Message} message */
+  #preview({ sender, agent, msg }) {
+    const start = msg.slice(0, MAX_LINE_CHARS).replace(/[\ud800-\udbff]$/, ""); // split surrogate
+    const text = start.replace(/\s+/g, " ");
+    if (sender !== this.#desk) return text;
+    const isNamed = agent !== null && agent !== this.#desk;
+    return t("people.by", { name: isNamed ? agent : t("people.desk"), text });
+  }
+}
+
+/**
+ * @param {HTMLTimeElement} element
+ * @param {import("./roster.js").Summary} summary
+ * @param {RowState} state
+ */
+function showRowTime(element, { lastTime, case: caseState }, { isOverdue = false, isInQueue }) {
+  const { waitingSince, snoozed, snoozedUntil } = caseState ?? {};
+  element.classList.toggle("overdue", isOverdue);
+  if (waitingSince) showTime(element, waitingSince, isInQueue ? relativeTime : formatWaitTime);
+  else if (!snoozed) showTime(element, lastTime);
+  else if (snoozedUntil) showTime(element, snoozedUntil, formatDueTime);
+  else showTime(element, lastTime, () => t("people.until_reply"));
+}
+
+/**
+ * @param {HTMLElement} element
+ * @param {string} text "" hides the element
+ */
+function showText(element, text) {
+  element.hidden = text === "";
+  setText(element, text);
+}
+
+/**
+ * @param {HTMLElement} element an icon or avatar, followed by its text for screen readers
+ * @param {string} text "" hides the element
+ */
+function showSymbol(element, text) {
+  element.hidden = text === "";
+  element.title = text;
+  setText(/** @type {HTMLElement} */ (element.lastElementChild), text);
+}
