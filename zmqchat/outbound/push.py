@@ -19,6 +19,7 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store import devices
 from zmqchat.store.alert_queue import MAX_AGE_MS
 from zmqchat.store.alerts import Alert
+from zmqchat.store.bell import BellItem
 from zmqchat.store.database import Store
 from zmqchat.store.devices import Device, PushSubscription
 
@@ -104,6 +105,8 @@ class PushTransport:
 
 def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
     """Return the message for an alert. A single customer's tag is their account name."""
+    if alert.item is not None:
+        return _render_item(alert.item, t, show_content=show_content)
     title, body = t("push.waiting", count=alert.total), t("push.open")
     if alert.total > 1:
         if show_content:
@@ -115,3 +118,13 @@ def render(alert: Alert, t: Translator, *, show_content: bool) -> PushMessage:
         title, body = t("push.named", name=customer.name), customer.words or body
     url = conversation_path(customer.account)
     return PushMessage(title, body, customer.account, url, t.language)
+
+
+def _render_item(item: BellItem, t: Translator, *, show_content: bool) -> PushMessage:
+    title, body = t(f"bell.{item.kind}", agent=item.author_name), t("push.open")
+    if show_content:
+        body = item.customer_name
+        if item.text:
+            body = t("bell.quote", name=item.customer_name, text=item.text)
+    url = conversation_path(item.conversation)
+    return PushMessage(title, body, item.conversation, url, t.language)

@@ -54,6 +54,7 @@ class Key(enum.IntEnum):
     HIDDEN = 20
     QUEUE = 21
     LOOKING = 22
+    NOTIFICATION = 23
 
 
 class Role(enum.StrEnum):

@@ -253,6 +253,11 @@ def hidden_frame(conversation: str | None) -> bytes:
     return _frame(Key.HIDDEN, {"conversation": conversation})
 
 
+def notification_frame(unread: int) -> bytes:
+    """NOTIFICATION (key 23): the agent's unread notifications have changed."""
+    return _frame(Key.NOTIFICATION, {"unread": unread})
+
+
 def queue_frame(ahead: int | None) -> bytes:
     """QUEUE (key 21): the number of customers ahead in the queue, or None if not queued."""
     return _frame(Key.QUEUE, {"ahead": ahead})

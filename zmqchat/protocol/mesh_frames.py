@@ -163,9 +163,9 @@ class AccountChanged(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Announced(msgspec.Struct, frozen=True, array_like=True):
-    """A new announcement or a changed setting is in the database.
+    """An announcement, a setting or a notification has changed in the database.
 
-    Both share this frame, since the previous release would count a new type as an error.
+    They share this frame, since the previous release would count a new type as an error.
     """
 
 

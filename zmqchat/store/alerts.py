@@ -7,7 +7,14 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from zmqchat.protocol.names import get_customer_site
-from zmqchat.store import accounts, alert_preferences, conversations, customer_profile, unattended
+from zmqchat.store import (
+    accounts,
+    alert_preferences,
+    bell,
+    conversations,
+    customer_profile,
+    unattended,
+)
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import ConversationTable, MessageTable, NotificationTable
 from zmqchat.store.notifications import NotificationKind
@@ -32,7 +39,7 @@ class WaitingCustomer(NamedTuple):
 
 
 class Alert(NamedTuple):
-    """A notification about waiting customers, ready to be rendered."""
+    """A notification, ready to be rendered."""
 
     id: int
     kind: NotificationKind
@@ -42,6 +49,7 @@ class Alert(NamedTuple):
     total: int
     email: str = ""  # the agent's address
     language: str = ""  # the agent's language, if known
+    item: bell.BellItem | None = None  # replaces the customers; only sent by push
 
 
 def load(database: Database, row: int, viewer_for: Callable[[str], Viewer]) -> Alert | None:
@@ -56,11 +64,18 @@ def load(database: Database, row: int, viewer_for: Callable[[str], Viewer]) -> A
             return None
         viewer, email = viewer_for(agent), account.email or ""
         language = alert_preferences.get(database, agent).language
+    kind = NotificationKind(found.kind)
+    if kind in bell.KINDS:
+        item = bell.find_unread(database, viewer, row)
+        return (
+            None
+            if item is None
+            else Alert(row, kind, found.at, agent, (), 0, email, language, item)
+        )
     cases = _remaining_cases(database, found, viewer)
     if not cases:
         return None
     customers = [_describe(database, case) for case in cases[:MAX_LISTED]]
-    kind = NotificationKind(found.kind)
     return Alert(row, kind, found.at, agent, customers, len(cases), email, language)
 
 

@@ -19,6 +19,11 @@ class NotificationKind(enum.StrEnum):
     WAITING = "waiting"  # one customer; ``about`` is `UnattendedCase.since_ms`
     SUMMARY = "summary"  # a list of waiting customers
     MORNING = "morning"  # the same list, at opening time
+    # Under the bell; ``about`` is the id of a case entry. See `zmqchat.store.bell`.
+    ASSIGNED = "assigned"
+    MENTION = "mention"  # ``text`` is the name of the mentioned team, if any
+    RATING = "rating"
+    SNOOZE = "snooze"
 
 
 class Medium(enum.StrEnum):

@@ -17,7 +17,11 @@ _COLUMNS = (
     ("conversation", "back_since", "BIGINT"),
     ("case_entry", "seq", "BIGINT"),
 )
-_INDEXES = (("conversation", ("snoozed_at",)), ("case_entry", ("kind", "seq")))
+_INDEXES = (
+    ("conversation", ("snoozed_at",)),
+    ("case_entry", ("kind", "seq")),
+    ("notification", ("agent_id", "read_at", "kind")),
+)
 
 
 def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it

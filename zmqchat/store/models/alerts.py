@@ -22,6 +22,9 @@ class NotificationTable(Table):
     at = peewee.BigIntegerField(index=True)
     read_at = peewee.BigIntegerField(null=True)
 
+    class Meta:
+        indexes = ((("agent", "read_at", "kind"), False),)
+
 
 class AlertStepTable(Table):
     """An escalation step that has been decided."""

@@ -101,6 +101,24 @@
  * @property {Case} case
  * @property {CaseEntry | null} entry the entry that caused the change, if any
  *
+ * @typedef {object} BellItem A notification for this agent.
+ * @property {number} entry the id of its case entry
+ * @property {"assigned" | "mention" | "rating" | "snooze"} kind
+ * @property {string} conversation
+ * @property {string} customerName
+ * @property {string} author "" for automatic changes
+ * @property {string} authorName
+ * @property {string | null} picture
+ * @property {string} team the name of the mentioned team, if any
+ * @property {string} text
+ * @property {string} time ISO 8601
+ * @property {boolean} read
+ *
+ * @typedef {object} MentionReport Which accounts the mentions in a note have reached.
+ * @property {string[]} notified
+ * @property {string[]} noAccess
+ * @property {{name: string, candidates: string[]}[]} unresolved
+ *
  * @typedef {object} RatingState `data` of RATE.
  * @property {boolean} mayRate whether the customer may give or change a rating
  * @property {"good" | "bad" | null} rating the current rating
@@ -254,6 +272,7 @@ export const KEY = Object.freeze({
   HIDDEN: 20,
   QUEUE: 21,
   LOOKING: 22,
+  NOTIFICATION: 23,
 });
 
 // After a close code in this range, the page must not reconnect automatically.

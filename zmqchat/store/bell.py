@@ -1,0 +1,230 @@
+"""The notifications under an agent's bell: assignments, mentions, bad ratings and reminders.
+
+Each refers to a case entry and copies none of its text, so it disappears with that entry. Access is
+checked when reading. Clients identify a notification by its entry, because gaps in the row ids
+would reveal the activity of other teams.
+"""
+
+from __future__ import annotations
+
+import collections
+from collections.abc import Collection, Mapping
+from typing import Any
+
+import msgspec
+from peewee import JOIN, fn
+
+from zmqchat.protocol.cases import NOTE, Act, Entry, Rating
+from zmqchat.protocol.client_events import Role, iso_time
+from zmqchat.store import accounts, alert_preferences, devices, looking, notifications
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import (
+    CaseEntryTable,
+    ConversationTable,
+    MessageTable,
+    NotificationTable,
+    UserTable,
+    fetch_rows,
+)
+from zmqchat.store.notifications import Medium, Notification, NotificationKind
+from zmqchat.store.paging import MAX_PARAMETERS, batched
+from zmqchat.store.records import PICTURE_PATH
+from zmqchat.store.transactions import Transactions
+from zmqchat.store.unattended import MAX_AGE_MS
+from zmqchat.store.visibility import Viewer, may_see, visible
+
+KINDS = (
+    NotificationKind.ASSIGNED,
+    NotificationKind.MENTION,
+    NotificationKind.RATING,
+    NotificationKind.SNOOZE,
+)
+_ASSIGNMENTS = (Act.TAKE, Act.GIVE, Act.GIVE_BACK)
+CAUSES = frozenset({*_ASSIGNMENTS, *Rating, NOTE, Act.WAIT})  # entries that may affect a bell
+MAX_UNREAD = 100  # in a list; older ones appear as these are read
+MAX_READ = 30
+MAX_QUOTED_CHARS = 200
+
+_IS_UNREAD = NotificationTable.read_at.is_null()
+
+Mentioned = Mapping[str, str]  # account -> the name of the mentioned team; "" if mentioned by name
+UnreadState = frozenset[tuple[int, int]]  # the entry id and time of each unread notification
+
+
+class BellItem(msgspec.Struct, rename="camel"):
+    """A notification for an agent."""
+
+    entry: int  # the id of its case entry
+    kind: str  # assigned, mention, rating or snooze
+    conversation: str
+    customer_name: str
+    author: str  # an account; "" for automatic changes
+    author_name: str
+    picture: str | None  # the URL of the author's picture
+    team: str  # the name of the mentioned team, if any
+    text: str  # the start of the note, comment, reminder or customer's message
+    time: str
+    read: bool
+
+
+def on_entry(
+    database: Database, now_ms: int, row: int, entry: Entry, mentioned: Mentioned | None = None
+) -> None:
+    """Notify the agents concerned by a new entry of conversation ``row``, in its transaction."""
+
+    def notify(agent: str | None, kind: NotificationKind, team: str = "") -> None:
+        if agent is not None and agent != entry.author and _has_bell(database, agent):
+            # Automatic assignments go only to available agents, and alerts cover them.
+            is_automatic = kind is NotificationKind.ASSIGNED and not entry.author
+            targets = [] if is_automatic else _push_targets(database, now_ms, agent)
+            notification = Notification(agent, kind, row, entry.id, text=team)
+            notifications.add(database, now_ms, notification, targets)
+
+    if entry.kind in _ASSIGNMENTS:
+        _delete(database, _of_kind(row, NotificationKind.ASSIGNED) & _IS_UNREAD)  # superseded
+        notify(entry.to, NotificationKind.ASSIGNED)
+    elif entry.kind == Act.WAIT:  # only the end of a snooze names an agent
+        notify(entry.to, NotificationKind.SNOOZE)
+    elif entry.kind == Rating.BAD and not _renew_rating(database, now_ms, row, entry):
+        notify(entry.to or _closed_by(database, row), NotificationKind.RATING)
+    for agent, team in sorted((mentioned or {}).items()):
+        if agent != entry.to:
+            notify(agent, NotificationKind.MENTION, team)
+
+
+def on_rating_changed(database: Database, now_ms: int, entry: Entry) -> None:
+    query = CaseEntryTable.select(CaseEntryTable.conversation).where(CaseEntryTable.id == entry.id)
+    on_entry(database, now_ms, query.scalar(database), entry)
+
+
+def _has_bell(database: Database, agent: str) -> bool:
+    account = accounts.find(database, agent)
+    if account is None or account.disabled or account.auditor:
+        return False
+    return account.role in (Role.AGENT, Role.ADMIN)
+
+
+def _push_targets(database: Database, now_ms: int, agent: str) -> list[tuple[Medium, str]]:
+    own = devices.list_for_user(database, agent, now_ms)
+    targets = [(Medium.PUSH, device.id) for device in own if device.subscription]
+    if not targets or agent in looking.list_agents(database, now_ms):
+        return []
+    return [] if alert_preferences.get(database, agent).pause_end(now_ms) else targets
+
+
+def _of_kind(row: int, kind: NotificationKind) -> Any:
+    return (NotificationTable.conversation == row) & (NotificationTable.kind == kind.value)
+
+
+def _renew_rating(database: Database, now_ms: int, row: int, rating: Entry) -> bool:
+    """Mark a changed rating as unread, without another push. Return False if it is new."""
+    table = NotificationTable
+    ids = _find(database, _of_kind(row, NotificationKind.RATING) & (table.about == rating.id))
+    if ids:
+        table.update(at=now_ms, read_at=None).where(table.id.in_(ids)).execute(database)
+    return bool(ids)
+
+
+def _closed_by(database: Database, row: int) -> str | None:
+    table = CaseEntryTable
+    query = table.select(table.author).where(table.conversation == row, table.kind == str(Act.DONE))
+    author: str | None = query.order_by(table.id.desc()).limit(1).scalar(database)
+    return author
+
+
+def _find(database: Database, where: Any) -> list[int]:
+    """Return row ids. Writing by id avoids range locks, which could deadlock with inserts."""
+    query = NotificationTable.select(NotificationTable.id).where(where).limit(MAX_PARAMETERS)
+    return [row for (row,) in fetch_rows(database, query)]
+
+
+def _delete(database: Database, where: Any) -> None:
+    if ids := _find(database, where):
+        NotificationTable.delete().where(NotificationTable.id.in_(ids)).execute(database)
+
+
+def mark_read(transactions: Transactions, agent: str, entries: Collection[int]) -> None:
+    """Mark the notifications about these entries as read, and delete the agent's expired ones."""
+    database, table = transactions.database, NotificationTable
+    with transactions.write() as now_ms:
+        ids = _find(database, (table.agent == agent) & _IS_UNREAD & table.about.in_(list(entries)))
+        table.update(read_at=now_ms).where(table.id.in_(ids)).execute(database)
+        _delete(database, (table.agent == agent) & (table.read_at < now_ms - MAX_AGE_MS))
+
+
+def _select(*columns: Any) -> Any:
+    table, entry = NotificationTable, CaseEntryTable
+    return (
+        table.select(*columns)
+        .join(ConversationTable)
+        .join(entry, on=(entry.id == table.about) & (entry.conversation == table.conversation))
+        .where(table.kind.in_([kind.value for kind in KINDS]))
+        .where(entry.kind != str(Rating.GOOD))  # a customer can change a bad rating
+    )
+
+
+def unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict[str, UnreadState]:
+    """Return each agent's visible, unread notifications, to detect changes."""
+    table, case = NotificationTable, ConversationTable
+    query = _select(table.agent, table.about, table.at, case.team, case.assignee).where(_IS_UNREAD)
+    found = collections.defaultdict(list)
+    for agents in batched(viewers):
+        rows = fetch_rows(database, query.where(table.agent.in_(agents)))
+        for agent, entry, at, team, assignee in rows:
+            if may_see(viewers[agent], team, assignee):
+                found[agent].append((entry, at))
+    return {agent: frozenset(found[agent]) for agent in viewers}
+
+
+def list_items(database: Database, viewer: Viewer) -> list[BellItem]:
+    """List an agent's notifications, newest first. Read ones never displace unread ones."""
+    found = _read(database, viewer, _IS_UNREAD, MAX_UNREAD)
+    found += _read(database, viewer, ~_IS_UNREAD, MAX_READ)
+    unique = {item.entry: item for item in found}  # one may have been read between the queries
+    return sorted(unique.values(), key=lambda item: (item.time, item.entry), reverse=True)
+
+
+def find_unread(database: Database, viewer: Viewer, notification: int) -> BellItem | None:
+    where = _IS_UNREAD & (NotificationTable.id == notification)
+    return next(iter(_read(database, viewer, where, 1)), None)
+
+
+def _quote() -> Any:
+    """Select the entry's text; for an assignment without a note, the customer's last message."""
+    message, entry = MessageTable, CaseEntryTable
+    question = message.select(message.msg).where(
+        entry.kind == str(Act.GIVE),
+        message.conversation == entry.conversation,
+        message.author == ConversationTable.customer,
+        message.create_time <= entry.create_time,
+    )
+    text = fn.COALESCE(fn.NULLIF(entry.msg, ""), question.order_by(message.seq.desc()).limit(1), "")
+    return fn.SUBSTR(text, 1, MAX_QUOTED_CHARS)
+
+
+def _read(database: Database, viewer: Viewer, where: Any, limit: int) -> list[BellItem]:
+    table, entry = NotificationTable, CaseEntryTable
+    subject = (ConversationTable.customer, entry.id, table.kind, table.text, _quote())
+    query = (
+        _select(*subject, entry.author, entry.agent, UserTable.picture, table.at, table.read_at)
+        .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == entry.author)
+        .where(table.agent == viewer.user, visible(viewer), where)
+    )
+    rows = fetch_rows(database, query.order_by(table.id.desc()).limit(limit))
+    names = accounts.display_names(database, {row[0] for row in rows})
+    return [
+        BellItem(
+            entry=entry_id,
+            kind=kind,
+            conversation=customer,
+            customer_name=names.get(customer, customer),
+            author=author,
+            author_name=author_name,
+            picture=picture and PICTURE_PATH + picture,
+            team=team,
+            text=text,
+            time=iso_time(at),
+            read=read_at is not None,
+        )
+        for customer, entry_id, kind, team, text, author, author_name, picture, at, read_at in rows
+    ]
