@@ -40,12 +40,25 @@ const REASONS = Object.freeze({
   no_response: "entry.auto_no_response",
 });
 
+/** @type {Readonly<Record<string, import("../i18n.js").Key>>} */
+const SNOOZE_REASONS = Object.freeze({
+  snoozed: "entry.snoozed",
+  unsnoozed: "entry.unsnoozed",
+  snooze_ended: "entry.snooze_ended",
+});
+
+/** @param {CaseEntry} entry */
+function isNote({ kind, msg }) {
+  return msg !== "" && ["note", "give", "wait"].includes(kind);
+}
+
 /**
  * @param {CaseEntry} entry
  * @param {NameLookup} getName
  */
 export function entryText({ kind, agent, to, team, reason }, getName) {
   const names = { agent, name: getName.agent(to ?? ""), team: team ? getName.team(team) : "" };
+  if (reason && reason in SNOOZE_REASONS) return t(SNOOZE_REASONS[reason], names);
   if (reason) return t(to ? (REASONS[reason] ?? "entry.auto") : "entry.auto_released", names);
   if (team) return t(to ? "entry.give_both" : "entry.give_team", names);
   if (team === "" && !to) return t("entry.no_team", names);
@@ -117,7 +130,7 @@ export class CaseEntries {
   get extraRows() {
     return this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
-      kind: /** @type {"note" | "act"} */ (entry.kind === "note" ? "note" : "act"),
+      kind: /** @type {"note" | "act"} */ (isNote(entry) ? "note" : "act"),
       title: entryText(entry, this.#getName),
       text: entry.msg,
       date: new Date(entry.createTime),

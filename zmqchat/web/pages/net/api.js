@@ -248,6 +248,11 @@ export class Api {
     return result?.data.customers ?? []; // older nodes do not have the operation
   }
 
+  /** @returns {Promise<{agents: import("./protocol.js").AgentWorkload[]}>} */
+  async workload() {
+    return (await this.#request({ path: "/api/workload" })).data;
+  }
+
   /** @returns {Promise<import("./protocol.js").TeamInfo[]>} empty if the node is an older release */
   async teams() {
     return (await nullIfNotFound(this.#request({ path: "/api/teams" })))?.data.teams ?? [];

@@ -171,6 +171,8 @@
  * @property {"agent" | "admin" | "bot"} role
  * @property {boolean} here whether the agent is available
  *
+ * @typedef {{user: string, open: number, waiting: number}} AgentWorkload
+ *
  * @typedef {object} TeamInfo
  * @property {string} id
  * @property {string} name

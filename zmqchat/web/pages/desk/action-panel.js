@@ -1,0 +1,87 @@
+/**
+ * The frame of the panels for assigning and snoozing. A panel stays open until its request has
+ * succeeded, so that nothing typed is lost.
+ *
+ * @typedef {{act: string, msg: string, to?: string, team?: string, until?: string | null}} ActFields
+ * @typedef {(fields: ActFields) => Promise<unknown>} SubmitAct throws if the request fails
+ */
+
+import { describeError } from "../net/failures.js";
+import { make, setText } from "../ui/dom.js";
+import { hasTouchKeyboard } from "../ui/enter-key.js";
+import { watchComposition } from "../ui/ime.js";
+import { loadStyles } from "../ui/on-demand.js";
+import { Popover } from "../ui/popover.js";
+import { showError } from "../ui/toasts.js";
+
+await loadStyles("action-panel.css");
+
+export class ActionPanel {
+  button = make("button");
+  #problem = make("p", "problem");
+  #popover;
+  #getFields;
+  #submit;
+  #isSending = false;
+
+  /**
+   * @param {object} options
+   * @param {string} options.id
+   * @param {string} options.title
+   * @param {HTMLElement} options.anchor
+   * @param {HTMLElement[]} options.content
+   * @param {HTMLElement} options.focus
+   * @param {string} options.hint
+   * @param {() => ActFields | null} options.getFields returns null if the input is incomplete
+   * @param {SubmitAct} options.submit
+   */
+  constructor({ content, hint, getFields, submit, ...options }) {
+    this.#getFields = getFields;
+    this.#submit = submit;
+    this.#problem.setAttribute("role", "alert");
+    const foot = make("div", "popover-foot", make("span", "", hint), this.button);
+    this.#popover = new Popover({
+      ...options,
+      content: [...content, this.#problem, foot],
+      focus: hasTouchKeyboard() ? undefined : options.focus, // a keyboard would cover the options
+    });
+    const { element } = this.#popover;
+    element.classList.add("action-panel");
+    this.button.addEventListener("click", () => this.send());
+    const isComposing = watchComposition(element);
+    element.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.shiftKey || isComposing(event)) return;
+      if (event.target instanceof HTMLButtonElement) return;
+      event.preventDefault();
+      if (!event.repeat) this.send();
+    });
+  }
+
+  /** @param {string} text */
+  showProblem(text) {
+    if (this.#popover.element.open) setText(this.#problem, text);
+    else showError(text);
+  }
+
+  async send() {
+    const fields = this.#isSending ? null : this.#getFields();
+    if (fields === null) return;
+    this.#isSending = true;
+    try {
+      await this.#submit(fields);
+      this.#popover.close();
+    } catch (error) {
+      this.showProblem(describeError(error));
+    } finally {
+      this.#isSending = false;
+    }
+  }
+}
+
+/**
+ * @param {string} label
+ * @param {HTMLElement} input
+ */
+export function makeField(label, input) {
+  return make("label", "popover-field", label, input);
+}
