@@ -20,14 +20,13 @@ import { byId, coalesce } from "../ui/dom.js";
 import { describeRefusal } from "../net/failures.js";
 import { OpenConversation } from "./open-conversation.js";
 import { Outgoing } from "../compose/outgoing.js";
+import { scrollToRow, scrollToUnread } from "./positioning.js";
 import { ReadReporter } from "./read-reporter.js";
 import { Thread } from "./thread.js";
-import { findFirstUnread, interleave, buildRows } from "./timeline.js";
+import { interleave, buildRows } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { Watermarks } from "./watermarks.js";
 import { t, watchLanguage } from "../i18n.js";
-
-const MAX_UNREAD_TO_LOAD = 500; // loading more to reach the first unread would take too long
 
 export class Chat {
   #view;
@@ -363,32 +362,14 @@ export class Chat {
       .filter(({ after }) => !oldest || typeof after !== "number" || after >= oldest.seq - 1)
       .map((item) => unsentEntry(item, view));
     const { unread } = this.#watermarks;
-    if (unread !== null && !this.#thread.isPositioned) this.#scrollToUnread(unread, stored);
+    scrollToUnread(this.#thread, this.#current, unread, stored);
     const extraRows = loaded ? this.#extraRows() : [];
     const inRange = extraRows.filter(({ date }) => !oldest || date >= oldest.date);
     const target = extraRows.find(({ key }) => key === this.#targetRow);
-    if (target && inRange.includes(target)) {
-      this.#targetRow = "";
-      this.#thread.seek(target.key);
-    } else if (target) this.#current.loadOlder();
+    if (target && scrollToRow(this.#thread, this.#current, target)) this.#targetRow = "";
     const rows = buildRows(interleave(stored, unsent), this.#hasReplied ? null : unread, inRange);
     this.#thread.show(rows, this.#current.state, unread?.after ?? Infinity);
     this.#readReporter.report();
-  }
-
-  /**
-   * Scroll to the first unread message, loading older pages if necessary.
-   * @param {import("./watermarks.js").UnreadRange} unread
-   * @param {import("./bubble.js").Entry[]} stored
-   */
-  #scrollToUnread(unread, stored) {
-    const { loaded, hasOlder, oldest } = /** @type {OpenConversation} */ (this.#current).state;
-    if (!loaded) return;
-    const isLoaded = !hasOlder || oldest <= unread.after + 1;
-    const isNear = unread.after > 0 && unread.upTo - unread.after <= MAX_UNREAD_TO_LOAD;
-    if (isLoaded) this.#thread.initPosition(findFirstUnread(unread, stored)?.seq);
-    else if (isNear) this.#current?.loadOlder();
-    else this.#thread.initPosition();
   }
 
   /** Return the newest message that can be marked as read, or null while loading. */
