@@ -50,6 +50,7 @@ ENGINES = {
     "zmqchat.chat.permissions",
     "zmqchat.chat.reorder",
     "zmqchat.chat.trace",
+    "zmqchat.store.topic_rules",
     "zmqchat.cluster.deadlines",
     "zmqchat.cluster.engine",
     "zmqchat.cluster.heartbeats",

@@ -23,6 +23,7 @@ from zmqchat.store.records import NodeRecord
 from zmqchat.store.retention import retention_job
 from zmqchat.store.snooze import snooze_job
 from zmqchat.store.timed_worker import TimedWorker
+from zmqchat.store.topic_backfill import topic_backfill_job
 from zmqchat.tasks import Tasks
 from zmqchat.web.app import make_app
 from zmqchat.web.auth.access import make_access
@@ -73,6 +74,7 @@ class RunningNode:
             snooze_job(store, clock.now_ms, chat.cases.publish),
             chat.assigner.job,
             Alerter(settings, store, clock.now_ms, self._outbound.send_alerts_soon).job,
+            topic_backfill_job(store, clock.now_ms),
             retention_job(store, lambda: settings.config.retention, clock.now_ms),
             read_log_expiry_job(store, lambda: settings.config.read_log.days, clock.now_ms),
         ]

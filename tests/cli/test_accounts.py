@@ -382,8 +382,8 @@ def test_announce_stores_text_and_requires_recipients(run: Run) -> None:
 def test_purge_and_dry_run(run: Run, at_a_terminal: Callable[..., list[str]]) -> None:
     chat(("u1", None), ("u1", None))
     nothing = (
-        "messages 0, scheduled messages 0, case entries 0, announcements 0, waits 0, events 0,"
-        " notifications 0, alert steps 0,"
+        "messages 0, scheduled messages 0, topics 0, case entries 0, announcements 0, waits 0,"
+        " events 0, notifications 0, alert steps 0,"
         " audit entries 0, customer details 0, accounts 0, unattached uploads 0\n"
     )
     dry = run("purge", "--older-than", "1d", "--dry-run")

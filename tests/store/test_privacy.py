@@ -145,7 +145,7 @@ async def test_erasure_removes_all_customer_data(db: TempDatabase) -> None:
         rows = erase(db, "u1")
         expected = {"login": 1, "message": 2, "conversation": 1, "account": 1}
         expected |= {"case entry": 1, "wait": 1, "details": 1}
-        expected |= {"device": 0, "alert preference": 0, "open desk": 0}
+        expected |= {"device": 0, "alert preference": 0, "open desk": 0, "topic": 0}
         expected |= {"read log entry": 0, "team membership": 0, "notification": 0}
         unused = ("audit", "scheduled message", "file", "event", "picture", "setting")
         assert rows == expected | dict.fromkeys(unused, 0)
@@ -374,6 +374,7 @@ async def test_purge_deletes_old_data_and_dry_run_only_counts(db: TempDatabase) 
         "scheduled messages": 0,
         "case entries": 0,
         "announcements": 0,
+        "topics": 0,
         "waits": 0,
         "events": 0,
         "notifications": 0,

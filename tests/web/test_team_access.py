@@ -36,6 +36,7 @@ def bodies_for(operation, user):
         "postCaseActs": [{"act": act} for act in ("take", "done", "block")],
         "postCaseEntries": [{"msg": "a note"}],
         "postCustomer": [{}, {"email": "changed@example.com"}],
+        "postTopicLabels": [{"add": [1]}, {"remove": [1]}],
         "postFileUpload": ["text"],
         "postMessages": [message, message | {"delayMs": 60_000}, message | {"holdMs": 60_000}],
     }
@@ -47,6 +48,7 @@ def bodies_for(operation, user):
 def queries_for(operation, user):
     """Yield a query string for each sample value of each declared parameter."""
     samples = {"q": ["hello", "Ann", user], "team": ["sales", "support"], "limit": [1]}
+    samples["label"] = [1]
     yield ""
     for name, kind in operation.query.items():
         is_choice = typing.get_origin(kind) is typing.Literal
@@ -77,6 +79,7 @@ async def snapshot(here, *target):
 async def test_hidden_conversation_changes_no_response(tmp_path, who, has_own):
     async with two_teams(tmp_path) as here:
         ben, store = here["ben"].user, here.node.services.store
+        label = await call(here, "sam", "/api/labels", {"name": "Delivery"})
         if has_own:
             await start_conversation(here, "ann", "sales")
             await call(here, "anna", "/api/messages", {"msg": "hi", "receiver": here["ann"].user})
@@ -88,6 +91,7 @@ async def test_hidden_conversation_changes_no_response(tmp_path, who, has_own):
         await call(here, "ben", f"/api/customers/{ben}", {"email": "hello@example.com"})
         await call(here, "sam", "/api/messages", {"msg": "hello", "receiver": ben})
         await call(here, "sam", f"/api/conversations/{ben}/entries", {"msg": f"@{who} look"})
+        await call(here, "sam", f"/api/conversations/{ben}/labels", {"add": [label["id"]]})
         await call(here, "ben", "/api/messages", {"msg": "hello again"})
         await index_customers(store)
         assert await call(here, "sam", "/api/online") == [ben]

@@ -10,6 +10,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Entry
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store import topics
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.entry_ids import insert_entry
 from zmqchat.store.models import (
@@ -88,14 +89,16 @@ def addressed_to(
     return sorted(found, key=lambda pair: pair[1].id)
 
 
-def update_case(database: Database, now_ms: int, where: Any, values: dict[Any, Any]) -> int:
+def update_case(
+    database: Database, now_ms: int, where: Any, values: dict[Any, Any], *, new_entries: int = 1
+) -> int:
     """Update a case, incrementing its entry count and version."""
     version = ConversationTable.case_version
     next_version = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
     updated_at = ConversationTable.updated_at
     values |= {
         ConversationTable.case_version: next_version,
-        ConversationTable.entries: ConversationTable.entries + 1,
+        ConversationTable.entries: ConversationTable.entries + new_entries,
         updated_at: peewee.Case(None, [(updated_at > now_ms, updated_at)], now_ms),
     }
     return int(ConversationTable.update(values).where(where).execute(database))
@@ -114,11 +117,10 @@ def add_entry(
     team: str | None = None,
     reason: str | None = None,
 ) -> tuple[Case, Entry]:
-    row = ConversationTable.select(ConversationTable.id).where(
-        ConversationTable.customer == conversation
-    )
+    row = ConversationTable.select().where(ConversationTable.customer == conversation).get(database)
     values = {
-        "conversation": row.bind(database).scalar(),
+        "conversation": row.id,
+        "seq": row.last_seq,
         "kind": str(kind),
         "author": agent[0],
         "agent": agent[1],
@@ -130,6 +132,7 @@ def add_entry(
         "reason": reason,
     }
     entry_id = insert_entry(database, values)
+    topics.on_entry(database, row, kind)
     entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms), team, reason)
     return read_case(database, conversation), entry
 

@@ -18,6 +18,7 @@ from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.paging import batched, first_page
 from zmqchat.store.records import ConversationHead, ConversationState, Page
 from zmqchat.store.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
+from zmqchat.store.topics import has_label
 from zmqchat.store.visibility import UNRESTRICTED, Viewer, visible
 
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
@@ -167,6 +168,7 @@ def list_heads(
     before: str | None,
     limit: int,
     assignee: str | None = None,
+    label: int | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
     """List conversations, most recent first; ``before`` is the cursor of a row.
@@ -174,7 +176,8 @@ def list_heads(
     ``assignee`` restricts the list to that agent's open conversations.
     """
     changed = ConversationTable.updated_at
-    query = _heads_query(viewer).order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
+    query = _heads_query(viewer, label)
+    query = query.order_by(changed.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if before is not None:
@@ -187,11 +190,16 @@ def list_heads(
 
 
 def list_waiting(
-    database: Database, *, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
+    database: Database,
+    *,
+    before: str | None,
+    limit: int,
+    label: int | None = None,
+    viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
     """List conversations whose customers are waiting for a reply, longest wait first."""
     since = ConversationTable.waiting_since
-    query = _heads_query(viewer).where(since.is_null(False))
+    query = _heads_query(viewer, label).where(since.is_null(False))
     query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _resolve_cursor(database, before, since, viewer)
@@ -201,11 +209,13 @@ def list_waiting(
     return _read_heads(database, query, since, viewer)
 
 
-def _heads_query(viewer: Viewer) -> Any:
+def _heads_query(viewer: Viewer, label: int | None) -> Any:
     newest = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
     )
     query = ConversationTable.select(ConversationTable.id, *_STATE_ROW, *MESSAGE_ROW)
+    if label is not None:
+        query = query.where(has_label(label))
     return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest).where(visible(viewer))
 
 

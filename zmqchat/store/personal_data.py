@@ -28,6 +28,7 @@ from zmqchat.store import (
     notifications,
     pictures,
     scheduled,
+    topics,
 )
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.ids import format_id
@@ -346,6 +347,11 @@ PERSONAL_DATA = (
     PersonalData("details", _export_details, _delete_by(CustomerDetailsTable.customer)),
     PersonalData("conversation", _export_conversation, _delete_by(ConversationTable.customer)),
     PersonalData("case entry", _export_entries, _erase_entries),
+    PersonalData(
+        "topic",
+        topics.export_for_person,
+        lambda database, person: topics.delete_for_person(database, person.name),
+    ),
     PersonalData("wait", _export_waits, _erase_waits),
     PersonalData("event", event_queue.export_for_person, _erase_events),
     PersonalData(

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from peewee import Select, Value, fn
 
 from zmqchat.protocol.client_events import Role
-from zmqchat.store import audit_log, files, snooze
+from zmqchat.store import audit_log, files, snooze, topics
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
     AlertStepTable,
@@ -29,6 +29,7 @@ from zmqchat.store.models import (
     NotificationTable,
     ScheduledMessageTable,
     Table,
+    TopicTable,
     UserTable,
     fetch_rows,
 )
@@ -46,7 +47,8 @@ class PurgeRule(NamedTuple):
     """A kind of row to delete, and the condition that selects those older than a cutoff.
 
     ``after`` deletes dependent data in the same transaction. ``chars`` is the length of
-    a row's text, and is used to limit the transaction size.
+    a row's text, and is used to limit the transaction size. ``before`` receives the condition
+    for the rows that are about to be deleted.
     """
 
     kind: str
@@ -54,6 +56,7 @@ class PurgeRule(NamedTuple):
     older_than: Callable[[int], Any]
     after: Callable[[Database, Sequence[int]], object] | None = None
     chars: Any = Value(0)
+    before: Callable[[Database, Any], object] | None = None
 
     @property
     def key(self) -> Any:
@@ -124,6 +127,7 @@ PURGE_RULES = (
         ScheduledMessageTable,
         lambda cutoff_ms: ScheduledMessageTable.due_at < cutoff_ms,
     ),
+    PurgeRule("topics", TopicTable, topics.older_than, before=topics.clear_label_copies),
     PurgeRule(
         "case entries",
         CaseEntryTable,
@@ -212,6 +216,8 @@ def delete_batch(database: Database, rule: PurgeRule, cutoff_ms: int, keys: Sequ
     if rule is FILES:  # their chunks must be deleted first
         found = fetch_rows(database, FileTable.select(FileTable.message).where(expired))
         return files.delete_for_messages(database, [message for (message,) in found])
+    if rule.before is not None:
+        rule.before(database, expired)
     rows = int(rule.model.delete().where(expired).execute(database))
     if rule.after is not None:
         rule.after(database, keys)

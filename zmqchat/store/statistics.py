@@ -22,6 +22,7 @@ from zmqchat.protocol.names import get_customer_site
 from zmqchat.store import accounts
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable
+from zmqchat.store.topic_statistics import TopicFigures, count_topics
 
 DAY_MS = 24 * 3600 * 1000
 
@@ -49,6 +50,7 @@ class Numbers(msgspec.Struct, rename="camel"):
     sites: list[Figures]
     days: list[Figures]  # every day of the range
     display_names: dict[str, str]
+    topics: TopicFigures
 
 
 class DayRange(NamedTuple):
@@ -128,6 +130,7 @@ def read(
             for begin, date in days.dates().items()
         ],
         display_names=accounts.display_names(database, [name for name in agents if name]),
+        topics=count_topics(database, days.boundaries[0], days.boundaries[-1] - 1, teams),
     )
 
 

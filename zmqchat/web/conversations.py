@@ -9,6 +9,7 @@ import msgspec
 
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store import accounts, conversations, customer_search
 from zmqchat.store.paging import first_page
@@ -69,24 +70,30 @@ class ConversationsHandler(ApiHandler):
         query={
             "before": str,
             "limit": bounded_int(LIST_MAX),
+            "label": bounded_int(MAX_NUMBER),
             "list": Literal["all", "waiting", "mine"],
         },
         response=list[ConversationHead],
         extra={"hasMore": bool, "listVersion": int, "displayNames": DisplayNames},
     )
     async def get(self) -> None:
-        """`list` selects the conversations.
+        """`list` selects the conversations, and `label` filters them by their current topic.
 
         `waiting` returns those with a waiting customer, longest wait first. `mine` returns those
         that are assigned to the caller and not done.
         """
         limit = self.limit(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
+        label = self.number("label", 1, MAX_NUMBER)
         version = self.services.chat.presence.version_for(self.caller)
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         if list_name == "waiting":
             found = await store.read(
-                conversations.list_waiting, before=before, limit=limit + 1, viewer=self.viewer
+                conversations.list_waiting,
+                before=before,
+                limit=limit + 1,
+                label=label,
+                viewer=self.viewer,
             )
         elif list_name in ("all", "mine"):
             assignee = self.caller.user if list_name == "mine" else None
@@ -95,6 +102,7 @@ class ConversationsHandler(ApiHandler):
                 before=before,
                 limit=limit + 1,
                 assignee=assignee,
+                label=label,
                 viewer=self.viewer,
             )
         else:

@@ -24,6 +24,7 @@ from zmqchat.web import (
     staff,
     statistics,
     teams,
+    topics,
     trace,
     workload,
 )
@@ -42,6 +43,7 @@ SECTIONS = {
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
     "Desk": (desk, workload, alerts),
+    "Topics and labels": (topics,),
     "Push notifications": (push,),
     "Administration": (staff, teams, statistics, read_log),
     "Settings": (cards, sites, outbound, status),
@@ -50,7 +52,8 @@ SECTIONS = {
 
 PREFIX = r"(?:/test/mq)?"  # the original server's servlet context, for legacy clients
 PARAMETER = re.compile(r"\{(\w+)\}")
-_PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)"}  # other parameters match any segment
+# Other parameters match any segment.
+_PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)", "label": "([0-9]{1,18})"}
 
 
 class RestRoute(NamedTuple):

@@ -1,0 +1,186 @@
+"""Topics and labels, also next to nodes that know neither."""
+
+import contextlib
+
+import pytest
+
+from tests.store.stores import draft, opened, store_draft
+from zmqchat.errors import Refused
+from zmqchat.protocol.cases import Act, Rating
+from zmqchat.store import case_entries, cases, conversations, labels, privacy, purge, topics
+from zmqchat.store.topic_backfill import CHECK_INTERVAL_MS, topic_backfill_job
+from zmqchat.store.topic_rules import StatusEntry, TopicSpan, split_topics
+from zmqchat.store.topic_statistics import count_topics
+
+ANNA = ("anna", "Anna")
+ASK, ANSWER, THANKS = "Where is it?", "On its way.", "Thanks, Anna!"
+
+
+class Desk:
+    """A store whose clock advances by `tick_ms` with each step."""
+
+    store = None
+    now_ms = 1_800_000_000_000
+    tick_ms = 0
+
+    async def play(self, *steps, customer="u1"):
+        for step in steps:
+            self.now_ms += self.tick_ms
+            if isinstance(step, Act):
+                await self.store.write(cases.act, customer, step, ANNA)
+            elif isinstance(step, Rating):
+                await self.store.write(cases.rate, customer, step, "")
+            elif isinstance(step, labels.Label):
+                await self.store.write(labels.apply, customer, [step.id])
+            else:
+                agent = "Anna" if step == ANSWER else None
+                await store_draft(self.store, draft(customer, step, agent=agent))
+
+    async def create(self, *names):
+        return [await self.store.write(labels.create, name) for name in names]
+
+    async def topics(self, customer="u1"):
+        return await self.store.read(topics.list_topics, customer)
+
+    async def case(self, customer="u1"):
+        return await self.store.read(case_entries.read_case, customer)
+
+    async def listed(self, label):
+        heads = await self.store.read(
+            conversations.list_heads, before=None, limit=9, label=label.id
+        )
+        return [head.conversation for head in heads]
+
+    async def count(self, first_ms=0, teams=None):
+        found = await self.store.read(count_topics, first_ms, self.now_ms, teams)
+        return found.done, found.unlabelled, [(x.name, x.done, x.open) for x in found.labels]
+
+
+@contextlib.asynccontextmanager
+async def open_desk(db):
+    desk = Desk()
+    async with opened(db, clock=lambda: desk.now_ms) as desk.store:
+        yield desk
+
+
+# The steps, then each topic's first seq and whether it has ended.
+STORIES = {
+    "open": ((ASK, ANSWER, ASK), [(1, False)]),
+    "returns": ((ASK, Act.DONE, ANSWER, ASK), [(1, True), (3, False)]),
+    "closed-twice": ((ASK, Act.DONE, Act.DONE), [(1, True)]),
+    "reopened": ((ASK, Act.DONE, Act.REOPEN, ASK, Act.DONE), [(1, True)]),
+    "taken-later": ((ASK, Act.DONE, ASK, Act.TAKE), [(1, True), (2, False)]),
+    "thanks": ((ASK, ANSWER, Act.DONE, THANKS, Act.DONE), [(1, True)]),
+    "thanks-and-more": ((ASK, ANSWER, Act.DONE, THANKS, ASK), [(1, True), (4, False)]),
+    "regular": ((ASK, Act.DONE) * 4, [(1, True), (2, True), (3, True), (4, True)]),
+}
+
+
+@pytest.mark.parametrize("is_history", [False, True])
+async def test_topic_boundaries(db, is_history):
+    async with open_desk(db) as desk:
+        desk.tick_ms = int(is_history)  # only entries without a seq depend on the time
+        for name, (steps, _) in STORIES.items():
+            await desk.play(*steps, customer=name)
+        job = topic_backfill_job(desk.store, lambda: desk.now_ms)
+        assert not await job.is_due()
+        if is_history:
+            db.run("DELETE FROM topic")
+            db.run("UPDATE case_entry SET seq = NULL")
+        for name, (_, expected) in STORIES.items():
+            found = await desk.topics(name)
+            assert [(one.first_seq, bool(one.ended_at)) for one in found] == expected, name
+        desk.now_ms += CHECK_INTERVAL_MS
+        while await job.is_due():
+            await job.step()
+        assert await desk.count() == (10, 10, [])
+
+
+def test_correction_to_thanks_removes_the_new_topic():
+    done, correction = StatusEntry(1, "done", None, 0, 1), StatusEntry(2, "done", "thanks", 0, 2)
+    starts = {1: TopicSpan(2, 0), 2: TopicSpan(3, 0)}
+    found = split_topics(TopicSpan(1, 0), [done, correction], starts.get, is_done=False)
+    assert found == [TopicSpan(1, 0, done), TopicSpan(3, 0)]
+
+
+async def test_labels_and_ratings_stay_with_their_topic(db):
+    async with open_desk(db) as desk:
+        delivery, returns = await desk.create("Delivery", "Returns")
+        await desk.play(ASK, delivery, delivery, Act.DONE, Act.REOPEN)
+        case = await desk.case()
+        assert (case.labels, case.entries) == ((delivery.id,), 2)
+        await desk.play(Act.DONE, Rating.BAD)
+        assert await desk.listed(delivery) == ["u1"]
+
+        stored = await store_draft(desk.store, draft("u1", ASK))
+        assert stored.case.labels == ()
+        assert await desk.listed(delivery) == []
+        await desk.play(returns)
+        assert (await desk.listed(delivery), await desk.listed(returns)) == ([], ["u1"])
+        assert [(one.labels, one.agent, one.rating) for one in await desk.topics()] == [
+            ([delivery.id], "Anna", "bad"),
+            ([returns.id], None, None),
+        ]
+        assert await desk.count() == (1, 0, [("Delivery", 1, 0), ("Returns", 0, 1)])
+        assert await desk.count(first_ms=desk.now_ms + 1) == (0, 0, [("Returns", 0, 1)])
+        assert await desk.count(teams=["sales"]) == (0, 0, [])
+
+        await desk.store.write(labels.delete, returns.id)
+        (other,) = await desk.create("Other")
+        assert other.id > returns.id
+        assert (await desk.topics())[1].labels == []
+
+
+async def test_closing_on_an_older_node_ends_the_topic(db):
+    async with open_desk(db) as desk:
+        desk.tick_ms = 1
+        await desk.play(ASK, *await desk.create("Delivery"), Act.DONE, ASK)
+        db.run("UPDATE topic SET ended_at = NULL, entry_id = NULL")
+        db.run("UPDATE case_entry SET seq = NULL")
+        db.run("UPDATE conversation SET is_topic_ended = 0")
+        before = await desk.case()
+        await topic_backfill_job(desk.store, lambda: desk.now_ms).step()
+        after = await desk.case()
+        assert (len(before.labels), after.labels) == (1, ())
+        assert after.version > before.version
+        for table in ("case_entry", "ended_wait", "message", "conversation"):  # as that node erases
+            await desk.store.write(
+                lambda t, sql: t.database.execute_sql(sql).close(), f"DELETE FROM {table}"
+            )
+        assert db.run("SELECT id FROM topic UNION SELECT id FROM topic_label") == []
+
+
+async def test_label_names_and_limits(db, monkeypatch):
+    monkeypatch.setattr(labels, "MAX_LABELS", 2)
+    monkeypatch.setattr(labels, "MAX_PER_TOPIC", 1)
+    async with open_desk(db) as desk:
+        size, same, gift = await desk.create(" Größe  XL", "GRÖSSE xl", "礼物 🎁")
+        assert (size, size.name, size.colour, gift.colour) == (same, "Größe XL", 1, 2)
+        await desk.play(ASK, size)
+        for reason, *call in (
+            ("1 to 32", labels.create, " "),
+            ("1 to 32", labels.create, "x" * 33),
+            ("at most 2", labels.create, "third"),
+            ("already exists", labels.update, gift.id, "größe xl", None),
+            ("unknown label", labels.apply, "u1", [gift.id + 1], [size.id]),
+            ("at most 1", labels.apply, "u1", [gift.id]),
+            ("no messages", labels.apply, "missing", [gift.id]),
+        ):
+            with pytest.raises(Refused, match=reason):
+                await desk.store.write(*call)
+        assert (await desk.topics())[0].labels == [size.id]
+
+
+async def test_export_purge_and_erasure(db):
+    async with open_desk(db) as desk:
+        (label,) = await desk.create("Health")
+        await desk.play(ASK, label, Act.DONE)
+        await desk.play(ASK, label, customer="idle")
+        desk.now_ms += 2 * purge.DAY_MS
+        await desk.play(ASK, label)
+        assert (await desk.store.write(purge.purge, days=1))["topics"] == 2
+        assert ((await desk.case()).labels, (await desk.case("idle")).labels) == ((label.id,), ())
+        records = await desk.store.read(lambda db: list(topics.export_for_person(db, "u1")))
+        assert [(one["firstSeq"], one["labels"]) for one in records] == [(2, ["Health"])]
+        assert (await desk.store.write(privacy.erase, "u1", desk="desk"))["topic"] == 1
+        assert db.run("SELECT id FROM topic_label") == []

@@ -1,0 +1,122 @@
+"""The labels that all agents share, and adding them to the current topic of a conversation."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import msgspec
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.cases import Case
+from zmqchat.protocol.names import is_blank, name_key
+from zmqchat.store import case_entries, topics
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, LabelTable, TopicLabelTable, fetch_rows
+from zmqchat.store.transactions import Transactions
+from zmqchat.store.visibility import UNRESTRICTED, Viewer
+
+COLOURS = 6
+MAX_LABELS = 200  # pages load all of them
+MAX_PER_TOPIC = 10
+MAX_CHARS = 32
+
+
+class Label(msgspec.Struct, frozen=True):
+    """A label for topics. Its colour is a number from 1 to 6."""
+
+    id: int
+    name: str
+    colour: int
+
+
+def read(database: Database) -> list[Label]:
+    query = LabelTable.select(LabelTable.id, LabelTable.name, LabelTable.colour)
+    return [Label(*row) for row in fetch_rows(database, query.order_by(LabelTable.folded_name))]
+
+
+def create(transactions: Transactions, name: str, colour: int | None = None) -> Label:
+    """Return the label with this name, creating it if necessary, in the least used colour."""
+    database, values = transactions.database, _parse_name(name)
+    with transactions.exclusive():
+        if (existing := _find_namesake(database, values)) is not None:
+            return existing
+        used = [label.colour for label in read(database)]
+        if len(used) >= MAX_LABELS:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"too many labels; at most {MAX_LABELS}")
+        colour = colour or min(range(1, COLOURS + 1), key=used.count)
+        label_id = LabelTable.insert(values, colour=colour).execute(database)
+        return Label(label_id, values["name"], colour)
+
+
+def update(
+    transactions: Transactions, label_id: int, name: str | None, colour: int | None
+) -> Label:
+    """Change a label's name or colour; None leaves it as it is."""
+    database = transactions.database
+    with transactions.exclusive():
+        label = _get(database, label_id)
+        values = _parse_name(label.name if name is None else name)
+        if _find_namesake(database, values) not in (None, label):
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"label {values['name']!r} already exists")
+        change = LabelTable.update(values, colour=colour or label.colour)
+        change.where(LabelTable.id == label_id).execute(database)
+        return _get(database, label_id)
+
+
+def delete(transactions: Transactions, label_id: int) -> None:
+    """Delete a label from all topics. Cases may still list its id, which is never reused."""
+    with transactions.exclusive():
+        LabelTable.delete().where(LabelTable.id == label_id).execute(transactions.database)
+
+
+def apply(
+    transactions: Transactions,
+    customer: str,
+    add: Sequence[int],
+    remove: Sequence[int] = (),
+    viewer: Viewer = UNRESTRICTED,
+) -> Case:
+    """Change the labels of a conversation's current topic."""
+    database, where = transactions.database, ConversationTable.customer == customer
+    with transactions.write() as now_ms:
+        case_entries.check_access(database, viewer, customer)
+        case_entries.update_case(database, now_ms, where, {}, new_entries=0)
+        conversation = topics.find_conversation(database, customer)
+        topic_id = None if conversation is None else topics.sync(database, conversation)
+        if topic_id is None:
+            raise Refused(ErrorCode.NOT_FOUND, f"there are no messages with {customer!r}")
+        table = TopicLabelTable
+        table.delete().where(table.topic == topic_id, table.label.in_(remove)).execute(database)
+        ids = topics.read_labels(database, topic_id)
+        for label_id in add:
+            if label_id not in ids:
+                table.insert(topic=topic_id, label=_get(database, label_id).id).execute(database)
+                ids.append(label_id)
+        if len(ids) > MAX_PER_TOPIC:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"a topic has at most {MAX_PER_TOPIC} labels")
+        ConversationTable.update(labels=topics.encode_labels(ids)).where(where).execute(database)
+        return case_entries.read_case(database, customer)
+
+
+def _parse_name(text: str) -> dict[str, Any]:
+    """Return the columns for a name as it was typed."""
+    name = " ".join(text.split())
+    if is_blank(name) or len(name) > MAX_CHARS or min(name) < " ":
+        raise Refused(ErrorCode.BAD_ARGUMENT, f"a label has 1 to {MAX_CHARS} printable characters")
+    return {"name": name, "folded_name": name_key(name)[: 3 * MAX_CHARS]}
+
+
+def _find(database: Database, where: Any) -> Label | None:
+    row = LabelTable.select().where(where).first(database)
+    return None if row is None else Label(row.id, row.name, row.colour)
+
+
+def _find_namesake(database: Database, values: dict[str, Any]) -> Label | None:
+    return _find(database, LabelTable.folded_name == values["folded_name"])
+
+
+def _get(database: Database, label_id: int) -> Label:
+    if (label := _find(database, LabelTable.id == label_id)) is None:
+        raise Refused(ErrorCode.BAD_ARGUMENT, f"unknown label {label_id}; it may have been deleted")
+    return label

@@ -1,0 +1,49 @@
+"""The timed job that stores the topics of cases closed by nodes without topic support."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from zmqchat.store import case_entries, topics
+from zmqchat.store.database import Store
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
+from zmqchat.store.timed_worker import TimedJob
+from zmqchat.store.topic_rules import CLOSING_ACTS
+from zmqchat.store.transactions import Transactions
+
+CHECK_INTERVAL_MS = 30_000
+BATCH_ENTRIES = 10
+
+
+def topic_backfill_job(store: Store, now_ms: Callable[[], int]) -> TimedJob:
+    next_check_ms = 0
+
+    async def is_due() -> bool:
+        nonlocal next_check_ms
+        if now_ms() < next_check_ms:
+            return False
+        if await store.read(_find_pending):
+            return True
+        next_check_ms = now_ms() + CHECK_INTERVAL_MS
+        return False
+
+    return TimedJob("topic backfill", is_due, lambda: store.write(_step))
+
+
+def _find_pending(database: Database) -> list[str]:
+    query = CaseEntryTable.select(ConversationTable.customer).join(ConversationTable)
+    query = query.where(CaseEntryTable.kind.in_(CLOSING_ACTS), CaseEntryTable.seq.is_null())
+    return sorted({customer for (customer,) in fetch_rows(database, query.limit(BATCH_ENTRIES))})
+
+
+def _step(transactions: Transactions) -> None:
+    database, table = transactions.database, ConversationTable
+    with transactions.write() as now_ms:
+        for customer in _find_pending(database):  # sorted, which is the writer's lock order
+            where = table.customer == customer
+            table.update(entries=table.entries).where(where).execute(database)  # locks the row
+            before = case_entries.read_case(database, customer)
+            topics.sync(database, table.select().where(where).get(database))
+            if case_entries.read_case(database, customer) != before:
+                case_entries.update_case(database, now_ms, where, {}, new_entries=0)

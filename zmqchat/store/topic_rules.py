@@ -1,0 +1,66 @@
+"""Divides a conversation into topics by replaying its case entries; no I/O.
+
+Closing a case ends its topic. The customer's next message starts a new one, unless it only says
+thanks. If an agent reopens the case first, the same topic continues.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+from zmqchat.protocol.cases import Act
+
+CLOSING_ACTS = (Act.DONE, Act.BLOCK)
+OPENING_ACTS = (Act.REOPEN, Act.WAIT, Act.URGENT, Act.TAKE, Act.GIVE, Act.GIVE_BACK)
+
+
+class StatusEntry(NamedTuple):
+    """A case entry that closes or opens the case."""
+
+    id: int
+    kind: str
+    reason: str | None
+    at: int
+    seq: int  # of the message before it
+
+
+class TopicSpan(NamedTuple):
+    """A topic's first message, and the entry that ended it."""
+
+    first_seq: int
+    started_at: int
+    end: StatusEntry | None = None
+
+
+def split_topics(
+    first: TopicSpan,
+    entries: Iterable[StatusEntry],
+    find_next: Callable[[int], TopicSpan | None],
+    *,
+    is_done: bool,
+) -> list[TopicSpan]:
+    """Return the topics from ``first`` on, oldest first.
+
+    ``find_next`` returns the first message after a seq that can start a topic.
+    """
+    topics = [first]
+    following: TopicSpan | None = None  # starts unless an agent reopens the case first
+    is_new = False  # the last topic follows another one, and has never been closed
+    for entry in entries:
+        if following is not None and following.first_seq <= entry.seq:
+            topics.append(following)
+            is_new = True
+        if entry.kind in OPENING_ACTS:
+            topics[-1], following = topics[-1]._replace(end=None), None
+            continue
+        if is_new and entry.reason == "thanks":
+            topics.pop()  # an agent's correction: the message only said thanks
+        elif topics[-1].end is None:
+            topics[-1] = topics[-1]._replace(end=entry)
+        following, is_new = find_next(entry.seq), False
+    if is_done:
+        return topics
+    if following is not None:
+        return [*topics, following]
+    return [*topics[:-1], topics[-1]._replace(end=None)]

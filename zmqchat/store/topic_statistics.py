@@ -1,0 +1,53 @@
+"""Counts topics, in total and by label."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any
+
+import msgspec
+from peewee import fn
+
+from zmqchat.store import labels
+from zmqchat.store.dialects.base import Database
+from zmqchat.store.models import ConversationTable, TopicLabelTable, TopicTable, fetch_rows
+
+
+class LabelFigures(labels.Label, frozen=True):
+    """The topics with a label: those that ended in the range, and those that are open now."""
+
+    done: int
+    open: int
+
+
+class TopicFigures(msgspec.Struct):
+    """The topics that ended in a range of days. A topic counts for each of its labels."""
+
+    done: int
+    unlabelled: int
+    labels: list[LabelFigures]  # most used first
+
+
+def count_topics(
+    database: Database, first_ms: int, last_ms: int, teams: Collection[str] | None
+) -> TopicFigures:
+    topics = TopicTable.select()
+    if teams is not None:
+        topics = topics.join(ConversationTable).where(ConversationTable.team.in_(sorted(teams)))
+    ended = topics.where(TopicTable.ended_at.between(first_ms, last_ms))
+    done = _count_by_label(database, ended)
+    still_open = _count_by_label(database, topics.where(TopicTable.ended_at.is_null()))
+    rows = [
+        LabelFigures(one.id, one.name, one.colour, done.get(one.id, 0), still_open.get(one.id, 0))
+        for one in labels.read(database)
+        if one.id in done or one.id in still_open
+    ]
+    rows.sort(key=lambda row: (-row.done, -row.open))
+    has_label = fn.EXISTS(TopicLabelTable.select().where(TopicLabelTable.topic == TopicTable.id))
+    return TopicFigures(ended.count(database), ended.where(~has_label).count(database), rows)
+
+
+def _count_by_label(database: Database, topics: Any) -> dict[int, int]:
+    query = topics.select(TopicLabelTable.label, fn.COUNT(TopicTable.id))
+    query = query.join_from(TopicTable, TopicLabelTable).group_by(TopicLabelTable.label)
+    return dict(fetch_rows(database, query))
