@@ -314,14 +314,14 @@ def test_customers_see_agent_availability(shift: Shift, windows: Windows, staff:
     desk = shift.open()
     expect(said).to_have_text("We're here")
     watch_toasts(desk.page)
-    desk.page.get_by_role("button", name="Here", exact=True).click()
+    desk.set_status("Away")
     wait_for(desk, 1, lambda: desk.page.evaluate("window.toasts"))
     assert desk.page.evaluate("window.toasts[0]").startswith("You are away.")
     expect(said).to_have_text("We'll be back soon")
     expect(customer.log).to_contain_text("Your message has arrived.")  # just before that
     customer.say("anybody?")
     expect(customer.log).to_contain_text("Your message has arrived. We'll be back soon.")
-    desk.page.get_by_role("button", name="Away", exact=True).click()
+    desk.set_status("Available")
     expect(said).to_have_text("We're here")
 
 
@@ -343,4 +343,4 @@ def test_break_applies_to_all_pages_of_an_agent(
     desk.page.evaluate(AS_ANOTHER_PAGE)
     expect(away).to_have_text("Away")
     desk.page.keyboard.press("Shift")
-    expect(away).to_have_text("Here")
+    expect(away).to_have_text("Available")

@@ -64,5 +64,5 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     desk.page.goto(f"{staff.urls[0]}/team")
     row = desk.page.locator(".colleague", has_text=NAME)
     expect(row.locator(".role")).to_have_text("Bot")
-    expect(row.locator(".state")).to_have_text("Here")
+    expect(row.locator(".state")).to_have_text("Available")
     expect(row.get_by_role("button")).to_have_text(["Edit", "Disable"])

@@ -65,6 +65,7 @@ def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -
     expect(when).to_have_text("waits 3 min")
     desk.page.clock.fast_forward(2 * 3600_000)
     expect(when).to_have_text("waits 2 h")
+    expect(desk.page.locator("#all-panel .overdue")).to_have_count(1)
 
 
 def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[str]) -> None:
@@ -78,7 +79,7 @@ def test_most_recent_conversation_is_listed_first(windows: Windows, urls: list[s
     people["Cid"].say("me first")
     expect(desk.person("Cid").locator(".line")).to_have_text("me first")
     assert order(desk)[:3] == ["Eva", "Dan", "Cid"]
-    desk.total.hover()
+    desk.page.locator(".app-header").hover()
     expect(desk.page.get_by_role("tabpanel").locator(".person").first).to_contain_text("Cid")
     assert order(desk)[:3] == ["Cid", "Eva", "Dan"]
 
@@ -143,13 +144,13 @@ def test_customer_details(windows: Windows, urls: list[str]) -> None:
     desk.select("Hugo")
     known = desk.page.get_by_role("complementary", name="Customer")
     expect(known.locator("#customer-name")).to_have_text("Hugo")
-    expect(known.locator("#customer-presence")).to_have_text("online")
+    expect(desk.page.locator("#customer-presence")).to_have_text("online")
     expect(known.locator("#customer-messages")).to_have_text("2")
     first, last = known.locator("#customer-first"), known.locator("#customer-last")
     expect(first).to_have_attribute("datetime", hugo.sees("one")["createTime"])
     expect(last).to_have_attribute("datetime", hugo.sees("two")["createTime"])
     hugo.close()
-    expect(known.locator("#customer-presence")).to_contain_text("offline")
+    expect(desk.page.locator("#customer-presence")).to_contain_text("offline")
 
 
 def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None:
@@ -292,7 +293,7 @@ def test_scroll_position_is_stable_when_rows_reorder(windows: Windows, crowded: 
     count = desk.page.locator("#all-count")
     expect(count).to_have_text(re.compile(r"\+$"))  # all that it loads automatically
     known = int(str(count.text_content())[:-1])
-    panel.evaluate("panel => { panel.scrollTop = 3000; }")
+    panel.evaluate("panel => { panel.scrollTop = 2300; }")
     row = desk.person("customer 48")
     place = "row => Math.round(row.getBoundingClientRect().top)"
     before = row.evaluate(place)

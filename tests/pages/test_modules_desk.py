@@ -138,6 +138,40 @@ def test_full_reload_drops_missing_conversations(page: Page) -> None:
     assert shown == [["ann", "bob", "cid"], ["dan", "cid"]]
 
 
+def test_only_the_longest_tenth_of_long_waits_is_highlighted(page: Page) -> None:
+    queues = [[], [10, 3], [11, 12], list(range(11, 30)), list(range(11, 41)), [11] + [5] * 29]
+    queues.append([11, 12] + [0] * 50)  # 0: not waiting
+    highlighted = run(
+        page,
+        "desk/queue.js",
+        f"""const since = (minutes) => minutes ? new Date(-minutes * 60_000).toISOString() : null;
+        const getCase = (minutes) => ({{ waitingSince: since(minutes) }});
+        return {queues}.map((queue) => [...m.findOverdue(queue, getCase, 0)]);""",
+    )
+    assert highlighted == [[], [], [12], [29], [40, 39, 38], [11], [12]]
+
+
+def test_order_of_waiting_and_snoozed_conversations(page: Page) -> None:
+    waiting, snoozed = run(
+        page,
+        "desk/queue.js",
+        """const cases = {
+            recent: { waitingSince: "2030-01-02", reminder: null },
+            oldest: { waitingSince: "2030-01-01" },
+            urgent: { waitingSince: "2030-01-03", urgent: true },
+            back: { waitingSince: "2030-01-04", reminder: "" },
+            untimed: { snoozed: true, snoozedUntil: null, reminder: "" },
+            later: { snoozed: true, snoozedUntil: "2030-01-06" },
+            sooner: { snoozed: true, snoozedUntil: "2030-01-05" },
+            unknown: null,
+        };
+        const sorts = [m.sortWaiting, m.sortSnoozed];
+        return sorts.map((sort) => sort(Object.keys(cases), (name) => cases[name]));""",
+    )
+    assert waiting == ["back", "urgent", "oldest", "recent"]
+    assert snoozed == ["sooner", "later", "untimed"]
+
+
 def test_list_order_is_frozen_under_the_pointer(page: Page) -> None:
     """Removed rows stay and new rows are appended."""
     shown = run(

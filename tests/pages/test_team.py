@@ -49,7 +49,7 @@ def test_colleague_from_invitation_to_deactivation(windows: Windows, staff: Staf
     hers.get_by_role("button", name="Save and continue").click()
     hers.wait_for_url("**/desk")
     page.get_by_role("button", name="Close").click()
-    expect(row).to_contain_text("Here")
+    expect(row).to_contain_text("Available")
 
     row.get_by_role("button", name="Disable").click()
     page.get_by_role("dialog").get_by_role("button", name="Disable").click()

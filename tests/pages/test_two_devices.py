@@ -44,10 +44,10 @@ def test_looking_and_away_follow_the_device_in_use(windows, staff):
     with computer.page.expect_response(lambda one: "idle" in (one.request.post_data or "")) as idle:
         computer.page.clock.fast_forward("10:00")
     assert idle.value.json()["data"] == {"away": False}
-    expect(away).to_have_attribute("aria-pressed", "false")
+    expect(away).to_have_text("Available")
 
     phone.page.goto("about:blank")
     wait_until_looking()
-    expect(away).to_have_attribute("aria-pressed", "true")
+    expect(away).to_have_text("Away")
     computer.page.keyboard.press("Shift")
     wait_until_looking(name)

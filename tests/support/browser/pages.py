@@ -136,10 +136,15 @@ class DeskPage(ChatPage):
         self.page.wait_for_function(HAS_LISTS, polling=POLL_MS)
 
     def open_tab(self, name: str) -> None:
-        """Show "Waiting", "Mine", "Online" or "All"."""
+        """Show "Waiting", "Mine", "Online", "All" or "Snoozed"."""
         self._chosen = True
         self.wait_for_lists()
         self.page.locator(f"#{name.lower()}-tab").click()
+
+    def set_status(self, status: str) -> None:
+        """Choose "Available" or "Away"."""
+        self.page.locator("#away").click()
+        self.page.get_by_role("option", name=status).click()
 
     def person(self, name: str) -> Locator:
         """Find a customer's row in the open list, which defaults to the "Online" tab."""

@@ -49,7 +49,7 @@ export class Panes {
 
   /** @param {string | null} conversation the open conversation */
   saveConversation(conversation) {
-    const state = { conversation, pane: this.#desk.dataset.pane };
+    const state = { ...history.state, conversation, pane: this.#desk.dataset.pane };
     const isNew = conversation !== null && conversation !== history.state?.conversation;
     try {
       history[isNew ? "pushState" : "replaceState"](state, "", deskPath(conversation));
