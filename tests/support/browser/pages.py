@@ -129,6 +129,7 @@ class DeskPage(ChatPage):
         self.agent = page.locator("#agent")  # the signed-in agent
         self.total = page.locator("#online-total")
         self.selected = page.locator("#selected")
+        self.note = page.locator("#note-text")
         self._chosen = False  # whether a test has opened a list
 
     def wait_for_lists(self) -> None:
@@ -156,6 +157,35 @@ class DeskPage(ChatPage):
     def select(self, name: str) -> None:
         self.person(name).click()
         expect(self.selected).to_have_text(name)
+
+    def act(self, name: str) -> None:
+        """Press an action button of the open conversation, in the row or in its menu."""
+        place = self.page.get_by_role("group", name="This conversation")
+        if name in {"Take", "Unassign", "Mark as unanswered"}:
+            expect(place.get_by_text(name, exact=True)).to_be_enabled()
+            place.get_by_role("button", name="More actions").click()
+            place = self.page.get_by_role("dialog")
+        place.get_by_role("button", name=name, exact=True).click()
+
+    def assign(self, name: str) -> None:
+        """Assign the open conversation to a colleague or a team."""
+        self.act("Assign to…")
+        self.page.get_by_role("dialog").get_by_role("option", name=name).click()
+
+    def return_to(self, name: str) -> None:
+        """Open a customer again after Done, Snooze or Assign, which move on to the next one."""
+        expect(self.page.locator("#case-result")).to_contain_text(name)
+        self.open_tab("All")
+        self.select(name)
+
+    def draft_note(self, text: str) -> None:
+        """Switch from the answer to the note field, and fill it."""
+        self.page.locator("#note-mode").click()
+        self.note.fill(text)
+
+    def write_note(self, text: str) -> None:
+        self.draft_note(text)
+        self.note.press("Enter")
 
 
 class Windows:

@@ -9,11 +9,9 @@ import { activateShortcuts } from "./desk/shortcuts.js";
 import { activateTabs } from "./desk/tabs.js";
 import {
   account,
-  caseBar,
   chat,
   closeConversation,
   connection,
-  isReadOnly,
   lists,
   navigation,
   noteForm,
@@ -21,29 +19,30 @@ import {
   panes,
   search,
 } from "./desk/components.js";
+import { activateActionRow } from "./desk/action-row.js";
 import { handleServerEvents } from "./desk/server-events.js";
 import { startRendering } from "./desk/view.js";
 
 startRendering();
 handleServerEvents();
 activateTabs(byId("tabs", HTMLElement));
+activateActionRow();
 activateShortcuts({
   next: () => navigation.moveSelection(1),
   previous: () => navigation.moveSelection(-1),
   waiting: () => navigation.openNextWaiting(),
-  take: () => isReadOnly || caseBar.takeOrRelease(),
-  done: () => isReadOnly || caseBar.closeOrReopen(),
-  note: () => {
+  mine: () => navigation.openOwnWaiting(),
+  write: () => {
     if (chat.name === null) return;
-    panes.showCustomer();
-    noteForm.focus();
+    panes.showChat();
+    noteForm.mode.switchTo(false);
   },
   search: () => {
     panes.showLists();
     search.focus();
   },
 });
-activateAppHeader(account, { chat, connection, waiting: () => lists.myWaitingCount });
+activateAppHeader(account, { chat, connection, waiting: () => lists.myWaiting.length });
 if (account) staySignedIn(account, credentials);
 activateDevice(account);
 panes.followHistory((name) => {

@@ -147,6 +147,11 @@ export class Chat {
     return texts[texts.length - 1]?.msg ?? "";
   }
 
+  /** The open conversation's unacknowledged messages. */
+  get unsent() {
+    return this.#outgoing.messagesIn(this.name ?? "");
+  }
+
   /** Whether there are drafts, unsent messages or selected files. */
   get hasUnsent() {
     return !this.#outgoing.isEmpty || this.#attachments.hasFiles;
@@ -300,8 +305,7 @@ export class Chat {
    */
   #edit(clientId) {
     const { file } = this.#outgoing.getUpload(clientId);
-    const queued = this.#outgoing.messagesIn(this.name ?? "");
-    const unsent = queued.find((item) => item.clientId === clientId);
+    const unsent = this.unsent.find((item) => item.clientId === clientId);
     if (unsent?.file && !file) return this.#attachments.choose(() => this.#restoreText(clientId));
     this.#restoreText(clientId);
     if (file) this.#attachments.add([file]);

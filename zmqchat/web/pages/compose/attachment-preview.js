@@ -86,6 +86,7 @@ export class AttachmentPreview {
   /** @param {File[]} files */
   add(files) {
     if (this.#conversation === null || files.length === 0) return;
+    if (this.#button.disabled) return setText(this.#errorLabel, t("files.not_in_notes"));
     const problems = files.map(validateFile);
     const valid = files.filter((_file, index) => problems[index] === null);
     const selected = [...this.#current, ...valid.map((file) => this.#toSelected(file))];

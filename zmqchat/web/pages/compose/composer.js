@@ -15,6 +15,8 @@ import { t, watchLanguage } from "../i18n.js";
 const NEAR_LIMIT = 0.9; // show the remaining bytes above this fraction of the limit
 
 export class Composer {
+  /** Lets the desk veto sending, and follow changes of the text and the files. */
+  hooks = { maySend: () => true, onChanged: () => {} };
   #form;
   #field;
   #button;
@@ -51,11 +53,11 @@ export class Composer {
     field.addEventListener("keydown", (event) => {
       if (!isSendKey(event) || isComposing(event)) return;
       event.preventDefault();
-      this.#send();
+      if (!event.repeat) this.send();
     });
     form.addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#send();
+      this.send();
       field.focus();
     });
     this.#updateEnterKeyHint();
@@ -109,13 +111,14 @@ export class Composer {
     if (this.#getFiles().length > 0) this.focus();
   }
 
-  get #hasContent() {
+  get hasContent() {
     return this.text.trim() !== "" || this.#getFiles().length > 0;
   }
 
   /** Enable the button only while there is something to send. */
   #updateButton() {
-    this.#button.disabled = !this.#hasContent;
+    this.#button.disabled = !this.hasContent;
+    this.hooks.onChanged();
   }
 
   #onInput() {
@@ -134,10 +137,13 @@ export class Composer {
     setText(this.#errorLabel, problem);
   }
 
-  #send() {
+  /** @returns {boolean} whether the message was queued */
+  send() {
     const text = toWellFormed(this.text).trimEnd();
-    if (!this.#hasContent || byteLength(text) > MAX_MESSAGE_BYTES) return;
-    if (this.#onSend(text, this.#getFiles())) this.text = "";
+    if (!this.hasContent || byteLength(text) > MAX_MESSAGE_BYTES) return false;
+    if (!this.hooks.maySend() || !this.#onSend(text, this.#getFiles())) return false;
+    this.text = "";
+    return true;
   }
 
   /** Label the Enter key of on-screen keyboards. */

@@ -10,7 +10,8 @@ import { deskPath } from "./address.js";
 import { CustomerDetails } from "./customer-details.js";
 import { CustomerPanel } from "./customer-panel.js";
 import { byId, coalesce } from "../ui/dom.js";
-import { CaseBar } from "./case-bar.js";
+import { AnswerGuard } from "./answer-guard.js";
+import { CaseRequests } from "./case-requests.js";
 import { CaseEntries, entryText } from "./entries.js";
 import { Inbox } from "./inbox.js";
 import { Lists } from "./lists.js";
@@ -66,12 +67,16 @@ export const mentions =
         onChanged: render,
       })
     : null;
-export const caseBar = new CaseBar(api, team, directory, onCase);
 /** @type {import("./entries.js").NameLookup} */
 const getName = {
   agent: (user) => team?.getName(user) ?? user,
   team: (id) => directory?.getName(id) || id,
 };
+export const caseRequests = new CaseRequests(api, getName, onCase);
+/** @type {AnswerGuard} */
+export const answerGuard = new AnswerGuard((name) =>
+  name === chat.name ? chat.composer.hasContent : chat.hasDraft(name),
+);
 export const entries = new CaseEntries(
   api,
   getName,
@@ -142,7 +147,10 @@ const session = startSession(account?.user ?? desk, {
   extraRows: () => entries.extraRows,
   onErased: (conversation) => removal.onErased(conversation),
   onNotFound: (conversation) => removal.closeHidden(conversation),
-  beforeSend: (event) => (isReadOnly && event.key === KEY.READ ? null : event),
+  beforeSend: (event) => {
+    answerGuard.onSending(event.data);
+    return isReadOnly && event.key === KEY.READ ? null : event;
+  },
   onRead: markReadByDesk,
   onDisconnected: () => {
     changes.disconnected();
@@ -165,7 +173,7 @@ export const typingReporter = new TypingReporter({
 export const navigation = new Navigation({ chat, lists, panes, search, select });
 /** @type {ErasureHandler} */
 export const removal = new ErasureHandler(
-  { caseBar, chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
+  { caseRequests, chat, inbox, lists, mentions, names, noteForm, presence, roster, search },
   { close: closeConversation, onChanged: render },
 );
 

@@ -202,9 +202,9 @@ export class Lists {
     return this.#sources.typingTracker.get(name).filter(({ user }) => user !== name);
   }
 
-  /** @returns {number} the number of this agent's waiting customers */
-  get myWaitingCount() {
-    return this.waiting.filter((name) => this.#isMine(name)).length;
+  /** @returns {string[]} this agent's waiting customers */
+  get myWaiting() {
+    return this.waiting.filter((name) => this.#isMine(name));
   }
 
   /** @param {string} name */

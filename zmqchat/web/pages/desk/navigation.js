@@ -78,16 +78,34 @@ export class Navigation {
   /** Open the next waiting customer that no colleague is viewing, longest wait first. */
   openNextWaiting() {
     const name = this.#components.lists.nextWaiting(this.#components.chat.name);
-    if (name !== null) {
-      this.goTo(name);
-      focusComposer();
-    } else if (!this.#nextButton.disabled) {
-      showToast(t("desk.all_viewed"), "bad");
-    }
+    if (name !== null) this.resume(name);
+    else if (!this.#nextButton.disabled) showToast(t("desk.all_viewed"), "bad");
+  }
+
+  /** @param {string} finished the conversation to leave, which may still be waiting */
+  openLongestWaiting(finished) {
+    const name = this.#components.lists.nextWaiting(finished, true);
+    if (name !== null) this.resume(name);
+  }
+
+  /** Cycle through this agent's own waiting customers. */
+  openOwnWaiting() {
+    const { chat, lists } = this.#components;
+    const names = lists.myWaiting;
+    const name = names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
+    if (name === undefined) showToast(t("desk.none_of_mine"), "good");
+    else this.resume(name);
+  }
+
+  /** @param {string} name the conversation to open, ready for typing */
+  resume(name) {
+    this.goTo(name);
+    focusComposer();
   }
 }
 
 /** Focus the composer, unless an on-screen keyboard would cover the conversation. */
 function focusComposer() {
-  if (desktop.matches) byId("text", HTMLTextAreaElement).focus();
+  if (!desktop.matches) return;
+  for (const id of ["text", "note-text"]) byId(id, HTMLElement).focus(); // only one is visible
 }

@@ -19,11 +19,13 @@ import { watchComposition } from "../ui/ime.js";
 import { fold } from "../ui/search-text.js";
 import { showToast, showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
+import { NoteMode } from "./note-mode.js";
 
 const LETTER = /[^\P{L}\p{Script=Han}]|\p{N}/u; // Chinese has no spaces between words
 const EMAIL_CHAR = /[^\P{L}\p{Script=Han}]|[\p{N}_.+-]/u; // before the @ of an e-mail address
 
 export class NoteForm {
+  mode = new NoteMode();
   #api;
   #colleagues;
   #onChanged;
@@ -67,6 +69,7 @@ export class NoteForm {
   open(name) {
     this.#name = name;
     this.#field.value = this.#getDraft(name);
+    this.mode.show(false);
     this.#showHint();
   }
 
@@ -82,7 +85,7 @@ export class NoteForm {
   }
 
   focus() {
-    this.#field.focus();
+    this.mode.switchTo(true);
   }
 
   /** @param {string} name */
@@ -97,6 +100,7 @@ export class NoteForm {
     this.#pending.add(clientId);
     this.#drafts.markSent(conversation, msg, clientId);
     this.#field.value = "";
+    this.mode.switchTo(false);
     try {
       const result = await this.#api.addNote(conversation, { msg, clientId });
       this.#drafts.removeSent(conversation, clientId);
@@ -117,7 +121,9 @@ export class NoteForm {
   #restoreDraft(conversation, msg) {
     const text = [msg, this.#getDraft(conversation)].filter(Boolean).join("\n");
     this.#drafts.save(conversation, text);
-    if (conversation === this.#name) this.#field.value = text;
+    if (conversation !== this.#name) return;
+    this.#field.value = text;
+    this.mode.show(this.mode.isOn); // marks the draft
   }
 
   /**

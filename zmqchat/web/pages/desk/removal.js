@@ -14,7 +14,7 @@ export class ErasureHandler {
 
   /**
    * @param {object} components
-   * @param {import("./case-bar.js").CaseBar} components.caseBar
+   * @param {import("./case-requests.js").CaseRequests} components.caseRequests
    * @param {import("../chat/chat.js").Chat} components.chat
    * @param {import("./inbox.js").Inbox} components.inbox
    * @param {import("./lists.js").Lists} components.lists
@@ -63,13 +63,13 @@ export class ErasureHandler {
    * @param {string} conversation
    */
   closeHidden(conversation) {
-    const { caseBar, chat, noteForm } = this.#components;
+    const { caseRequests, chat, noteForm } = this.#components;
     if (chat.name !== conversation) return;
     const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation);
     this.#close();
     this.#onChanged();
     // The event that hides a conversation can arrive before the response to the handover.
-    caseBar.givenTo(conversation).then((name) => this.#explainHidden(name, hasDraft));
+    caseRequests.givenTo(conversation).then((name) => this.#explainHidden(name, hasDraft));
   }
 
   /**

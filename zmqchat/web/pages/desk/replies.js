@@ -1,5 +1,6 @@
 /**
  * The saved replies picker. A slash in the empty composer opens it, and further text filters it.
+ * A button also opens it, to add to an existing text.
  * The chosen reply is inserted in the customer's language.
  *
  * @typedef {import("../net/api.js").Api} Api
@@ -55,6 +56,7 @@ export class ReplyPicker {
     field.addEventListener("input", () => this.#onInput());
     field.addEventListener("blur", () => this.#hide());
     field.addEventListener("keydown", (event) => this.#onKey(event), { capture: true });
+    byId("replies-open", HTMLElement).addEventListener("click", () => this.#open());
     this.#list.addEventListener("mousedown", (event) => event.preventDefault()); // keeps the focus
     this.#list.addEventListener("click", ({ target }) => {
       const option = /** @type {HTMLElement} */ (target).closest("[role=option]");
@@ -67,6 +69,16 @@ export class ReplyPicker {
     await editor?.editReplies(this.#api);
     this.#field.focus();
     this.#field.setSelectionRange(0, 0); // the dialog took the caret, which blocks typing
+  }
+
+  async #open() {
+    const text = this.#field.value.trim() ? this.#field.value : "/";
+    this.#setText(text);
+    if (SLASH.test(text)) return this.#onInput();
+    await this.#load();
+    if (document.activeElement !== this.#field || this.#field.value !== text) return;
+    this.#matches = this.#replies;
+    this.#move(0);
   }
 
   async #onInput() {
@@ -165,12 +177,14 @@ export class ReplyPicker {
   #choose(index) {
     this.#hide();
     const reply = this.#matches[index];
+    const draft = SLASH.test(this.#field.value) ? "" : this.#field.value;
     if (reply === undefined) {
-      this.#setText("");
+      this.#setText(draft);
       this.edit();
       return;
     }
-    this.#setText(fillPlaceholders(this.#pickTranslation(reply.texts), this.#names()));
+    const text = fillPlaceholders(this.#pickTranslation(reply.texts), this.#names());
+    this.#setText(draft.replace(/\S$/, "$& ") + text);
   }
 
   /** @param {Record<string, string>} texts */

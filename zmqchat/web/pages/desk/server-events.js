@@ -6,6 +6,7 @@ import { desk, names, observers } from "../chat/session.js";
 import { showForRole } from "../ui/app-header.js";
 import {
   alerts,
+  answerGuard,
   away,
   catchUp,
   changes,
@@ -52,6 +53,7 @@ const handlers = {
     roster.onMessage(data);
     typingTracker.onMessage(data);
     alerts.onMessage(data);
+    answerGuard.onMessage(data);
     catchUp([data.conversation]);
     render();
   },

@@ -1,99 +1,128 @@
 /**
- * Global keyboard shortcuts.
+ * Global keyboard shortcuts: one table defines the handlers, the tooltips and the help.
  *
- * They can be disabled, because users with speech input or motor impairments may trigger them by
- * accident. Letters are matched by physical key, since Alt and other layouts change the character.
- * The question mark is matched by character, and only outside input fields.
+ * They use Alt, except with D, E and F (Chrome, Edge) and B, H, S, T and V (Firefox's menus). On
+ * Apple devices Option types characters and accents, so they use Control+Option. Elsewhere that
+ * combination is AltGr, and is ignored. They can be disabled, because users with speech input or
+ * motor impairments may trigger them by accident.
  *
- * @typedef {"next" | "previous" | "waiting" | "take" | "done" | "note" | "search" | "help"} Action
+ * @typedef {"waiting" | "mine" | "next" | "previous" | "write" | "search"} Command
+ *
+ * @typedef {object} Shortcut
+ * @property {string} keys
+ * @property {import("../i18n.js").Key} text
+ * @property {string} [button] id of the element that gets the tooltip, and by default a click
+ * @property {Command} [command] runs instead of the click
+ * @property {boolean} [repeats] whether holding the key repeats it
  */
 
-import { byId, make, setText } from "../ui/dom.js";
+import { byId } from "../ui/dom.js";
 import { watchComposition } from "../ui/ime.js";
+import { onDemand } from "../ui/on-demand.js";
 import { Switch } from "../ui/switches.js";
-import { t } from "../i18n.js";
+import { t, watchLanguage } from "../i18n.js";
 
-/** @type {Readonly<Record<string, Action>>} */
-const ACTIONS = Object.freeze({
-  "Alt+KeyJ": "next",
-  "Alt+KeyK": "previous",
-  "Alt+KeyU": "waiting",
-  "Alt+KeyT": "take",
-  "Alt+KeyE": "done",
-  "Alt+KeyN": "note",
-  "Ctrl+KeyK": "search",
-  "?": "help",
-});
-
-const FIELDS = ["input", "textarea", "select", "[contenteditable]"].join();
-
-/** @type {() => [string[], string][]} rows of the help dialog: keys and description */
-const helpRows = () => [
-  [["Alt", "J"], t("shortcuts.next")],
-  [["Alt", "K"], t("shortcuts.previous")],
-  [["Alt", "U"], t("shortcuts.waiting")],
-  [["Alt", "T"], t("shortcuts.take")],
-  [["Alt", "E"], t("shortcuts.done")],
-  [["Alt", "N"], t("shortcuts.note")],
-  [["Ctrl", "K"], t("shortcuts.search")],
-  [["Esc"], t("shortcuts.escape")],
-  [["?"], t("shortcuts.help")],
+/** @type {readonly Shortcut[]} */
+const SHORTCUTS = [
+  { keys: "Alt+U", text: "shortcuts.waiting", button: "case-next", command: "waiting" },
+  { keys: "Alt+M", text: "shortcuts.mine", command: "mine" },
+  { keys: "Alt+J", text: "shortcuts.next", command: "next", repeats: true },
+  { keys: "Alt+K", text: "shortcuts.previous", command: "previous", repeats: true },
+  { keys: "Control+K", text: "shortcuts.search", button: "search-text", command: "search" },
+  { keys: "Alt+I", text: "shortcuts.bell", button: "bell" },
+  { keys: "Alt+W", text: "shortcuts.write", command: "write" },
+  { keys: "/", text: "replies.title", button: "replies-open" },
+  { keys: "Alt+P", text: "files.attach", button: "attach" },
+  { keys: "Alt+N", text: "shortcuts.note", button: "note-mode" },
+  { keys: "Alt+Enter", text: "composer.send_done", button: "send-done" },
+  { keys: "Alt+C", text: "shortcuts.done", button: "case-done" },
+  { keys: "Alt+O", text: "case.give", button: "case-give" },
+  { keys: "Alt+Z", text: "case.snooze", button: "case-snooze" },
+  { keys: "Alt+R", text: "shortcuts.undo", button: "case-undo" },
+  { keys: "Alt+X", text: "case.mark_urgent", button: "case-urgent" },
+  { keys: "Alt+L", text: "shortcuts.label", button: "case-label" },
+  { keys: "Alt+Y", text: "shortcuts.take", button: "case-take" },
+  { keys: "?", text: "shortcuts.help" },
 ];
 
-const enabled = new Switch("shortcuts", true);
+const FIELDS = ["input", "textarea", "select", "[contenteditable]"].join();
+const IS_APPLE = /^(Mac|iP)/.test(navigator.platform);
+/** @type {Readonly<Record<string, string>>} */
+const MODIFIERS = IS_APPLE ? { Alt: "Control+Alt", Control: "Meta" } : {};
+/** @type {Readonly<Record<string, string>>} */
+const KEYCAPS = IS_APPLE ? { Control: "⌃", Alt: "⌥", Meta: "⌘" } : { Control: "Ctrl" };
 
-/** @param {Record<Exclude<Action, "help">, () => void>} actions */
-export function activateShortcuts(actions) {
-  /** @type {Record<Action, () => void>} */
-  const handlers = { ...actions, help: showHelp };
+const enabled = new Switch("shortcuts", true);
+const loadHelp = onDemand(() => import("./shortcut-help.js"));
+
+/** @param {Record<Command, () => void>} commands */
+export function activateShortcuts(commands) {
   const isComposing = watchComposition(document.documentElement);
   enabled.bind("shortcuts");
   byId("shortcuts-help", HTMLButtonElement).addEventListener("click", showHelp);
-  document.addEventListener("keydown", (event) => {
-    if (!enabled.isOn || isComposing(event) || document.querySelector("dialog[open]")) return;
-    const action = ACTIONS[getKeyCombo(event)];
-    if (action === undefined) return;
+  describeAll();
+  watchLanguage(describeAll);
+  const onKey = (/** @type {KeyboardEvent} */ event) => {
+    if (!enabled.isOn || isComposing(event)) return;
+    const pressed = getKeyCombo(event);
+    const shortcut = SHORTCUTS.find(({ keys }) => keys === pressed);
+    if (shortcut?.command === "write") closePopover();
+    if (shortcut === undefined || document.querySelector("dialog[open]")) return;
     event.preventDefault();
-    handlers[action]();
-  });
+    event.stopPropagation();
+    if (event.repeat && !shortcut.repeats) return;
+    if (shortcut.command) commands[shortcut.command]();
+    else if (shortcut.button) click(shortcut.button);
+    else showHelp();
+  };
+  document.addEventListener("keydown", onKey, { capture: true });
 }
 
-/** @param {KeyboardEvent} event */
-function getKeyCombo({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) {
-  const isPlain = !(altKey || ctrlKey || metaKey);
-  const isInField = target instanceof Element && target.matches(FIELDS);
-  if (isPlain) return !isInField && (key === "?" || key === "？") ? "?" : "";
-  if (shiftKey || (altKey && (ctrlKey || metaKey))) return "";
-  return `${altKey ? "Alt" : "Ctrl"}+${code}`;
+/** @param {HTMLElement | null} element gets a tooltip that names its shortcut */
+export function describeShortcut(element) {
+  const shortcut = SHORTCUTS.find(({ button }) => button === element?.id);
+  if (!element || !shortcut) return;
+  element.title = `${t(shortcut.text)} (${getKeycaps(shortcut).join("+")})`;
+  element.setAttribute("aria-keyshortcuts", platformKeys(shortcut));
 }
 
-function showHelp() {
-  const close = make("button", "", t("shortcuts.close"));
-  close.type = "submit";
-  const title = make("h2", "", t("shortcuts.title"));
-  title.id = "shortcuts-title";
-  const state = make("p", "", enabled.isOn ? t("shortcuts.on") : t("shortcuts.off"));
-  const rows = helpRows().map(([keys, label]) => makeRow(keys, label));
-  const form = make("form", "shortcuts", title, make("dl", "", ...rows), state, close);
-  form.method = "dialog";
-  const dialog = make("dialog", "", form);
-  dialog.setAttribute("aria-labelledby", title.id);
-  dialog.addEventListener("close", () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
+function describeAll() {
+  for (const { button } of SHORTCUTS) if (button) describeShortcut(document.getElementById(button));
+}
+
+/** @param {string} id */
+function click(id) {
+  const button = document.getElementById(id);
+  if (!button?.closest("[hidden]")) button?.click();
+}
+
+function closePopover() {
+  document.querySelector("dialog.popover")?.dispatchEvent(new Event("close"));
 }
 
 /**
- * @param {string[]} keys
- * @param {string} label
+ * Match letters by character, and by position on layouts without Latin letters.
+ * @param {KeyboardEvent} event
  */
-function makeRow(keys, label) {
-  const term = make("dt", "");
-  for (const [index, key] of keys.entries()) {
-    if (index > 0) term.append(" + ");
-    const keycap = make("kbd");
-    setText(keycap, key);
-    term.append(keycap);
-  }
-  return make("div", "", term, make("dd", "", label));
+function getKeyCombo({ code, key, altKey, ctrlKey, metaKey, shiftKey, target }) {
+  const isInField = target instanceof Element && target.matches(FIELDS);
+  if (!(altKey || ctrlKey || metaKey)) return isInField ? "" : key.normalize("NFKC");
+  if (shiftKey || (altKey && (metaKey || ctrlKey !== IS_APPLE))) return "";
+  const name = /^[a-z]$/i.test(key) ? key.toUpperCase() : code.replace(/^(Key|Numpad)/, "");
+  return `${altKey ? "Alt" : "Control"}+${name}`;
+}
+
+/** @param {Shortcut} shortcut */
+function platformKeys({ keys }) {
+  return keys.replace(/^\w+/, (modifier) => MODIFIERS[modifier] ?? modifier);
+}
+
+/** @param {Shortcut} shortcut */
+function getKeycaps(shortcut) {
+  return platformKeys(shortcut).split("+").map((key) => KEYCAPS[key] ?? key);
+}
+
+async function showHelp() {
+  const rows = SHORTCUTS.map((row) => ({ keys: getKeycaps(row), label: t(row.text) }));
+  (await loadHelp())?.showShortcutHelp(rows, enabled.isOn);
 }

@@ -9,7 +9,6 @@ import { showConversationHead } from "./conversation-head.js";
 import { t, watchLanguage } from "../i18n.js";
 import {
   buttons,
-  caseBar,
   chat,
   closedStrip,
   customer,
@@ -57,7 +56,6 @@ function showSelected(name) {
   const summary = roster.summary(name ?? "");
   const caseState = name === null ? null : (summary.case ?? entries.case);
   showConversationHead(name, caseState);
-  caseBar.show(name, caseState, summary.lastSeq);
   customer.show(name);
   if (name === null) return;
   details.show(names.get(name), presence.people.has(name), entries.earlierClosures);

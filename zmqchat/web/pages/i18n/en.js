@@ -93,6 +93,7 @@ export const phrases = Object.freeze({
   "files.kind": "{name}: files of this kind cannot be sent.",
   "files.empty": "{name} is empty.",
   "files.too_large": "{name} has {size}; at most {most} can be sent.",
+  "files.not_in_notes": "Notes cannot have files.",
   "files.too_many": "At most {most} files can be sent at once.",
   "files.progress": "Uploading {name}",
   "files.picture": "Picture {name}",

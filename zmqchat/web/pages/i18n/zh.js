@@ -91,6 +91,7 @@ export const phrases = Object.freeze({
   "files.kind": "{name}：不支持发送此类文件。",
   "files.empty": "{name} 是空文件。",
   "files.too_large": "{name} 大小为 {size}，最大可发送 {most}。",
+  "files.not_in_notes": "备注不能附加文件。",
   "files.too_many": "一次最多发送 {most} 个文件。",
   "files.progress": "正在上传 {name}",
   "files.picture": "图片 {name}",

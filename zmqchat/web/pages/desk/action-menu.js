@@ -1,0 +1,37 @@
+/** The menu of the action buttons that the stylesheet hides. */
+
+import { make } from "../ui/dom.js";
+import { loadStyles } from "../ui/on-demand.js";
+import { Popover } from "../ui/popover.js";
+import { t } from "../i18n.js";
+
+await loadStyles("desk-dialogs.css");
+
+/**
+ * @param {HTMLElement} anchor
+ * @param {HTMLElement} group contains the buttons
+ */
+export function openActionMenu(anchor, group) {
+  const items = [...group.querySelectorAll("button")]
+    .filter((button) => !button.hidden && button.offsetParent === null)
+    .map((button) => {
+      const item = make("button", "quiet", button.textContent ?? "");
+      item.title = button.title;
+      item.disabled = button.disabled;
+      item.addEventListener("click", () => {
+        menu.close();
+        // A toggle has flipped if a colleague made the same change meanwhile.
+        if (item.textContent === button.textContent) button.click();
+      });
+      return item;
+    });
+  const content = [make("div", "action-menu", ...items)];
+  /** @type {Popover} */
+  const menu = new Popover({
+    id: "action-menu",
+    title: t("case.more"),
+    anchor,
+    content,
+    focus: items[0],
+  });
+}

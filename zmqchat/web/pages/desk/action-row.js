@@ -1,0 +1,72 @@
+/** The buttons that act on the open conversation. Those without room are listed in a menu. */
+
+import { byId, setText } from "../ui/dom.js";
+import { onDemand } from "../ui/on-demand.js";
+import { t } from "../i18n.js";
+import { assign, changeCase, currentCase, markDone, sendAndDone, snooze } from "./case-actions.js";
+import { answerGuard, chat, isReadOnly, renderers, team } from "./components.js";
+
+const loadMenu = onDemand(() => import("./action-menu.js"));
+
+const group = byId("case", HTMLElement);
+const [give, snoozeButton, done, take, wait, more, urgent, sendDone] = [
+  "case-give",
+  "case-snooze",
+  "case-done",
+  "case-take",
+  "case-wait",
+  "case-more",
+  "case-urgent",
+  "send-done",
+].map((id) => byId(id, HTMLButtonElement));
+
+export function activateActionRow() {
+  // Toggles act on the displayed state, which is what the agent decided on.
+  let shown = currentCase();
+  renderers.push(() => render((shown = currentCase())));
+  onClick(give, () => assign(anchorFor(give)));
+  onClick(snoozeButton, () =>
+    shown?.snoozed ? changeCase("unsnooze") : snooze(anchorFor(snoozeButton)),
+  );
+  onClick(done, () => (shown?.status === "done" ? changeCase("reopen") : markDone()));
+  onClick(take, () => changeCase(team?.isMine(shown) ? "give_back" : "take"));
+  onClick(wait, () => changeCase("wait"));
+  onClick(urgent, () => changeCase(shown?.urgent ? "not_urgent" : "urgent"));
+  onClick(more, async () => (await loadMenu())?.openActionMenu(more, group));
+  onClick(sendDone, sendAndDone);
+  chat.composer.hooks = {
+    maySend: () => answerGuard.maySend(chat.name),
+    onChanged: () => {
+      sendDone.disabled = !chat.composer.hasContent;
+      if (!chat.composer.hasContent) answerGuard.reset(chat.name);
+    },
+  };
+}
+
+/** @param {import("../net/protocol.js").Case | null} current */
+function render(current) {
+  group.hidden = urgent.hidden = current === null || isReadOnly;
+  if (current === null) return;
+  const isDone = current.status === "done";
+  give.hidden = take.hidden = team === null;
+  wait.disabled = isDone || current.waitingSince !== null;
+  urgent.setAttribute("aria-pressed", String(current.urgent));
+  urgent.setAttribute("aria-label", t("case.mark_urgent"));
+  setText(snoozeButton, t(current.snoozed ? "case.unsnooze" : "case.snooze"));
+  setText(done, t(isDone ? "case.reopen" : "case.done"));
+  setText(take, t(team?.isMine(current) ? "case.give_back" : "case.take"));
+}
+
+/**
+ * Ignore the second click of a double click, which would hit the next conversation.
+ * @param {HTMLElement} button
+ * @param {() => unknown} action
+ */
+function onClick(button, action) {
+  button.addEventListener("click", ({ detail }) => detail > 1 || action());
+}
+
+/** @param {HTMLElement} button */
+function anchorFor(button) {
+  return button.offsetParent === null ? more : button;
+}

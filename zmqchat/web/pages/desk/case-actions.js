@@ -1,0 +1,175 @@
+/**
+ * Actions on the open conversation. Closing, snoozing and assigning then open the next waiting one.
+ *
+ * @typedef {import("./case-requests.js").Action} Action
+ * @typedef {import("./case-requests.js").SeenCase} SeenCase
+ */
+
+import { api, names, observers } from "../chat/session.js";
+import { describeError } from "../net/failures.js";
+import { KEY } from "../net/protocol.js";
+import { Refused, Unreachable } from "../net/rest.js";
+import { onDemand } from "../ui/on-demand.js";
+import { showError } from "../ui/toasts.js";
+import { t } from "../i18n.js";
+import { showResult } from "./action-result.js";
+import {
+  caseRequests,
+  chat,
+  directory,
+  entries,
+  navigation,
+  roster,
+  team,
+} from "./components.js";
+
+/** @type {Readonly<Record<string, string>>} */
+const UNDO_ACTS = Object.freeze({ done: "reopen", snooze: "unsnooze" });
+
+const loadAssignPanel = onDemand(() => import("./assign-panel.js"));
+const loadSnoozePanel = onDemand(() => import("./snooze-panel.js"));
+
+/** @type {Set<string>} conversations with a pending "done" request */
+const closing = new Set();
+/** @type {Map<string, (seq: number) => void>} callbacks for unsent messages, by client id */
+const onStored = new Map();
+
+observers.push({
+  onEvent: ({ key, data }) => {
+    if (key !== KEY.ACK && key !== KEY.MESSAGE) return;
+    onStored.get(data.clientId)?.(data.seq);
+    onStored.delete(data.clientId);
+  },
+});
+
+export function currentCase() {
+  return chat.name === null ? null : (roster.summary(chat.name).case ?? entries.case);
+}
+
+/** @param {string} act an action after which the conversation stays open on the desk */
+export function changeCase(act) {
+  return showFailure(caseRequests.send(snapshot(), { act }));
+}
+
+export async function markDone() {
+  const target = snapshot();
+  await close(target);
+}
+
+/** Send the answer, and close the case once it is stored, unless anyone else wrote meanwhile. */
+export async function sendAndDone() {
+  const target = snapshot();
+  chat.composer.focus();
+  if (!chat.composer.send()) return;
+  const unsent = chat.unsent.filter(({ refusal }) => !refusal);
+  /** @type {number[]} */
+  const seqs = await Promise.all(
+    unsent.map(({ clientId }) => new Promise((resolve) => onStored.set(clientId, resolve))),
+  );
+  // The node cannot check this: the answer ends the wait for a message that the agent never saw.
+  const seq = Math.max(...seqs);
+  if (seq > target.seq + seqs.length) showError(t("case.kept_open"));
+  else await close({ ...target, seq });
+}
+
+/** @param {HTMLElement} anchor */
+export async function assign(anchor) {
+  const submit = panelSubmitter();
+  const [module, typed] = await bufferKeys(loadAssignPanel());
+  if (team) module?.openAssignPanel({ anchor, api, team, directory, typed, submit });
+}
+
+/** @param {HTMLElement} anchor */
+export async function snooze(anchor) {
+  const [submit, customerName] = [panelSubmitter(), names.get(chat.name ?? "")];
+  const [module, typed] = await bufferKeys(loadSnoozePanel());
+  module?.openSnoozePanel({ anchor, customerName, typed, submit });
+}
+
+/** @returns {SeenCase} */
+function snapshot() {
+  const conversation = chat.name ?? "";
+  const seen = currentCase()?.assignee ?? null;
+  return { conversation, seen, seq: roster.summary(conversation).lastSeq };
+}
+
+/** Changes made while a panel is open cause one refusal; the next attempt accepts them. */
+function panelSubmitter() {
+  let target = snapshot();
+  return (/** @type {Action} */ action) =>
+    finish(target, action).finally(() => {
+      if (chat.name === target.conversation) target = snapshot();
+    });
+}
+
+/** @param {SeenCase} target */
+async function close(target) {
+  if (closing.has(target.conversation)) return;
+  closing.add(target.conversation);
+  await showFailure(finish(target, { act: "done" }));
+  closing.delete(target.conversation);
+}
+
+/**
+ * Send an action and move on, unless the agent has started typing or has moved on already.
+ * @param {SeenCase} target
+ * @param {Action} action
+ */
+async function finish(target, action) {
+  const { conversation } = target;
+  const draft = chat.composer.text;
+  await caseRequests.send(target, action);
+  const act = UNDO_ACTS[action.act];
+  const undo = () => {
+    navigation.resume(conversation);
+    showFailure(caseRequests.send(target, { act }));
+  };
+  // Deferred until a modal panel has closed and released the focus.
+  setTimeout(() => {
+    const isUntouched = chat.name === conversation && chat.composer.text === draft;
+    if (isUntouched || chat.name === null) navigation.openLongestWaiting(conversation);
+    showResult(resultText(conversation, action), act ? undo : null);
+  });
+}
+
+/**
+ * @param {string} conversation
+ * @param {Action} action
+ */
+function resultText(conversation, action) {
+  const customer = names.get(conversation);
+  if (action.act === "done") return t("case.result_done", { customer });
+  if (action.act === "snooze") return t("case.result_snoozed", { customer });
+  const name = caseRequests.recipientName(action) || t("case.no_team");
+  return t("case.result_assigned", { customer, name });
+}
+
+/**
+ * Collect the characters typed while a panel loads, so that they are not sent to the customer.
+ * @template T
+ * @param {Promise<T>} loading
+ * @returns {Promise<[T, string]>}
+ */
+async function bufferKeys(loading) {
+  let typed = "";
+  const onKey = (/** @type {KeyboardEvent} */ event) => {
+    const { key } = event;
+    if (key === "Backspace") typed = typed.slice(0, -1);
+    else if (key.length === 1 && !(event.ctrlKey || event.metaKey || event.altKey)) typed += key;
+    else if (key !== "Enter") return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("keydown", onKey, true);
+  return [await loading.finally(() => removeEventListener("keydown", onKey, true)), typed];
+}
+
+/** @param {Promise<void>} request */
+async function showFailure(request) {
+  try {
+    await request;
+  } catch (error) {
+    if (!(error instanceof Refused || error instanceof Unreachable)) throw error;
+    showError(describeError(error));
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Sends case actions, and remembers recent handovers to explain why a conversation disappears.
+ *
+ * @typedef {{act: string, to?: string, team?: string, until?: string | null, msg?: string}} Action
+ *
+ * @typedef {object} SeenCase What the agent saw; the node refuses actions based on stale state.
+ * @property {string} conversation
+ * @property {string | null} seen the assignee
+ * @property {number} seq the newest message's seq
+ */
+
+const HANDOVER_MS = 5000; // how long a handover may take to hide its conversation
+
+export class CaseRequests {
+  #api;
+  #getName;
+  #onChanged;
+  /** @type {Map<string, Promise<string>>} the recipients of recent handovers, by conversation */
+  #handovers = new Map();
+
+  /**
+   * @param {import("../net/api.js").Api} api
+   * @param {import("./entries.js").NameLookup} getName
+   * @param {(change: import("../net/protocol.js").CaseChange) => void} onChanged
+   */
+  constructor(api, getName, onChanged) {
+    this.#api = api;
+    this.#getName = getName;
+    this.#onChanged = onChanged;
+  }
+
+  /**
+   * @param {SeenCase} target
+   * @param {Action} action
+   */
+  async send({ conversation, ...state }, action) {
+    const request = this.#api.updateCase(conversation, { ...action, ...state });
+    if (action.act === "give") this.#trackHandover(conversation, action, request);
+    this.#onChanged({ conversation, ...(await request) });
+  }
+
+  /**
+   * @param {string} conversation
+   * @returns {Promise<string>} the team or colleague that this agent just assigned it to, or ""
+   */
+  async givenTo(conversation) {
+    const name = this.#handovers.get(conversation);
+    this.#handovers.delete(conversation);
+    return name ?? "";
+  }
+
+  /** @param {Action} action */
+  recipientName({ to, team = "" }) {
+    return to ? this.#getName.agent(to) : this.#getName.team(team);
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {Action} action
+   * @param {Promise<unknown>} request its errors are reported by the caller
+   */
+  #trackHandover(conversation, action, request) {
+    const result = request.then(() => this.recipientName(action)).catch(() => "");
+    this.#handovers.set(conversation, result);
+    const expire = () => {
+      if (this.#handovers.get(conversation) === result) this.#handovers.delete(conversation);
+    };
+    result.then(() => setTimeout(expire, HANDOVER_MS));
+  }
+}
