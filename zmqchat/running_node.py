@@ -70,6 +70,7 @@ class RunningNode:
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, connections)
         tokens = Tokens(secret, config.cluster)
         self._outbound = Outbound(settings, store, cluster, tokens, clock.now_ms)
+        chat.bell.wake_senders = self._outbound.send_alerts_soon
         jobs = [
             snooze_job(store, clock.now_ms, chat.cases.publish),
             chat.assigner.job,

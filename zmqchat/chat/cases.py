@@ -8,7 +8,7 @@ marked as done.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
 
@@ -22,6 +22,7 @@ from zmqchat.protocol.client_events import Rate
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.store import cases, snooze
+from zmqchat.store.bell import Mentioned
 from zmqchat.store.database import Store
 from zmqchat.store.records import ConversationState
 from zmqchat.tasks import Tasks
@@ -46,11 +47,14 @@ _decode = msgspec.json.Decoder(_CaseEvent).decode
 class Cases:
     """Handles agent actions, notes and ratings, and notifies agents of changed cases."""
 
-    def __init__(self, store: Store, bus: Bus, hub: Hub, heads: HeadReader) -> None:
+    def __init__(
+        self, store: Store, bus: Bus, hub: Hub, heads: HeadReader, on_entry: Callable[[Entry], None]
+    ) -> None:
         self._store = store
         self._bus = bus
         self._hub = hub
         self._heads = heads
+        self._on_entry = on_entry
         self._tasks = Tasks()
         # Customers with a rating write in progress -> their next (session, rating), if any.
         self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
@@ -67,6 +71,7 @@ class Cases:
         *,
         team: str | None = None,
         msg: str = "",
+        mentioned: Mentioned | None = None,
     ) -> tuple[Case, Entry]:
         """Apply an action to a case.
 
@@ -83,6 +88,7 @@ class Cases:
             seq=seq,
             team=team,
             msg=msg,
+            mentioned=mentioned,
             viewer=viewer,
         )
         self.publish(conversation, *changed)
@@ -105,12 +111,17 @@ class Cases:
         return changed
 
     async def note(
-        self, agent: Identity, conversation: str, msg: str, client_id: str | None
+        self,
+        agent: Identity,
+        conversation: str,
+        msg: str,
+        client_id: str | None,
+        mentioned: Mentioned | None = None,
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
         author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
         changed = await self._store.write(
-            cases.add_note, conversation, author, msg, client_id, viewer
+            cases.add_note, conversation, author, msg, client_id, viewer, mentioned=mentioned
         )
         self.publish(conversation, *changed)
         return changed
@@ -121,6 +132,8 @@ class Cases:
         chat = ChatFrame(ChatKind.CASE, Audience.DESK, conversation, case.version, body)
         self._bus.publish_chat(chat)
         self.on_chat(chat)
+        if entry is not None:
+            self._on_entry(entry)
 
     def on_chat(self, chat: ChatFrame) -> None:
         self._notify_agents(chat.conversation, chat.seq, chat.body)

@@ -10,6 +10,7 @@ from typing import Any
 from zmqchat.chat.announcements import Announcements
 from zmqchat.chat.assignment import Assigner
 from zmqchat.chat.availability import AgentAvailability
+from zmqchat.chat.bell import Bell
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.delivery import Delivery, write_refusal
 from zmqchat.chat.desk_presence import DeskPresence
@@ -86,7 +87,8 @@ class Chat:
         self._now = asyncio.get_running_loop().time
         self.trace = Trace()
         self.feeds = Feeds(store, self.hub, cluster, self.trace, rng)
-        self.cases = Cases(store, bus, self.hub, self.feeds.heads)
+        self.bell = Bell(settings, store, bus, rng)
+        self.cases = Cases(store, bus, self.hub, self.feeds.heads, self.bell.on_entry)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
         self.resumes = ResumeService(settings, store, self.trace)
         self.typing = TypingRelay(self.hub, bus, cluster)
@@ -146,6 +148,7 @@ class Chat:
             self.looking,
             self.scheduled,
             self.announcements,
+            self.bell,
             self.queue_positions,
         )
         return tuple(component.recheck for component in components)
@@ -180,6 +183,7 @@ class Chat:
         """Publish a connected session to the cluster, and send an agent the online customers."""
         self.cluster.open(SessionEntry(session.number, session.user, session.agent))
         if session.agent:
+            self.bell.open(session)
             await self.presence.send_current(session)
             if session.v1:
                 self.availability.greet(session)
@@ -226,6 +230,7 @@ class Chat:
         self.cluster.close(session.number)
         if session.agent:
             self.looking.close(session)
+            self.bell.close(session)
             self._on_agents_changed()
 
     def _on_teams_changed(self) -> None:
@@ -282,6 +287,7 @@ class Chat:
             return
         if isinstance(control, Announced):
             self.announcements.recheck.run_soon()
+            self.bell.recheck.run_soon()
             self._settings.recheck.run_soon()
             return
         if isinstance(control, Beat) and control.state is not State.LEAVING:

@@ -10,7 +10,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Entry
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store import topics
+from zmqchat.store import bell, topics
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.entry_ids import insert_entry
 from zmqchat.store.models import (
@@ -116,6 +116,7 @@ def add_entry(
     client_id: str | None = None,
     team: str | None = None,
     reason: str | None = None,
+    mentioned: bell.Mentioned | None = None,
 ) -> tuple[Case, Entry]:
     row = ConversationTable.select().where(ConversationTable.customer == conversation).get(database)
     values = {
@@ -134,6 +135,7 @@ def add_entry(
     entry_id = insert_entry(database, values)
     topics.on_entry(database, row, kind)
     entry = Entry(entry_id, str(kind), *agent, to, msg, iso_time(now_ms), team, reason)
+    bell.on_entry(database, now_ms, row.id, entry, mentioned)
     return read_case(database, conversation), entry
 
 

@@ -9,7 +9,7 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import NOTE, Act, Case, Entry, Rating
-from zmqchat.store import accounts, snooze
+from zmqchat.store import accounts, bell, snooze
 from zmqchat.store.case_entries import add_entry, check_access, read_case, read_entries, update_case
 from zmqchat.store.dialects.base import Database
 from zmqchat.store.models import (
@@ -46,6 +46,7 @@ def act(
     seq: int | None = None,
     team: str | None = None,
     msg: str = "",
+    mentioned: bell.Mentioned | None = None,
     viewer: Viewer = UNRESTRICTED,
 ) -> tuple[Case, Entry]:
     """Apply an agent's action to a case. ``agent`` is an (account, display name) pair.
@@ -99,7 +100,15 @@ def act(
         if closes_case:
             snooze.end_wait_and_snooze(database, now_ms, conversation)
         case, entry = add_entry(
-            database, now_ms, conversation, act, agent, to=to, team=team, msg=msg
+            database,
+            now_ms,
+            conversation,
+            act,
+            agent,
+            to=to,
+            team=team,
+            msg=msg,
+            mentioned=mentioned,
         )
         events.add_change(database.cursor(), before, conversation, case, now_ms)
         return case, entry
@@ -147,6 +156,8 @@ def add_note(
     msg: str,
     client_id: str | None,
     viewer: Viewer = UNRESTRICTED,
+    *,
+    mentioned: bell.Mentioned | None = None,
 ) -> tuple[Case, Entry]:
     """Store an internal note. A retry with the same client id returns the existing note."""
     with transactions.write() as now_ms:
@@ -158,7 +169,16 @@ def add_note(
                 return read_case(database, conversation), found[0]
         if not update_case(database, now_ms, ConversationTable.customer == conversation, {}):
             raise _refusal(database, conversation)
-        return add_entry(database, now_ms, conversation, NOTE, agent, msg=msg, client_id=client_id)
+        return add_entry(
+            database,
+            now_ms,
+            conversation,
+            NOTE,
+            agent,
+            msg=msg,
+            client_id=client_id,
+            mentioned=mentioned,
+        )
 
 
 def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) -> tuple[Case, Entry]:
@@ -174,6 +194,7 @@ def rate(transactions: Transactions, customer: str, rating: Rating, msg: str) ->
             CaseEntryTable.update(values).where(CaseEntryTable.id == previous.id).execute(database)
             case = read_case(database, customer)
             entry = msgspec.structs.replace(previous, kind=str(rating), msg=msg)
+            bell.on_rating_changed(database, now_ms, entry)
         else:
             assignee = (
                 ConversationTable.select(ConversationTable.assignee)

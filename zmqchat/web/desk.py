@@ -11,8 +11,10 @@ from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Act, Case, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
+from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank, parse_name
 from zmqchat.store import accounts, case_entries, cases, conversations, looking, replies
+from zmqchat.store.bell import Mentioned
 from zmqchat.store.read_log import ReadKind
 from zmqchat.store.visibility import visible
 from zmqchat.web.auth.rights import Right
@@ -34,11 +36,12 @@ class CaseAct(msgspec.Struct):
     until: Annotated[datetime.datetime, msgspec.Meta(tz=True)] | None = None
 
 
-class CaseResult(msgspec.Struct):
+class CaseResult(msgspec.Struct, omit_defaults=True):
     """A changed case, with the entry for the change."""
 
     case: Case
     entry: Entry
+    mentions: MentionReport | None = None  # if the entry is a note with mentions
 
 
 class Note(msgspec.Struct, rename="camel"):
@@ -94,12 +97,16 @@ class CaseActsHandler(ApiHandler):
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
         _check_length(body.msg)
-        changed = await self._apply(conversation, body)
+        bell, note = self.services.chat.bell, body.msg if body.act is Act.GIVE else ""
+        mentions = await bell.find_mentions(self.caller.user, note)
+        case, entry = await self._apply(conversation, body, mentions.recipients)
         if body.act is Act.BLOCK:
             self.services.chat.revocation.recheck.run_soon()  # other nodes see it within seconds
-        self.respond(CaseResult(*changed))
+        self.respond(CaseResult(case, entry, bell.report(mentions, case)))
 
-    async def _apply(self, conversation: str, body: CaseAct) -> tuple[Case, Entry]:
+    async def _apply(
+        self, conversation: str, body: CaseAct, mentioned: Mentioned
+    ) -> tuple[Case, Entry]:
         service, agent, msg = self.services.chat.cases, self.caller, body.msg.strip()
         if body.act is Act.SNOOZE:
             until_ms = None if body.until is None else round(body.until.timestamp() * 1000)
@@ -107,7 +114,15 @@ class CaseActsHandler(ApiHandler):
         if body.act is Act.UNSNOOZE:
             return await service.unsnooze(agent, conversation)
         return await service.act(
-            agent, conversation, body.act, body.to, body.seen, body.seq, team=body.team, msg=msg
+            agent,
+            conversation,
+            body.act,
+            body.to,
+            body.seen,
+            body.seq,
+            team=body.team,
+            msg=msg,
+            mentioned=mentioned,
         )
 
 
@@ -145,10 +160,12 @@ class CaseEntriesHandler(ApiHandler):
         _check_length(note.msg)
         if note.client_id is not None:
             check_name(note.client_id, "clientId")
-        changed = await self.services.chat.cases.note(
-            self.caller, conversation, note.msg, note.client_id
+        chat = self.services.chat
+        mentions = await chat.bell.find_mentions(self.caller.user, note.msg)
+        case, entry = await chat.cases.note(
+            self.caller, conversation, note.msg, note.client_id, mentions.recipients
         )
-        self.respond(CaseResult(*changed))
+        self.respond(CaseResult(case, entry, chat.bell.report(mentions, case)))
 
 
 class Mention(msgspec.Struct):

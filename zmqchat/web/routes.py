@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from zmqchat.web import (
     alerts,
+    bell,
     conversations,
     customers,
     desk,
@@ -42,7 +43,7 @@ SECTIONS = {
     "Devices and alert preferences": (devices,),
     "Conversations": (original_api, conversations, customers),
     "Messages and files": (messages, files),
-    "Desk": (desk, workload, alerts),
+    "Desk": (desk, bell, workload, alerts),
     "Topics and labels": (topics,),
     "Push notifications": (push,),
     "Administration": (staff, teams, statistics, read_log),

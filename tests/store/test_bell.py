@@ -1,0 +1,87 @@
+"""The notifications under an agent's bell."""
+
+import contextlib
+
+from tests.store.stores import draft, opened, store_draft
+from zmqchat.protocol.cases import Act, Rating
+from zmqchat.protocol.client_events import Role
+from zmqchat.store import accounts, alerts, bell, cases, notifications
+from zmqchat.store.models import CaseEntryTable, NotificationTable
+from zmqchat.store.notifications import Notification, NotificationKind
+from zmqchat.store.visibility import Viewer
+
+ANNA, BEN = ("anna", "Anna"), ("ben", "Ben")
+
+
+@contextlib.asynccontextmanager
+async def shop(db):
+    async with opened(db) as store:
+        await store_draft(store, draft("zoe", "Where is my parcel?"))
+        for name in ("anna", "ben", "cleo"):
+            await store.write(accounts.add_user, name, role=Role.AGENT, password=None)
+        yield store
+
+
+async def listed(store, agent):
+    items = await store.read(bell.list_items, Viewer(agent))
+    states = await store.read(bell.unread_states, {agent: Viewer(agent)})
+    assert len(states[agent]) == sum(not item.read for item in items)
+    return [(item.kind, item.text, item.read) for item in items]
+
+
+async def mention(store, text):
+    return (await store.write(cases.add_note, "zoe", ANNA, text, text, mentioned={"ben": ""}))[1]
+
+
+def first_row(database):
+    return NotificationTable.select().order_by(NotificationTable.id).bind(database).first()
+
+
+async def test_an_unread_assignment_follows_the_case(db):
+    async with shop(db) as store:
+        for _ in range(2):  # a retry
+            await store.write(cases.act, "zoe", Act.GIVE, ANNA, to="ben")
+        assert await listed(store, "ben") == [("assigned", "Where is my parcel?", False)]
+        await store.write(cases.act, "zoe", Act.GIVE, ANNA, to="cleo", seen="ben", msg="Yours")
+        assert await listed(store, "ben") == []
+        assert await listed(store, "cleo") == [("assigned", "Yours", False)]
+        await store.write(cases.act, "zoe", Act.GIVE, ANNA, to="anna", seen="cleo")
+        assert await listed(store, "anna") == await listed(store, "cleo") == []
+
+
+async def test_a_bad_rating_follows_the_customers_changes(db):
+    async with shop(db) as store:
+        await store.write(cases.act, "zoe", Act.DONE, BEN)
+        await store.write(cases.rate, "zoe", Rating.GOOD, "")
+        _, entry = await store.write(cases.rate, "zoe", Rating.BAD, "")
+        await store.write(bell.mark_read, "ben", [entry.id])
+        assert await listed(store, "ben") == [("rating", "", True)]
+        await store.write(cases.rate, "zoe", Rating.BAD, "Had to ask twice.")
+        assert await listed(store, "ben") == [("rating", "Had to ask twice.", False)]
+        await store.write(cases.rate, "zoe", Rating.GOOD, "")
+        assert await listed(store, "ben") == []
+
+
+async def test_an_unread_mention_is_listed_as_long_as_its_note_exists(db, monkeypatch):
+    monkeypatch.setattr(bell, "MAX_READ", 1)
+    async with shop(db) as store:
+        first, _retry, *later = [await mention(store, text) for text in "aabc"]
+        await store.write(bell.mark_read, "ben", [entry.id for entry in later])
+        conversation = (await store.read(first_row)).conversation_id
+        alert = Notification("ben", NotificationKind.WAITING, conversation, first.id)
+        await store.write(lambda transactions: notifications.add(transactions.database, 1, alert))
+        assert await listed(store, "ben") == [("mention", "c", True), ("mention", "a", False)]
+        await store.write(lambda writes: CaseEntryTable.delete().execute(writes.database))
+        assert await listed(store, "ben") == []
+
+
+async def test_hidden_and_read_notifications_are_not_delivered(db):
+    async with shop(db) as store:
+        entry = await mention(store, "look")
+        await store.write(cases.act, "zoe", Act.GIVE, ANNA, team="sales")
+        row, outsider = (await store.read(first_row)).id, Viewer("ben", frozenset())
+        assert (await store.read(alerts.load, row, Viewer)).item.text == "look"
+        assert await store.read(alerts.load, row, lambda _: outsider) is None
+        assert await store.read(bell.unread_states, {"ben": outsider}) == {"ben": set()}
+        await store.write(bell.mark_read, "ben", [entry.id])
+        assert await store.read(alerts.load, row, Viewer) is None

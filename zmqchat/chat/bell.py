@@ -1,0 +1,99 @@
+"""Sends NOTIFICATION to agents whose unread notifications have changed.
+
+A node with connected agents compares their state with the database every few seconds, and
+immediately after an ``Announced`` frame. A lost frame therefore only causes a delay.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Collection
+
+from zmqchat.chat.hub import Session
+from zmqchat.mesh.bus import Bus
+from zmqchat.protocol.cases import Case, Entry
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.client_frames import notification_frame
+from zmqchat.protocol.mentions import MentionReport, Mentions, has_mentions, parse_mentions
+from zmqchat.protocol.mesh_frames import Announced
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store import accounts, bell
+from zmqchat.store.database import Store
+from zmqchat.store.visibility import may_see
+from zmqchat.tasks import PeriodicTask
+
+POLL_INTERVAL_S = 5.0
+
+
+class Bell:
+    """Keeps the agents' bells up to date. In open mode agents share an account, and have none."""
+
+    def __init__(self, settings: LiveSettings, store: Store, bus: Bus, rng: random.Random) -> None:
+        self.recheck = PeriodicTask(
+            "check for notifications",
+            self._send_changes,
+            lambda: POLL_INTERVAL_S * rng.uniform(0.8, 1.2),
+        )
+        self.wake_senders: Callable[[], object] = lambda: None  # of push messages; set by the node
+        self._is_enabled = settings.file.auth.mode != "open"
+        self._desk = settings.file.support.account
+        self._teams = settings.teams
+        self._store = store
+        self._bus = bus
+        self._sent: dict[Session, bell.UnreadState] = {}
+
+    def open(self, session: Session) -> None:
+        if self._is_enabled and session.v1 and session.identity.role is not Role.BOT:
+            self._sent[session] = frozenset()
+            self.recheck.run_soon()
+
+    def close(self, session: Session) -> None:
+        self._sent.pop(session, None)
+
+    def on_entry(self, entry: Entry) -> None:
+        """Deliver the notifications for an entry that this node has committed."""
+        if self._is_enabled and entry.kind in bell.CAUSES:
+            self._announce()
+            self.wake_senders()
+
+    async def mark_read(self, agent: str, entries: Collection[int]) -> None:
+        await self._store.write(bell.mark_read, agent, entries)
+        self._announce()
+
+    async def find_mentions(self, author: str, note: str) -> Mentions:
+        if not (self._is_enabled and has_mentions(note)):
+            return Mentions({}, [])
+        people = {
+            account.name: account.display_name
+            for account in await self._store.read(accounts.list_agents)
+            if account.name != author and account.role is not Role.BOT
+            if account.name != self._desk or account.password_hash is not None
+        }
+        teams = [
+            (team.name, self._teams.members(team.id).intersection(people))
+            for team in self._teams.by_id.values()
+        ]
+        return parse_mentions(note, people, teams)
+
+    def report(self, mentions: Mentions, case: Case) -> MentionReport | None:
+        """Return None if the note has no mentions."""
+        report = MentionReport([], [], mentions.unresolved)
+        for user in sorted(mentions.recipients):
+            has_access = may_see(self._teams.viewer_for(user), case.team, case.assignee)
+            (report.notified if has_access else report.no_access).append(user)
+        return report if mentions.recipients or mentions.unresolved else None
+
+    def _announce(self) -> None:
+        self.recheck.run_soon()
+        self._bus.publish_control(Announced())
+
+    async def _send_changes(self) -> None:
+        if not (sessions := list(self._sent)):
+            return
+        viewers = {session.user: session.viewer for session in sessions}
+        states = await self._store.read(bell.unread_states, viewers)
+        for session in sessions:
+            state = states[session.user]
+            if session in self._sent and self._sent[session] != state:
+                self._sent[session] = state
+                session.push(notification_frame(len(state)))

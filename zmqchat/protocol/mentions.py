@@ -1,0 +1,94 @@
+"""Finds mentions in a note: an @ before an account, a display name, a first name or a team."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
+
+import msgspec
+
+from zmqchat.protocol.search_text import fold_letters
+
+_AT = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
+# Thai, Japanese and Chinese have no spaces between words, so any of their characters ends a name.
+_LETTER = r"[^\W_\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff]"
+_CONTINUES_NAME = re.compile(rf"[-_]?{_LETTER}")
+_ENDS_MAILBOX = re.compile(rf"{_LETTER}|[_.+/-]")  # before the @ of an e-mail address or a URL
+_MAX_NAME_CHARS = 200
+MAX_MENTIONS = 50  # per note; limits the work
+
+
+class UnresolvedMention(msgspec.Struct, frozen=True):
+    """A mention that matches no colleague, or the first name of several."""
+
+    name: str
+    candidates: tuple[str, ...]  # display names
+
+
+class MentionReport(msgspec.Struct, rename="camel"):
+    """Which colleagues the mentions in a note have reached."""
+
+    notified: list[str]  # accounts
+    no_access: list[str]  # accounts that may not see the note
+    unresolved: list[UnresolvedMention]
+
+
+class Mentions(NamedTuple):
+    """The mentions in a note."""
+
+    recipients: dict[str, str]  # account -> the mentioned team's name; "" if mentioned by name
+    unresolved: list[UnresolvedMention]
+
+
+class _Target(NamedTuple):
+    name: str  # folded
+    users: Collection[str]
+    team: str = ""
+
+
+def has_mentions(note: str) -> bool:
+    return _AT.search(note) is not None
+
+
+def parse_mentions(
+    note: str, people: Mapping[str, str], teams: Iterable[tuple[str, Collection[str]]] = ()
+) -> Mentions:
+    """Resolve mentions, given display names by account, and each team's name and members."""
+    full = [_Target(fold_letters(name), users, name) for name, users in teams if users]
+    first = []
+    for user, name in people.items():
+        full += [_Target(fold_letters(user), [user]), _Target(fold_letters(name), [user])]
+        first += [_Target(word, [user]) for word in fold_letters(name).split()[:1]]
+    result = Mentions({}, [])
+    for word, text in _candidates(note)[:MAX_MENTIONS]:
+        exact = _longest_matches(text, full)
+        found = exact or _longest_matches(text, first)
+        if exact or len(found) == 1:
+            for _, users, team in found:
+                named = {user for user in users if result.recipients.get(user) == ""}
+                result.recipients.update(dict.fromkeys(set(users) - named, team))
+        else:
+            names = tuple(people[user] for target in found for user in target.users)
+            result.unresolved.append(UnresolvedMention(word, names))
+    return result._replace(unresolved=list(dict.fromkeys(result.unresolved)))
+
+
+def _candidates(note: str) -> list[tuple[str, str]]:
+    """Return the word and the text after each @ that starts a mention."""
+    return [
+        (match["word"], note[match.start("word") :][:_MAX_NAME_CHARS])
+        for match in _AT.finditer(note)
+        if match.start() == 0 or not _ENDS_MAILBOX.match(note, match.start() - 1)
+    ]
+
+
+def _longest_matches(text: str, targets: Iterable[_Target]) -> list[_Target]:
+    folded = fold_letters(text)
+    found = [
+        target
+        for target in targets
+        if folded.startswith(target.name) and not _CONTINUES_NAME.match(folded, len(target.name))
+    ]
+    longest = max([1, *(len(target.name) for target in found)])
+    return [target for target in found if len(target.name) == longest]

@@ -1,0 +1,55 @@
+"""REST API for an agent's own notifications."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from zmqchat.protocol.client_events import Number
+from zmqchat.store import bell
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.handler import ApiHandler
+from zmqchat.web.operations import operation
+
+
+class ReadNotifications(msgspec.Struct):
+    """The `entry` of each notification that the agent has read."""
+
+    entries: Annotated[list[Number], msgspec.Meta(max_length=bell.MAX_UNREAD)]
+
+
+class NotificationsHandler(ApiHandler):
+    """The list under the bell."""
+
+    @operation(
+        "/api/notifications",
+        Right.AGENT,
+        "List the caller's notifications",
+        response=list[bell.BellItem],
+        accounts_only=True,
+    )
+    async def get(self) -> None:
+        """Return up to 100 unread and 30 read ones, newest first.
+
+        [NOTIFICATION](protocol.md#23-notification) reports changes, and describes the fields.
+        """
+        await self.respond_large(await self.services.store.read(bell.list_items, self.viewer))
+
+
+class ReadNotificationsHandler(ApiHandler):
+    """The read state, which all of an agent's devices share."""
+
+    @operation(
+        "/api/notifications/read",
+        Right.AGENT,
+        "Mark notifications as read",
+        request=ReadNotifications,
+        response=None,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """Entries without an unread notification for the caller are ignored."""
+        entries = self.body(ReadNotifications).entries
+        await self.services.chat.bell.mark_read(self.caller.user, entries)
+        self.respond(None)
