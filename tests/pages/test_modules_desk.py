@@ -217,53 +217,6 @@ def test_list_order_is_frozen_under_the_pointer(page: Page) -> None:
     ]
 
 
-def test_mentions_match_complete_names(page: Page) -> None:
-    """Chinese names need no surrounding spaces."""
-    notes = [
-        "请@小王看一下",
-        "@小王 ok",
-        "ask @Anna, please",
-        "@annabel and @anna",
-        "小王",
-        "@annabel",
-        "@小王子 你好",
-        "＠ÁNNA",
-    ]
-    shown = run(
-        page,
-        "desk/note-form.js",
-        f"""const colleagues = [["u1", "小王"], ["u2", "Anna"], ["u3", "小王子"]];
-        const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
-        return {notes}.map((note) => m.parseMentions(note, people).mentioned
-            .map(({{ user }}) => user).join());""",
-    )
-    assert shown == ["u1", "u1", "u2", "u2", "", "", "u3", "u2"]
-
-
-def test_mentions_match_unique_first_names(page: Page) -> None:
-    """Ambiguous and unknown names are reported."""
-    notes = {
-        "@Ben, look": (["u1"], []),
-        "@ben's tent": (["u1"], []),
-        "@Li Wei and @Li Na": (["u2", "u3"], []),
-        "@Li?": ([], [["Li", "Li Wei", "Li Na"]]),
-        "@Benedict @Ben Müller": (["u1"], [["Benedict"]]),
-        "write to li@example.com or x.@ben": ([], []),
-    }
-    shown = run(
-        page,
-        "desk/note-form.js",
-        f"""const colleagues = [["u1", "Ben Müller"], ["u2", "Li Wei"], ["u3", "Li Na"]];
-        const people = colleagues.map(([user, displayName]) => ({{ user, displayName }}));
-        return {list(notes)}.map((note) => {{
-            const {{ mentioned, unresolved }} = m.parseMentions(note, people);
-            return [mentioned.map(({{ user }}) => user),
-                unresolved.map(({{ name, candidates }}) => [name, ...candidates])];
-        }});""",
-    )
-    assert [tuple(one) for one in shown] == list(notes.values())
-
-
 def test_saved_reply_placeholders_are_filled(page: Page) -> None:
     """Covers spelling variants, special characters in names, and unnamed customers."""
     replies = {

@@ -12,11 +12,12 @@ import { CustomerPanel } from "./customer-panel.js";
 import { byId, coalesce } from "../ui/dom.js";
 import { AnswerGuard } from "./answer-guard.js";
 import { CaseRequests } from "./case-requests.js";
-import { CaseEntries, entryText } from "./entries.js";
+import { CaseEntries } from "./entries.js";
 import { Inbox } from "./inbox.js";
 import { Lists } from "./lists.js";
 import { LookingReporter } from "./looking.js";
-import { Mentions, showMention } from "./mentions.js";
+import { describeItem } from "../ui/bell.js";
+import { Mentions } from "./mentions.js";
 import { Navigation } from "./navigation.js";
 import { MessageAlerts } from "../ui/notices.js";
 import { Panes } from "./panes.js";
@@ -59,10 +60,12 @@ export const looking = new LookingReporter((event) => connection.send(event));
 export const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
 export const team = account ? new Team(account.user, names, () => api.listTeam(), render) : null;
 export const directory = account ? new TeamDirectory(account.user, api, renderWithThread) : null;
+/** @type {Mentions | null} */
 export const mentions =
-  account && team
-    ? new Mentions(api, account, {
-        colleagues: () => team.others,
+  account && !isReadOnly
+    ? new Mentions(api, {
+        onOpen: openNotification,
+        onNew: (item) => alerts.onBellItem(item, describeItem(item)),
         shown: () => (log.clientHeight > 0 ? chat.name : null),
         onChanged: render,
       })
@@ -92,7 +95,8 @@ new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   },
   customer: () => ({ message: chat.lastReceivedText, language: details.language }),
 });
-export const noteForm = new NoteForm(account?.user ?? desk, api, () => team?.others ?? [], onCase);
+const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
+export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCase);
 export const lists = new Lists(
   { roster, presence, names, typingTracker, team, directory, mentions },
   {
@@ -191,8 +195,6 @@ export function catchUp(conversations) {
 /** @param {import("../net/protocol.js").CaseChange} change */
 export function onCase(change) {
   const { conversation, entry } = change;
-  const count = roster.summary(conversation).case?.entries ?? Infinity;
-  if (mentions && change.case.entries > count + (entry ? 1 : 0)) reportErrors(mentions.reload());
   roster.onCaseChange(change);
   reportErrors(entries.onCaseChange(change));
   if (entry?.kind === "block" || entry?.kind === "unblock") {
@@ -200,21 +202,15 @@ export function onCase(change) {
   }
   catchUp([conversation]);
   reportErrors(directory?.reloadIfUnknown(change.case.team));
-  const isAutoAssigned = entry?.reason && entry.to === account?.user;
-  if (entry && (isAutoAssigned || mentions?.add(conversation, entry))) {
-    onMention(conversation, entry);
-  }
+  if (entry?.kind === "done") mentions?.onDone(conversation);
+  if (change.mentions) noteForm.reportMentions(change.mentions);
   render();
 }
 
-/**
- * @param {string} conversation
- * @param {import("../net/protocol.js").CaseEntry} entry an entry addressed to this agent
- */
-function onMention(conversation, entry) {
-  const msg = entry.msg || entryText(entry, getName);
-  alerts.onMention(conversation, { ...entry, msg });
-  showMention(entry, names.get(conversation), () => navigation.goTo(conversation));
+/** @type {import("../ui/bell.js").OpenItem} */
+function openNotification({ conversation, entry, authorName }, isReply) {
+  navigation.jump(conversation, 0, entry);
+  if (isReply) noteForm.replyTo(authorName);
 }
 
 /**

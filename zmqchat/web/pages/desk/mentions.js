@@ -1,119 +1,74 @@
 /**
- * Tracks mentions of this agent and assignments from colleagues. A conversation stays marked until
- * this agent opens it, even if other agents have read it.
+ * Connects the bell to the desk. A conversation with an unread mention or assignment is marked in
+ * the lists, and opening it marks its notifications as read.
  *
- * The node lists the last week's entries. The browser stores only the ids of opened entries, and no
- * customer data.
- *
- * @typedef {import("../net/api.js").Api} Api
- * @typedef {import("../net/protocol.js").Account} Account
- * @typedef {import("../net/protocol.js").CaseEntry} CaseEntry
- * @typedef {import("../net/protocol.js").Colleague} Colleague
+ * @typedef {import("../net/protocol.js").BellItem} BellItem
  */
 
-import { CoalescedLoad } from "../net/coalesced-load.js";
-import { nullIfNotFound } from "../net/rest.js";
+import { Bell } from "../ui/bell.js";
 import { byId, setText } from "../ui/dom.js";
-import { browserStorage } from "../ui/storage.js";
-import { isUserActive, isPageVisible, watchUserInput } from "../ui/visibility.js";
-import { showToast } from "../ui/toasts.js";
+import { isPageVisible, isUserActive, watchUserInput } from "../ui/visibility.js";
 import { t } from "../i18n.js";
-import { parseMentions } from "./note-form.js";
 
-const PREFIX = "zmqchat-opened/";
+// From the bell on another page. Read early, because the desk rewrites its address.
+const link = /^#(entry|reply)-(\d+)$/.exec(location.hash);
 
 export class Mentions {
-  #api;
-  #account;
-  #colleagues;
-  #getVisibleConversation;
-  #onChanged;
-  #key;
-  /** @type {Map<string, CaseEntry[]>} mentions by conversation, oldest first */
-  #unopened = new Map();
-  #openConversation = ""; // the open conversation, if it had a mention
-  #isUpToDate = false;
+  #bell;
+  #options;
+  /** @type {Map<string, string>} the latest author's display name, by conversation */
+  #authors = new Map();
+  #openConversation = ""; // the open conversation, if it was marked
   #badge = byId("mentions", HTMLElement);
-  #loader = new CoalescedLoad(() => this.#load());
 
   /**
-   * @param {Api} api
-   * @param {Account} account the signed-in agent
+   * @param {import("../net/api.js").Api} api
    * @param {object} options
-   * @param {() => Colleague[]} options.colleagues
    * @param {() => string | null} options.shown the conversation on the screen
+   * @param {import("../ui/bell.js").OpenItem} options.onOpen
+   * @param {(item: BellItem) => void} options.onNew
    * @param {() => void} options.onChanged
    */
-  constructor(api, account, { colleagues, shown, onChanged }) {
-    this.#api = api;
-    this.#account = account;
-    this.#colleagues = colleagues;
-    this.#getVisibleConversation = shown;
-    this.#onChanged = onChanged;
-    this.#key = `${PREFIX}${encodeURIComponent(account.user)}`;
-    addEventListener("storage", ({ key }) => {
-      if (key === this.#key) this.#drop(this.#loadOpenedIds()); // opened in another tab
-    });
+  constructor(api, options) {
+    this.#options = options;
+    this.#bell = new Bell(api, { ...options, onChanged: () => this.#update() });
     watchUserInput(() => this.#openIfViewed());
   }
 
-  /** Handle a new connection: events may have been missed. */
-  connected() {
-    this.#isUpToDate = false;
+  /** @param {number} time database time at which the connection opened */
+  async connected(time) {
+    const bell = this.#bell;
+    const isLinked = link !== null && bell.since === Infinity;
+    bell.since = Math.min(bell.since, time);
+    // The node reports unread notifications, but not those that were read in the meantime.
+    if (isLinked || bell.items.length > 0) await bell.reload();
+    const item = isLinked && bell.items.find(({ entry }) => entry === Number(link[2]));
+    if (item) this.#options.onOpen(item, link?.[1] === "reply");
   }
 
-  /** Load the list if events may have been missed. Call after the colleagues' names have loaded. */
-  async update() {
-    if (!this.#isUpToDate) await this.#loader.request();
-  }
-
-  /** Reload after a missed entry. */
   reload() {
-    return this.#loader.request();
-  }
-
-  /**
-   * @param {string} conversation
-   * @param {CaseEntry} entry
-   * @returns {boolean} whether the entry is addressed to this agent
-   */
-  add(conversation, entry) {
-    if (entry.author === this.#account.user) this.open(conversation); // perhaps on another device
-    if (entry.kind === "done" && conversation === this.#openConversation) {
-      this.#openConversation = "";
-    }
-    if (!this.#isForAgent(entry)) return false;
-    const existing = this.#unopened.get(conversation) ?? [];
-    if (existing.some(({ id }) => id === entry.id)) return true;
-    this.#unopened.set(conversation, [...existing, entry]);
-    this.#openIfViewed();
-    return true;
-  }
-
-  /** Mark the visible conversation as opened if the agent is active. */
-  #openIfViewed() {
-    const shown = this.#getVisibleConversation();
-    if (shown !== null && isPageVisible() && isUserActive()) this.open(shown);
+    return this.#bell.reload();
   }
 
   /** @param {string} conversation the conversation that the agent is viewing */
   open(conversation) {
-    const entries = this.#unopened.get(conversation);
     if (conversation !== this.#openConversation) {
-      this.#openConversation = entries ? conversation : "";
+      this.#openConversation = this.#authors.has(conversation) ? conversation : "";
     }
-    if (entries === undefined) return;
-    this.#unopened.delete(conversation);
-    this.#saveOpenedIds([...this.#loadOpenedIds(), ...entries.map(({ id }) => id)]);
-    this.#onChanged();
+    this.#bell.markRead(this.#bell.unread.filter((item) => item.conversation === conversation));
+  }
+
+  /** @param {string} conversation */
+  onDone(conversation) {
+    if (conversation === this.#openConversation) this.#openConversation = "";
   }
 
   /**
    * @param {string} conversation
-   * @returns {string} display name of the author of the latest unopened mention, or ""
+   * @returns {string} the colleague who wrote the latest unread mention or assignment, or ""
    */
   getAuthor(conversation) {
-    return this.#unopened.get(conversation)?.slice(-1)[0].agent ?? "";
+    return this.#authors.get(conversation) ?? "";
   }
 
   /**
@@ -122,12 +77,12 @@ export class Mentions {
    *   true until the case is closed or the agent opens another conversation
    */
   isListed(conversation) {
-    return this.#unopened.has(conversation) || conversation === this.#openConversation;
+    return this.#authors.has(conversation) || conversation === this.#openConversation;
   }
 
-  /** Show a badge on the "mine" tab while there are unopened mentions. */
+  /** Show a badge on the "mine" tab while conversations are marked. */
   showCount() {
-    const count = this.#unopened.size;
+    const count = this.#authors.size;
     this.#badge.hidden = count === 0;
     const label = /** @type {HTMLElement} */ (this.#badge.firstElementChild);
     setText(label, t("desk.mentions", { count }));
@@ -135,61 +90,19 @@ export class Mentions {
 
   /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
-    this.#unopened.delete(conversation);
+    this.#bell.forget(conversation);
   }
 
-  async #load() {
-    this.#isUpToDate = true;
-    // Older nodes lack the route.
-    const mentions = (await nullIfNotFound(this.#api.listMentions())) ?? [];
-    const oldest = mentions[0]?.entry.id ?? 0; // older entries are never listed again
-    const opened = this.#loadOpenedIds();
-    const retained = opened.filter((id) => id >= oldest);
-    if (retained.length < opened.length) this.#saveOpenedIds(retained);
-    for (const { conversation, entry } of mentions) {
-      if (!opened.includes(entry.id)) this.add(conversation, entry);
-    }
-    this.#onChanged();
+  #update() {
+    const marked = this.#bell.unread.filter(({ kind, author }) => author && kind !== "rating");
+    this.#authors = new Map(marked.reverse().map((item) => [item.conversation, item.authorName]));
+    queueMicrotask(() => this.#openIfViewed()); // the desk may be switching conversations
+    this.#options.onChanged();
   }
 
-  /** @param {CaseEntry} entry */
-  #isForAgent({ kind, author, to, msg, reason }) {
-    if (reason) return false; // an auto-assigned case may be reassigned before it is opened
-    if (author === this.#account.user) return false;
-    if (kind === "give") return to === this.#account.user;
-    if (kind !== "note") return false;
-    const others = this.#colleagues().filter(({ user }) => user !== author);
-    return parseMentions(msg, [this.#account, ...others]).mentioned.includes(this.#account);
+  #openIfViewed() {
+    if (this.#bell.unread.length === 0) return;
+    const shown = this.#options.shown();
+    if (shown !== null && isPageVisible() && isUserActive()) this.open(shown);
   }
-
-  /** @param {number[]} ids */
-  #drop(ids) {
-    for (const [conversation, entries] of this.#unopened) {
-      const remaining = entries.filter(({ id }) => !ids.includes(id));
-      if (remaining.length > 0) this.#unopened.set(conversation, remaining);
-      else this.#unopened.delete(conversation);
-    }
-    this.#onChanged();
-  }
-
-  /** @returns {number[]} the ids of the opened entries */
-  #loadOpenedIds() {
-    return browserStorage.get(this.#key).split(" ").filter(Boolean).map(Number);
-  }
-
-  /** @param {number[]} ids */
-  #saveOpenedIds(ids) {
-    browserStorage.set(this.#key, ids.join(" "));
-  }
-}
-
-/**
- * @param {CaseEntry} entry
- * @param {string} name the customer's display name
- * @param {() => void} onOpen
- */
-export function showMention({ kind, agent, reason }, name, onOpen) {
-  const assigned = reason ? "desk.auto_assigned" : "desk.assigned";
-  const text = t(kind === "give" ? assigned : "desk.mentioned", { agent, name });
-  showToast(text, "good", onOpen);
 }

@@ -4,10 +4,6 @@
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("../net/protocol.js").CaseChange} CaseChange
- * @typedef {import("../net/protocol.js").Colleague} Colleague
- *
- * @typedef {{name: string, candidates: string[]}} Unresolved A mention that matches no colleague,
- *   or more than one.
  */
 
 import { Drafts, NOTE_PREFIX } from "../compose/drafts.js";
@@ -16,18 +12,19 @@ import { describeError } from "../net/failures.js";
 import { byId, setText } from "../ui/dom.js";
 import { isSendKey } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
-import { fold } from "../ui/search-text.js";
+import { onDemand } from "../ui/on-demand.js";
 import { showToast, showError } from "../ui/toasts.js";
 import { t } from "../i18n.js";
 import { NoteMode } from "./note-mode.js";
 
-const LETTER = /[^\P{L}\p{Script=Han}]|\p{N}/u; // Chinese has no spaces between words
-const EMAIL_CHAR = /[^\P{L}\p{Script=Han}]|[\p{N}_.+-]/u; // before the @ of an e-mail address
+const loadPicker = onDemand(() => import("./mention-picker.js"));
 
 export class NoteForm {
   mode = new NoteMode();
   #api;
-  #colleagues;
+  #getMentionable;
+  /** @type {import("./mention-picker.js").MentionPicker | null} */
+  #picker = null;
   #onChanged;
   #field = byId("note-text", HTMLTextAreaElement);
   #name = "";
@@ -38,16 +35,16 @@ export class NoteForm {
   /**
    * @param {string} user the signed-in agent's account
    * @param {Api} api
-   * @param {() => Colleague[]} colleagues
+   * @param {() => import("./mention-picker.js").Mentionable} getMentionable
    * @param {(change: CaseChange) => void} onChanged
    */
-  constructor(user, api, colleagues, onChanged) {
+  constructor(user, api, getMentionable, onChanged) {
     this.#drafts = new Drafts(user, NOTE_PREFIX);
     this.#drafts.watch((conversation, before, current) => {
       if (conversation === this.#name && this.#field.value === before) this.#field.value = current;
     });
     this.#api = api;
-    this.#colleagues = colleagues;
+    this.#getMentionable = getMentionable;
     this.#onChanged = onChanged;
     byId("note", HTMLFormElement).addEventListener("submit", (event) => {
       event.preventDefault();
@@ -55,8 +52,8 @@ export class NoteForm {
     });
     this.#field.addEventListener("input", () => {
       this.#drafts.save(this.#name, this.#field.value);
-      this.#checkMentions();
     });
+    this.#field.addEventListener("focus", () => this.#startPicker());
     const isComposing = watchComposition(this.#field);
     this.#field.addEventListener("keydown", (event) => {
       if (!isSendKey(event) || isComposing(event)) return;
@@ -68,6 +65,7 @@ export class NoteForm {
   /** @param {string} name the open conversation's name */
   open(name) {
     this.#name = name;
+    this.#picker?.close();
     this.#field.value = this.#getDraft(name);
     this.mode.show(false);
     this.#showHint();
@@ -88,6 +86,20 @@ export class NoteForm {
     this.mode.switchTo(true);
   }
 
+  /** @param {string} name a colleague's display name, to be mentioned in the note */
+  replyTo(name) {
+    const field = this.#field;
+    if (!field.value.includes(`@${name}`)) field.value = `@${name} ${field.value}`;
+    this.focus();
+  }
+
+  /** @param {import("../net/protocol.js").MentionReport} report */
+  async reportMentions(report) {
+    const results = (await loadPicker())?.describeMentions(report, this.#getMentionable()) ?? [];
+    for (const [text, kind] of results) showToast(text, kind);
+    this.#showHint(t("note.added"), ...results.map(([text]) => text));
+  }
+
   /** @param {string} name */
   #getDraft(name) {
     return this.#drafts.get(name, (clientId) => this.#pending.has(clientId));
@@ -105,7 +117,7 @@ export class NoteForm {
       const result = await this.#api.addNote(conversation, { msg, clientId });
       this.#drafts.removeSent(conversation, clientId);
       this.#onChanged({ conversation, ...result });
-      this.#confirm(conversation, msg);
+      if (conversation === this.#name) this.#showHint(t("note.added"));
     } catch (error) {
       showError(describeError(error));
       this.#restoreDraft(conversation, msg);
@@ -126,34 +138,9 @@ export class NoteForm {
     this.mode.show(this.mode.isOn); // marks the draft
   }
 
-  /**
-   * Confirm a note, and report who is notified of it.
-   * @param {string} conversation
-   * @param {string} msg
-   */
-  #confirm(conversation, msg) {
-    const { mentioned, unresolved } = parseMentions(msg, this.#colleagues());
-    const here = mentioned.filter((person) => person.here);
-    const away = mentioned.filter((person) => !person.here);
-    /** @type {[string, "good" | "bad"][]} */
-    const results = unresolved.map((mention) => [warningText(mention), "bad"]);
-    if (here.length > 0) results.push([t("note.told", { names: joinNames(here) }), "good"]);
-    if (away.length > 0) results.push([t("note.away", { names: joinNames(away) }), "bad"]);
-    for (const [text, kind] of results) showToast(text, kind);
-    if (conversation !== this.#name) return;
-    this.#showHint(t("note.added"), ...results.map(([text]) => text));
-  }
-
-  /** Warn about unknown or ambiguous mentions while the note can still be edited. */
-  #checkMentions() {
-    const text = this.#field.value;
-    const finished = text.replace(/[^\s@＠]+$/, ""); // the last word is being typed
-    const colleagues = this.#colleagues();
-    const [current, before] = [text, finished].map(
-      (part) => parseMentions(part, colleagues).unresolved,
-    );
-    const names = before.map(({ name }) => name);
-    this.#showHint(...current.filter(({ name }) => names.includes(name)).map(warningText));
+  async #startPicker() {
+    const module = await loadPicker();
+    this.#picker ??= module && new module.MentionPicker(this.#field, this.#getMentionable);
   }
 
   /** @param {...string} sentences empty to show the default hint */
@@ -161,62 +148,4 @@ export class NoteForm {
     const text = sentences.length > 0 ? sentences.join(" ") : t("note.hint");
     setText(byId("note-hint", HTMLElement), text);
   }
-}
-
-/**
- * Find the mentions in a note: an @ followed by an account, a display name or a unique first name.
- * @template {{user: string, displayName: string}} Person
- * @param {string} msg
- * @param {Person[]} people the author's colleagues
- * @returns {{mentioned: Person[], unresolved: Unresolved[]}}
- */
-export function parseMentions(msg, people) {
-  /** @type {Set<Person>} */
-  const mentioned = new Set();
-  /** @type {Unresolved[]} */
-  const unresolved = [];
-  for (const { index = 0 } of msg.matchAll(/[@＠]/g)) {
-    const text = msg.slice(index + 1);
-    const [name] = /^[^\s@＠,.;:!?，。！？；：、]*/.exec(text) ?? [""];
-    if (name === "" || EMAIL_CHAR.test(fold(msg.slice(0, index)).slice(-1))) continue;
-    const exact = longestMatches(text, people, ({ user, displayName }) => [user, displayName]);
-    const found = exact.length > 0 ? exact : longestMatches(text, people, firstName);
-    if (exact.length > 0 || found.length === 1) for (const person of found) mentioned.add(person);
-    else unresolved.push({ name, candidates: found.map(({ displayName }) => displayName) });
-  }
-  return { mentioned: [...mentioned], unresolved };
-}
-
-/**
- * @template {{user: string, displayName: string}} Person
- * @param {string} text
- * @param {Person[]} people
- * @param {(person: Person) => string[]} getNames
- * @returns {Person[]} the colleagues whose name is the longest prefix of the text
- */
-function longestMatches(text, people, getNames) {
-  const folded = fold(text);
-  const isPrefix = (/** @type {string} */ name) =>
-    name !== "" && folded.startsWith(name) && !LETTER.test(folded.slice(name.length)[0] ?? "");
-  const lengths = people.map((person) =>
-    Math.max(0, ...getNames(person).map(fold).filter(isPrefix).map(({ length }) => length)),
-  );
-  const longest = Math.max(1, ...lengths);
-  return people.filter((_person, index) => lengths[index] === longest);
-}
-
-/** @param {{displayName: string}} colleague */
-function firstName({ displayName }) {
-  return displayName.trim().split(/\s+/).slice(0, 1);
-}
-
-/** @param {Unresolved} unresolved */
-function warningText({ name, candidates }) {
-  if (candidates.length === 0) return t("note.nobody", { name: `@${name}` });
-  return t("note.several", { name: `@${name}`, names: candidates.join(", ") });
-}
-
-/** @param {Colleague[]} colleagues */
-function joinNames(colleagues) {
-  return colleagues.map(({ displayName }) => displayName).join(", ");
 }

@@ -42,7 +42,7 @@ const handlers = {
     away?.connected();
     looking.connected(data);
     setup?.refresh();
-    mentions?.connected();
+    mentions?.connected(data.time);
     reportErrors(directory?.reload());
     reportErrors(entries.open(chat.name)); // entries may have been missed
     if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));
@@ -71,8 +71,9 @@ const handlers = {
   },
   [KEY.TEAM]: ({ data }) => {
     away?.onTeamEvent(data.here);
-    if (team) reportErrors(team.onTeamEvent(data.here, data.gone).then(() => mentions?.update()));
+    if (team) reportErrors(team.onTeamEvent(data.here, data.gone));
   },
+  [KEY.NOTIFICATION]: () => mentions?.reload(),
   [KEY.TYPING]: ({ data }) => typingTracker.onTyping(data),
   [KEY.READ]: ({ data }) => {
     if (data.reader === desk) markReadByDesk(data.conversation, data.seq);

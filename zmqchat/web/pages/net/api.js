@@ -258,12 +258,14 @@ export class Api {
     return (await nullIfNotFound(this.#request({ path: "/api/teams" })))?.data.teams ?? [];
   }
 
-  /**
-   * @returns {Promise<{conversation: string, entry: CaseEntry}[]>} last week's assignments to this
-   *   agent and notes with mentions, oldest first
-   */
-  async listMentions() {
-    return (await this.#request({ path: "/api/team/mentions" })).data;
+  /** @returns {Promise<import("./protocol.js").BellItem[]>} newest first */
+  async listNotifications() {
+    return (await this.#request({ path: "/api/notifications" })).data;
+  }
+
+  /** @param {number[]} entries */
+  async readNotifications(entries) {
+    await this.#request({ path: "/api/notifications/read", body: { entries } });
   }
 
   /** @param {boolean} away whether this agent is on a break */

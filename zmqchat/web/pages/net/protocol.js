@@ -100,6 +100,7 @@
  * @property {string} conversation
  * @property {Case} case
  * @property {CaseEntry | null} entry the entry that caused the change, if any
+ * @property {MentionReport} [mentions] only in the response to a note
  *
  * @typedef {object} BellItem A notification for this agent.
  * @property {number} entry the id of its case entry

@@ -7,6 +7,7 @@
 import { watchSignOut } from "../desk/agent.js";
 import { hasLeadAccess } from "../net/account.js";
 import { makeAvatar, updateAvatar } from "./avatar.js";
+import { activatePolledBell } from "./bell.js";
 import { byId } from "./dom.js";
 import { activatePreferencesMenu } from "./preferences-menu.js";
 
@@ -25,6 +26,7 @@ export function activateAppHeader(account, session) {
   showForRole(account);
   showAccount(account);
   watchSignOut(account, session);
+  if (!session && !account.auditor) activatePolledBell(account);
 }
 
 /**

@@ -70,20 +70,14 @@ export class MessageAlerts {
   }
 
   /**
-   * Alert the agent to a mention or an assignment by a colleague.
-   * @param {string} conversation
-   * @param {import("../net/protocol.js").CaseEntry} entry
+   * Alert the agent to a new notification under the bell.
+   * @param {import("../net/protocol.js").BellItem} item
+   * @param {string} msg
    */
-  onMention(conversation, { id, author, agent, msg, createTime }) {
-    if (Date.parse(createTime) < this.#connectedAt || this.#isViewing(conversation)) return;
-    const envelope = {
-      sender: author,
-      receiver: conversation,
-      agent,
-      clientId: null,
-      kind: "text",
-    };
-    this.#alert({ id: `entry-${id}`, seq: 0, conversation, msg, createTime, ...envelope });
+  onBellItem({ entry, conversation, time }, msg) {
+    const parties = { conversation, sender: conversation, receiver: conversation, agent: null };
+    const content = { kind: "text", msg, createTime: time };
+    this.#alert({ id: `entry-${entry}`, seq: 0, clientId: null, ...parties, ...content });
   }
 
   /** @param {string} conversation */

@@ -9,9 +9,10 @@ import { showError } from "./toasts.js";
  * any later would be risky: a page stays open for days, and its node may stop or be upgraded.
  * @template T
  * @param {() => Promise<T>} load an arrow function that only imports a module without side effects
+ * @param {(text: string) => void} [showProblem]
  * @returns {() => Promise<T | null>} returns the module, or shows an error and returns null
  */
-export function onDemand(load) {
+export function onDemand(load, showProblem = showError) {
   const tryLoad = () =>
     load().catch((error) => {
       if (error instanceof TypeError) return null; // the script could not be fetched
@@ -20,7 +21,7 @@ export function onDemand(load) {
   for (const type of ["pointerdown", "keydown"]) addEventListener(type, tryLoad, { once: true });
   return async () => {
     const module = await tryLoad();
-    if (module === null) showError(t("desk.not_loaded"));
+    if (module === null) showProblem(t("desk.not_loaded"));
     return module;
   };
 }

@@ -1,0 +1,167 @@
+/**
+ * The bell's panel and toasts.
+ *
+ * @typedef {import("../net/protocol.js").BellItem} BellItem
+ */
+
+import { showTime } from "../desk/relative-time.js";
+import { t } from "../i18n.js";
+import { makeAvatar, updateAvatar } from "./avatar.js";
+import { describeItem } from "./bell.js";
+import { byId, icon, make } from "./dom.js";
+import { loadStyles } from "./on-demand.js";
+import { Popover } from "./popover.js";
+
+await loadStyles("bell.css");
+
+const TOAST_MS = 8000;
+const MAX_TOASTS = 3;
+
+export class BellView {
+  #bell;
+  #toasts;
+  #onOpen;
+  #list = make("ul", "bell-list");
+  #empty = make("p", "bell-empty");
+  #readAll = makeButton("quiet", () => this.#markAllRead());
+  #shown = ""; // the items in the panel, as JSON
+  /** @type {Popover | null} */
+  #panel = null;
+
+  /**
+   * @param {import("./bell.js").Bell} bell
+   * @param {HTMLElement} toasts
+   * @param {import("./bell.js").OpenItem} onOpen
+   */
+  constructor(bell, toasts, onOpen) {
+    this.#bell = bell;
+    this.#toasts = toasts;
+    this.#onOpen = onOpen;
+    toasts.replaceChildren();
+    this.#list.addEventListener("keydown", (event) => this.#moveFocus(event));
+  }
+
+  openPanel() {
+    if (this.#panel) return;
+    this.#toasts.replaceChildren();
+    this.#empty.textContent = t("bell.empty");
+    this.#readAll.textContent = t("bell.read_all");
+    this.#fillPanel();
+    const firstRow = this.#list.querySelector(".bell-unread") ?? this.#list.firstElementChild;
+    this.#panel = new Popover({
+      id: "bell-panel",
+      title: t("bell.title"),
+      anchor: byId("bell", HTMLElement),
+      content: [this.#list, this.#empty],
+      actions: [this.#readAll],
+      focus: firstRow?.querySelector("button") ?? undefined,
+      onClose: () => (this.#panel = null),
+    });
+  }
+
+  update() {
+    const { items } = this.#bell;
+    for (const toast of [...this.#toasts.children]) {
+      if (!items.some((item) => toastId(item) === toast.id)) toast.remove();
+    }
+    if (this.#panel === null || this.#shown === JSON.stringify(items)) return;
+    const focused = this.#list.querySelector(":focus");
+    this.#fillPanel();
+    if (focused) document.getElementById(focused.id)?.focus();
+  }
+
+  /** @param {BellItem} item */
+  showToast(item) {
+    if (this.#panel) return;
+    const toast = make("div", "bell-toast", makeFace(item), makeText(item));
+    const close = makeButton("quiet", () => toast.remove(), icon("remove"));
+    close.setAttribute("aria-label", t("files.close"));
+    toast.append(makeButton("light", () => this.#open(item, false), t("bell.open")), close);
+    toast.id = toastId(item);
+    if (this.#toasts.childElementCount >= MAX_TOASTS) this.#toasts.firstElementChild?.remove();
+    this.#toasts.append(toast);
+    const timer = setInterval(() => {
+      if (toast.matches(":hover,:focus-within")) return;
+      clearInterval(timer);
+      toast.remove();
+    }, TOAST_MS);
+  }
+
+  #fillPanel() {
+    const { items, unread } = this.#bell;
+    this.#shown = JSON.stringify(items);
+    this.#list.replaceChildren(...items.map((item) => this.#makeRow(item)));
+    this.#empty.hidden = items.length > 0;
+    this.#readAll.hidden = unread.length === 0;
+  }
+
+  /** @param {BellItem} item */
+  #makeRow(item) {
+    const time = make("time");
+    showTime(time, item.time);
+    const text = makeText(item);
+    const open = makeButton("bell-item", () => this.#open(item, false), makeFace(item), text, time);
+    open.id = `bell-item-${item.entry}`;
+    if (!item.read) open.append(make("span", "bell-dot", make("span", "unseen", t("bell.unread"))));
+    const row = make("li", item.read ? "" : "bell-unread", open);
+    if (item.kind === "mention") {
+      const reply = makeButton("light", () => this.#open(item, true), t("bell.reply"));
+      reply.id = `bell-reply-${item.entry}`;
+      reply.setAttribute("aria-describedby", open.id);
+      row.append(reply);
+    }
+    return row;
+  }
+
+  #markAllRead() {
+    this.#list.querySelector("button")?.focus(); // the pressed button disappears
+    this.#bell.markRead(this.#bell.unread);
+  }
+
+  /** @param {KeyboardEvent} event */
+  #moveFocus(event) {
+    if (event.key !== "ArrowDown" && event.key !== "ArrowUp") return;
+    event.preventDefault();
+    const row = document.activeElement?.closest("li");
+    const next = event.key === "ArrowDown" ? row?.nextElementSibling : row?.previousElementSibling;
+    next?.querySelector("button")?.focus();
+  }
+
+  /** @type {import("./bell.js").OpenItem} */
+  #open(item, isReply) {
+    this.#panel?.close();
+    document.getElementById(toastId(item))?.remove();
+    this.#onOpen(item, isReply); // the desk marks the conversation's notifications as read
+  }
+}
+
+/** @param {BellItem} item */
+function toastId({ entry }) {
+  return `bell-toast-${entry}`;
+}
+
+/**
+ * @param {string} className
+ * @param {() => void} onClick
+ * @param {...(Node | string)} children
+ */
+function makeButton(className, onClick, ...children) {
+  const button = make("button", className, ...children);
+  button.addEventListener("click", onClick);
+  return button;
+}
+
+/** @param {BellItem} item */
+function makeText(item) {
+  const quote = item.text && make("span", "bell-quote", t("bell.quote", { text: item.text }));
+  return make("span", "bell-text", make("span", "bell-title", describeItem(item)), quote);
+}
+
+/** @param {BellItem} item */
+function makeFace({ kind, author, authorName, picture }) {
+  if (kind === "rating") return make("span", "bell-symbol", icon("unhappy"));
+  if (author === "") return make("span", "bell-symbol", icon("bell"));
+  const avatar = makeAvatar();
+  updateAvatar(avatar, { account: author, displayName: authorName, picture });
+  return avatar;
+}

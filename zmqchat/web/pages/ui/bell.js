@@ -1,0 +1,157 @@
+/**
+ * The bell in the header: an agent's notifications and their read state.
+ *
+ * @typedef {import("../net/protocol.js").BellItem} BellItem
+ * @typedef {(item: BellItem, isReply: boolean) => void} OpenItem
+ *
+ * @typedef {object} BellSource
+ * @property {() => Promise<BellItem[]>} listNotifications
+ * @property {(entries: number[]) => Promise<unknown>} readNotifications
+ */
+
+import { deskPath } from "../desk/address.js";
+import { requestOwnNode } from "../net/account.js";
+import { CoalescedLoad } from "../net/coalesced-load.js";
+import { Refused } from "../net/rest.js";
+import { t, watchLanguage } from "../i18n.js";
+import { byId, make, setText } from "./dom.js";
+import { onDemand } from "./on-demand.js";
+
+const POLL_MS = 15_000;
+const MAX_UNREAD = 100; // as in store/bell.py
+
+export class Bell {
+  /** @type {BellItem[]} newest first */
+  items = [];
+  since = Infinity; // database time; earlier notifications get no toast
+  #button = byId("bell", HTMLButtonElement);
+  #toasts = make("div", "bell-toasts");
+  #source;
+  #callbacks;
+  #loader = new CoalescedLoad(() => this.#sync());
+  /** @type {Set<number>} entries that were read here, until a node confirms it */
+  #unsaved = new Set();
+  /** @type {import("./bell-view.js").BellView | null} */
+  #view = null;
+  #loadView = onDemand(
+    () => import("./bell-view.js"),
+    (problem) => setText(this.#toasts, problem),
+  );
+
+  /**
+   * @param {BellSource} source
+   * @param {object} callbacks
+   * @param {OpenItem} callbacks.onOpen
+   * @param {() => void} [callbacks.onChanged]
+   * @param {(item: BellItem) => void} [callbacks.onNew]
+   */
+  constructor(source, callbacks) {
+    this.#source = source;
+    this.#callbacks = callbacks;
+    this.#toasts.setAttribute("aria-live", "polite");
+    document.body.append(this.#toasts);
+    this.#button.hidden = false;
+    this.#button.addEventListener("click", async () => {
+      this.reload();
+      (await this.#getView())?.openPanel();
+    });
+    this.#render();
+    watchLanguage(() => this.#render());
+  }
+
+  get unread() {
+    return this.items.filter(({ read }) => !read);
+  }
+
+  async reload() {
+    try {
+      await this.#loader.request();
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error; // an older node, or the agent has signed out
+    }
+  }
+
+  /** @param {BellItem[]} items */
+  async markRead(items) {
+    const unread = items.filter(({ read }) => !read);
+    if (unread.length === 0) return;
+    for (const { entry } of unread) this.#unsaved.add(entry);
+    this.#setItems(this.items);
+    await this.reload();
+  }
+
+  /** @param {string} conversation an erased or hidden conversation */
+  forget(conversation) {
+    this.#setItems(this.items.filter((item) => item.conversation !== conversation));
+  }
+
+  async #sync() {
+    const entries = [...this.#unsaved].slice(0, MAX_UNREAD);
+    if (entries.length > 0) await this.#source.readNotifications(entries);
+    for (const entry of entries) this.#unsaved.delete(entry);
+    const items = await this.#source.listNotifications();
+    const known = new Set(this.items.map(({ entry }) => entry));
+    const added = items.filter(({ entry, read }) => !read && !known.has(entry)).reverse();
+    this.#setItems(items);
+    for (const item of added.filter(({ time }) => Date.parse(time) >= this.since)) {
+      this.#callbacks.onNew?.(item);
+      this.#getView().then((view) => view?.showToast(item));
+    }
+  }
+
+  /** @param {BellItem[]} items */
+  #setItems(items) {
+    for (const item of items) item.read ||= this.#unsaved.has(item.entry);
+    this.items = items;
+    this.#render();
+    this.#callbacks.onChanged?.();
+  }
+
+  #render() {
+    const [count, badge] = [this.unread.length, byId("bell-count", HTMLElement)];
+    badge.hidden = count === 0;
+    setText(badge, count < MAX_UNREAD ? String(count) : `${MAX_UNREAD - 1}+`);
+    this.#button.setAttribute("aria-label", t(count ? "bell.count" : "bell.title", { count }));
+    this.#view?.update();
+  }
+
+  async #getView() {
+    const module = await this.#loadView();
+    this.#view ??= module && new module.BellView(this, this.#toasts, this.#callbacks.onOpen);
+    return this.#view;
+  }
+}
+
+/** @param {BellItem} item */
+export function describeItem({ kind, author, authorName, customerName, team }) {
+  const keys = /** @type {const} */ ({
+    assigned: author ? "desk.assigned" : "desk.auto_assigned",
+    mention: team ? "bell.team_mention" : "desk.mentioned",
+    rating: "bell.rating",
+    snooze: "bell.snooze",
+  });
+  return t(keys[kind] ?? "bell.title", { agent: authorName, name: customerName, team });
+}
+
+/**
+ * Activate the bell on a page without a WebSocket. Its notifications lead to the desk.
+ * @param {import("../net/protocol.js").Account} account
+ */
+export async function activatePolledBell({ xsrf }) {
+  const path = "/api/notifications";
+  /** @type {BellSource} */
+  const source = {
+    listNotifications: async () => (await requestOwnNode({ path })).data,
+    readNotifications: (entries) =>
+      requestOwnNode({ path: `${path}/read`, body: { entries } }, { "X-XSRF-Token": xsrf }),
+  };
+  const bell = new Bell(source, {
+    onOpen: ({ conversation, entry }, isReply) =>
+      location.assign(`${deskPath(conversation)}#${isReply ? "reply" : "entry"}-${entry}`),
+  });
+  const poll = () => document.hidden || bell.reload();
+  setInterval(poll, POLL_MS);
+  document.addEventListener("visibilitychange", poll);
+  await bell.reload();
+  bell.since = 0;
+}
