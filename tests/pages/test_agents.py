@@ -147,7 +147,7 @@ def test_signing_out_while_own_customers_wait(shift: Shift, windows: Windows, st
     windows.peers.customer(staff.urls[1], "Otto", "anybody?")
     desk = shift.open()
     desk.select("Otto")
-    desk.page.get_by_role("button", name="Take", exact=True).click()
+    desk.act("Take")
     expect(desk.page.locator("#case-whose")).to_have_text("Yours")
     click_sign_out(desk.page)
     question = desk.page.get_by_role("dialog", name="One of your customers is waiting.")
@@ -192,7 +192,7 @@ def test_another_tab_signed_in_again(
         expect(DeskPage(other).status).to_have_text("Connected")
     else:
         expect(other.locator("#problem")).not_to_be_empty()  # statistics are for admins
-    desk.page.get_by_role("button", name="Take", exact=True).click()
+    desk.act("Take")
     expect(desk.page.locator("#case-whose")).to_have_text("Yours")
 
 

@@ -51,7 +51,10 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     desk.open_tab("Waiting")
     desk.select("Verena")
     expect(desk.bubble(HOURS).locator(".author")).to_have_text(f"{NAME} (bot)")
-    expect(desk.page.get_by_role("option", name=NAME)).to_have_count(0)  # in "Give to…"
+    desk.act("Assign to…")
+    expect(desk.page.get_by_role("dialog")).to_be_visible()
+    expect(desk.page.get_by_role("option", name=NAME)).to_have_count(0)
+    desk.page.keyboard.press("Escape")
     desk.say("Oh no! Does it rain in?")
     vera.sees("Oh no! Does it rain in?")
     vera.say("Yes, so when are you open?")

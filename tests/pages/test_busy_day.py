@@ -75,10 +75,10 @@ class Day:
         if customer.name not in self.waiting:
             self.waiting.append(customer.name)
 
-    def answer_next(self, agent: str) -> str:
+    def answer_next(self, agent: str, key: str = "Alt+U") -> str:
         """Have an agent answer their longest-waiting customer; return that customer."""
         desk, name = self.desks[agent], self.waits_for(agent)[0]
-        desk.page.keyboard.press("Alt+U")
+        desk.page.keyboard.press(key)
         expect(desk.selected).to_have_text(name)
         text = f"answer {next(self._texts)}"
         desk.say(text)
@@ -156,8 +156,8 @@ def test_no_waiting_customer_is_missed(
             continue
         name = day.answer_next(agent)
         answered += 1
-        if answered % 4 == 0:
-            desks[agent].page.keyboard.press("Alt+E")
+        if answered % 4 == 0 and day.waits_for(agent):
+            day.answer_next(agent, "Alt+C")  # Done opens the next customer
         elif answered % 4 == 1 and answered < count:
             thread.wait(by_name[name].write())
             day.asked(by_name[name])

@@ -8,7 +8,7 @@ from typing import Any
 from urllib.request import Request, urlopen
 
 import pytest
-from playwright.sync_api import Locator, Route, expect
+from playwright.sync_api import Locator, Route, ViewportSize, expect
 
 from tests.pages.traffic import CASE, Traffic, wait_for
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
@@ -32,13 +32,7 @@ def rows(desk: DeskPage) -> Locator:
     return desk.page.get_by_role("tabpanel").locator(".person")
 
 
-def press(desk: DeskPage, name: str) -> None:
-    """Press a button of the conversation that is open."""
-    desk.page.get_by_role("group", name="This conversation").get_by_role(
-        "button", name=name, exact=True
-    ).click()
-
-
+TALL: ViewportSize = {"width": 1280, "height": 1600}  # room for all rows
 ZOE, YAN = "Zoe Trail", "Yan Trail"
 
 
@@ -47,52 +41,50 @@ def test_two_agents_share_the_work(windows: Windows, staff: Staff) -> None:
     zoe = new_customer(windows, staff.urls[0], ZOE, "my tent leaks")
     windows.peers.customer(staff.urls[1], YAN, "do you ship to Norway?").close()
     anna = staff.desk(windows, staff.hire("Anna"))
-    account = staff.hire("Ben")  # another test's Ben may still count as online
-    ben = staff.desk(windows, account, node=1)
-    for desk in (anna, ben):  # customers of other tests may be waiting too
+    account = staff.hire("Boris")
+    boris = staff.desk(windows, account, node=1)
+    for desk in (anna, boris):  # customers of other tests may be waiting too
         desk.open_tab("Waiting")
-        desk.page.get_by_role("searchbox", name="Filter by name").fill("Trail")
+        desk.page.set_viewport_size(TALL)
         expect(rows(desk).filter(has_text=ZOE)).to_have_count(1)
     expect(rows(anna).filter(has_text=YAN)).to_have_count(1)
     names = rows(anna).locator(".name").all_inner_texts()
     assert names.index(ZOE) < names.index(YAN)
 
     anna.select(ZOE)
-    press(anna, "Take")
+    anna.act("Take")
     expect(anna.page.locator("#case-whose")).to_have_text("Yours")
-    expect(ben.person(ZOE)).to_have_count(0)  # assigned to Anna
-    expect(ben.page.get_by_role("tabpanel")).to_contain_text(re.compile("more waits? for"))
+    expect(boris.person(ZOE)).to_have_count(0)  # assigned to Anna
+    expect(boris.page.get_by_role("tabpanel")).to_contain_text(re.compile("more waits? for"))
     anna.page.get_by_role("button", name="Urgent").click()
-    note = anna.page.get_by_role("textbox", name="Note for colleagues")
-    note.fill("a regular of ours")
+    note = anna.note
+    anna.draft_note("a regular of ours")
     note.press("Shift+Enter")
     note.press_sequentially("since 2019")
     note.press("Enter")
     expect(note).to_have_value("")
-    ben.open_tab("All")
-    expect(ben.page.get_by_role("searchbox", name="Filter by name")).to_have_value("")
-    ben.select(ZOE)
-    expect(ben.page.locator("#case-whose")).to_have_text("With Anna")
-    expect(ben.page.get_by_role("log")).to_contain_text("a regular of ours\nsince 2019")
-    expect(ben.page.get_by_role("log")).to_contain_text("Anna took this conversation")
+    boris.open_tab("All")
+    boris.select(ZOE)
+    expect(boris.page.locator("#case-whose")).to_have_text("With Anna")
+    expect(boris.page.get_by_role("log")).to_contain_text("a regular of ours\nsince 2019")
+    expect(boris.page.get_by_role("log")).to_contain_text("Anna took this conversation")
 
-    expect(anna.page.locator(f"#case-give [value={account}]")).to_have_text("Ben")
-    anna.page.get_by_role("combobox", name="Give to…").select_option(account)
-    expect(ben.page.locator("#case-whose")).to_have_text("Yours")
-    ben.open_tab("Waiting")
-    expect(ben.person(ZOE)).to_contain_text("Urgent")  # the assignee must answer
-    expect(rows(ben).first).to_contain_text(ZOE)
-    ben.say("a new one is on its way")
+    anna.assign("Boris")
+    expect(boris.page.locator("#case-whose")).to_have_text("Yours")
+    boris.open_tab("Waiting")
+    expect(boris.person(ZOE)).to_contain_text("Urgent")  # the assignee must answer
+    expect(rows(boris).first).to_contain_text(ZOE)
+    boris.say("a new one is on its way")
     zoe.sees("a new one is on its way")
     expect(zoe.page.get_by_role("log")).not_to_contain_text("regular")
-    press(ben, "Done")
-    ben.open_tab("Mine")
-    expect(ben.person(ZOE)).to_have_count(0)
+    boris.act("Done")
+    boris.open_tab("Mine")
+    expect(boris.person(ZOE)).to_have_count(0)
     zoe.say("thank you, and the pegs?")
-    expect(ben.person(ZOE)).to_be_visible()
-    expect(ben.page.get_by_role("tab", name="Mine 1 (1 waits)")).to_be_visible()
-    ben.open_tab("Waiting")
-    expect(ben.person(ZOE)).to_contain_text("Yours")
+    expect(boris.person(ZOE)).to_be_visible()
+    expect(boris.page.get_by_role("tab", name="Mine 1 (1 waits)")).to_be_visible()
+    boris.open_tab("Waiting")
+    expect(boris.person(ZOE)).to_contain_text("Yours")
 
 
 def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff: Staff) -> None:
@@ -121,30 +113,36 @@ def test_assigning_to_a_colleague_who_is_away(windows: Windows, staff: Staff) ->
     staff.hire("Cleo")
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.open_tab("Waiting")
-    anna.page.get_by_role("searchbox", name="Filter by name").fill("Olga")  # others wait, too
+    anna.page.set_viewport_size(TALL)
     anna.select("Olga Trail")
-    anna.page.get_by_role("combobox", name="Give to…").select_option("Cleo (away)")
+    anna.assign("Cleo")
+    anna.return_to("Olga Trail")
+    anna.open_tab("Waiting")
     expect(anna.page.locator("#case-whose")).to_have_text("With Cleo (away)")
     expect(anna.person("Olga Trail")).to_contain_text("Cleo (away)")
 
 
 def test_assigning_by_keyboard(windows: Windows, staff: Staff) -> None:
-    """An open list assigns at once; a closed one on Tab or Enter, without reopening."""
-    windows.peers.customer(staff.urls[0], "Kay Trail", "hello").close()
-    staff.hire("Cleo")
+    """Keys pressed while the panel loads go to its search field, not to the customer."""
+    kay = windows.peers.customer(staff.urls[0], "Kay Trail", "hello")
+    staff.hire("Yusuf")
     anna = staff.desk(windows, staff.hire("Anna"))
-    anna.open_tab("All")
+    held: list[Route] = []
+    anna.page.route("**/action-panel.css", lambda route: held.append(route))  # noqa: PLW0108
     anna.select("Kay Trail")
-    give = anna.page.get_by_role("combobox", name="Give to…")
-    expect(give).to_be_enabled()  # the colleagues have loaded
-    for keys in (["ArrowDown", "Tab"], ["ArrowDown", "Enter"], ["Space", "ArrowDown", "Enter"]):
-        press(anna, "Take")
-        expect(anna.page.locator("#case-whose")).to_have_text("Yours")
-        give.focus()
-        for key in keys:
-            anna.page.keyboard.press(key)
-        expect(anna.page.locator("#case-whose")).to_contain_text("With ")
-        expect(anna.page.locator("#case-give:open")).to_have_count(0)
+    anna.box.fill("a draft")
+    anna.page.keyboard.press("Alt+o")
+    anna.page.keyboard.type("yus\n")
+    wait_for(anna, 1, held)
+    held[0].continue_()
+    expect(anna.page.get_by_role("dialog").get_by_role("option", selected=True)).to_contain_text(
+        "Yusuf"
+    )
+    anna.page.keyboard.press("Enter")
+    anna.return_to("Kay Trail")
+    expect(anna.page.locator("#case-whose")).to_contain_text("With Yusuf")
+    expect(anna.box).to_have_value("a draft")
+    assert "a draft" not in kay.texts()
 
 
 def test_next_customer_skips_those_being_viewed(
@@ -185,18 +183,17 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
             route.continue_()
 
     desk.page.route("**/entries", hold)
-    note = desk.page.get_by_role("textbox", name="Note for colleagues")
-    note.fill("one")
-    note.press("Enter")
+    note = desk.note
+    desk.write_note("one")
     wait_for(desk, 1, asked)
-    note.fill("two")
+    desk.draft_note("two")
     asked.pop().fulfill(json={"code": 0, "msg": "no"})
     expect(note).to_have_value("one\ntwo")
     note.press("Enter")
     wait_for(desk, 1, asked)
-    note.fill("three")
+    desk.draft_note("three")
     desk.select("Ida Trail")
-    note.fill("of Ida")
+    desk.draft_note("of Ida")
     asked.pop().fulfill(json={"code": 0, "msg": "still no"})
     expect(desk.page.locator("#failure")).to_have_text("still no")
     expect(note).to_have_value("of Ida")
@@ -246,6 +243,10 @@ def test_a_saved_reply(windows: Windows, staff: Staff) -> None:
     desk.sees("Καλημέρα")
     desk.box.fill("/greet")
     expect(listed.first).to_contain_text("Γεια!")
+    desk.box.fill("Xiu?")
+    desk.page.get_by_role("button", name="Saved replies").click()
+    listed.first.click()
+    expect(desk.box).to_have_value("Xiu? Γεια!")
 
 
 def test_colleague_is_notified_of_work_for_them(windows: Windows, staff: Staff) -> None:
@@ -318,17 +319,16 @@ def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> N
     before = desk.log.bounding_box()
     desk.say("good morning")
     desk.sees("good morning")
-    expect(desk.page.get_by_role("button", name="Mark as unanswered")).to_be_visible()
+    expect(desk.page.locator("#case-wait")).to_be_enabled()
     assert desk.log.bounding_box() == before
-    desk.page.get_by_role("button", name="About this customer").click()
-    note = desk.page.get_by_role("textbox", name="Note for colleagues")
-    note.fill("@dora look")
-    note.press("Enter")
+    desk.draft_note("@dora look")
+    assert desk.log.bounding_box() == before
+    desk.note.press("Enter")
     toast = desk.page.locator(".toast").bounding_box()
-    buttons = desk.page.get_by_role("group", name="This conversation").bounding_box()
+    buttons = desk.page.locator("#composer").bounding_box()
     assert toast is not None
     assert buttons is not None
-    assert toast["y"] > buttons["y"] + buttons["height"]
+    assert toast["x"] + toast["width"] <= buttons["x"]
 
 
 def test_agent_must_send_mail_manually_without_a_mail_server(
@@ -361,7 +361,7 @@ def test_earlier_conversations(windows: Windows, staff: Staff) -> None:
     desk.select("Kim Peak")
     earlier = desk.page.locator("#customer-details").get_by_text("with Anna")
     for act, marks in (("Done", 1), ("Reopen", 1), ("Done", 2)):
-        press(desk, act)
+        desk.act(act)
         said = "marked this as done" if act == "Done" else "reopened this conversation"
         expect(desk.log.get_by_text(said)).to_have_count(marks)
         expect(earlier).to_have_count(0)

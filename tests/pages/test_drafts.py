@@ -147,13 +147,20 @@ def test_drafts_stay_in_memory_when_storage_is_denied(windows: Windows, urls: li
 
 
 def test_a_note_survives_a_reload(windows: Windows, urls: list[str]) -> None:
-    """Like a reply draft; it is deleted once the note is added."""
+    """It stays separate from the draft of the answer."""
     windows.peers.customer(urls[1], "Fanny")
     desk = windows.desk(urls[0])
     desk.select("Fanny")
-    note = desk.page.get_by_role("textbox", name="Note for colleagues")
-    note.fill("half a note")
+    desk.box.fill("half an answer")
+    desk.draft_note("half a note")
+    desk.page.locator("#picker").set_input_files(__file__)
+    expect(desk.page.locator("#file-problem")).to_have_text("Notes cannot have files.")
     desk.page.reload()
     desk.select("Fanny")
-    expect(note).to_have_value("half a note")
-    expect(desk.box).to_have_value("")
+    desk.page.get_by_role("button", name="Note (draft)").click()
+    expect(desk.note).to_have_value("half a note")
+    expect(desk.box).to_be_hidden()
+    desk.page.keyboard.press("Alt+Enter")  # must not send the hidden answer
+    desk.page.keyboard.press("Escape")
+    expect(desk.box).to_be_focused()
+    expect(desk.box).to_have_value("half an answer")

@@ -21,7 +21,6 @@ def desk(windows: Windows, urls: list[str], request: pytest.FixtureRequest) -> D
         windows.peers.customer(urls[1], f"{test} {name}", f"from {name}")
     desk = windows.desk(urls[0])
     desk.open_tab("All")
-    desk.page.get_by_role("searchbox", name="Filter by name").fill(test)
     desk.select(f"{test} B")
     desk.sees("from B")
     desk.log.hover()
@@ -34,9 +33,10 @@ def test_move_up_and_down_the_list(desk: DeskPage) -> None:
     desk.box.press("Alt+j")
     expect(desk.selected).to_have_text(re.compile(" A$"))
     expect(desk.box).to_have_value("")
+    for _ in range(3):  # one more than reaches the top
+        desk.box.press("Alt+k")
+    expect(desk.selected).to_have_text(re.compile(" C$"))
     desk.box.press("Alt+j")
-    expect(desk.selected).to_have_text(re.compile(" A$"))
-    desk.box.press("Alt+k")
     expect(desk.selected).to_have_text(re.compile(" B$"))
     expect(desk.box).to_have_value("a draft for B")
     expect(desk.box).to_be_focused()
@@ -46,7 +46,6 @@ def test_jump_to_the_longest_wait(desk: DeskPage) -> None:
     """In the order of the waiting list, and from its last customer to the first."""
     desk.page.set_viewport_size({"width": 1280, "height": 10_000})  # room for all rows
     desk.open_tab("Waiting")
-    desk.page.get_by_role("searchbox", name="Filter by name").fill("")
     rows = desk.page.locator("#waiting-panel li")
     expect(rows).to_have_count(int(str(desk.page.locator("#waiting-count").text_content())))
     names = rows.evaluate_all(
@@ -57,6 +56,28 @@ def test_jump_to_the_longest_wait(desk: DeskPage) -> None:
     for name in (names[-1], *names[:3]):
         desk.page.keyboard.press("Alt+u")
         expect(desk.selected).to_have_text(name)
+
+
+def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
+    """AltGr types characters, and so does Option on a Mac."""
+    press = """(init) => !document.body.dispatchEvent(
+        new KeyboardEvent("keydown", { bubbles: true, cancelable: true, altKey: true, ...init }))"""
+
+    def is_handled(key: str, code: str = "KeyW", *, ctrl: bool = False) -> bool:
+        return bool(desk.page.evaluate(press, {"key": key, "code": code, "ctrlKey": ctrl}))
+
+    assert not any(is_handled(key, f"Key{key}") for key in "BDEFHSTV")  # the browsers' own
+    assert not is_handled("å", ctrl=True)
+    for key, code in (("ц", "KeyW"), ("w", "KeyZ")):  # Russian and French layouts
+        desk.page.get_by_role("button", name="More actions").click()
+        expect(desk.page.get_by_role("dialog")).to_be_visible()
+        assert is_handled(key, code)
+        expect(desk.box).to_be_focused()
+    desk.page.add_init_script('Object.defineProperty(navigator, "platform", { value: "MacIntel" })')
+    desk.page.reload()
+    expect(desk.page.locator("#note-mode")).to_have_attribute("title", "Write a note (⌃+⌥+N)")
+    assert not is_handled("@", "KeyL")
+    assert is_handled("∑", ctrl=True)
 
 
 def test_help_lists_the_shortcuts(desk: DeskPage) -> None:
@@ -82,7 +103,7 @@ def test_help_lists_the_shortcuts(desk: DeskPage) -> None:
 def test_shortcuts_can_be_disabled(desk: DeskPage) -> None:
     """The setting survives a reload; shortcuts are also ignored during IME composition."""
     desk.page.keyboard.press("Control+k")
-    expect(desk.page.get_by_role("searchbox", name="Search messages")).to_be_focused()
+    expect(desk.page.locator("#search-text")).to_be_focused()
     compose = "(box, name) => box.dispatchEvent(new CompositionEvent(name, { bubbles: true }))"
     desk.box.evaluate(compose, "compositionstart")
     desk.box.press("Alt+j")

@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 
 from tests.pages.test_appearance import is_accessible
 from tests.pages.test_budget import MAX_PAGE_BYTES, Wire
-from tests.pages.test_cases import new_customer, press
+from tests.pages.test_cases import new_customer
 from tests.pages.traffic import Traffic
 from tests.support.browser.pages import ADDRESSES, PHONE_WIDTH_PX, DeskPage, Windows, unpin
 from tests.support.browser.staff import Staff
@@ -43,7 +43,8 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     petra.say("on its way")
     customer.sees("on its way")
     expect(question).to_be_hidden()
-    press(petra, "Done")
+    petra.act("Done")
+    petra.return_to("Wim")
     expect(question).to_be_visible()
     is_accessible(customer.page)
     customer.page.get_by_role("button", name="Not good").click()
@@ -85,7 +86,7 @@ def test_a_rating_without_a_connection(windows: Windows, staff: Staff, *, is_not
     customer.sees("where is my stove?")
     desk = staff.desk(windows, staff.hire("Olga"))
     desk.select(name)
-    press(desk, "Done")
+    desk.act("Done")
     good = customer.page.get_by_role("button", name="Good", exact=True)
     place = good.bounding_box()
     good.click()

@@ -62,12 +62,12 @@ def test_conversation_disappears_and_returns_with_its_draft(company, windows):
 
     late = []  # the response arrives after the HIDDEN event
     page.route("**/case", lambda route: late.append((route, route.fetch())))
-    page.get_by_label("Give to…").select_option(label="Sales")
+    desk.assign("Sales")
     expect(desk.person("Mia")).to_have_count(0)
     while not late:
         page.wait_for_timeout(20)
     late[0][0].fulfill(response=late[0][1])
-    expect(notice).to_contain_text("Given to Sales. Your draft")
+    expect(notice).to_contain_text("Assigned to Sales. Your draft")
     is_accessible(page)
     expect(page.locator("#all-count")).to_have_text("0")
     expect(page.locator(".message")).to_have_count(0)

@@ -72,14 +72,12 @@ class Story:
         desk.keyboard.press("Enter")
         desk.wait_for_url("**/desk")
         desk.locator("#waiting-panel .person").filter(has_text=name).click()
-        desk.locator("#case-take").click()
-        if not desk.locator("#note-text").is_visible():
-            desk.locator("#details").click()
+        desk.locator("#case-more").click()
+        desk.locator(".action-menu button").first.click()  # take the conversation
+        desk.locator("#note-mode").click()
         desk.locator("#note-text").fill(note)
-        desk.locator("#note button").click()
+        desk.locator("#note-add").click()
         expect(desk.locator("#note-text")).to_have_value("")
-        if desk.locator("#close-details").is_visible():
-            desk.locator("#close-details").click()
         self._says(desk, answer)
         expect(customer.locator(".message")).to_have_count(2)
         self._says(customer, thanks)

@@ -1,0 +1,181 @@
+"""The desk's action row: the cost of common actions, and their safeguards."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.pages.test_day import PICTURE
+from tests.pages.traffic import CASE, MESSAGE, RESUME, Traffic
+from tests.support.browser.pages import DeskPage, Windows
+from tests.support.browser.peers import Peer
+from tests.support.browser.staff import Staff
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+MAX_INPUTS = 2
+# A key with its modifiers counts once. Inserted text causes no key events.
+RECORD_INPUTS = """() => {
+    window.inputs = [];
+    const record = ({ type, key }) => ["Alt", "Control"].includes(key) || inputs.push(type);
+    for (const type of ["keydown", "pointerdown"]) addEventListener(type, record, true);
+}"""
+
+
+class Hands:
+    """Operates a page either by keyboard or by mouse, while the page counts the inputs."""
+
+    def __init__(self, page: Page, event: str) -> None:
+        self._page = page
+        self._event = event
+        self.type = page.keyboard.insert_text
+        page.evaluate(RECORD_INPUTS)
+
+    def use(self, key: str, *buttons: str) -> None:
+        if self._event == "keydown":
+            self._page.keyboard.press(key)
+        else:
+            for selector in buttons:
+                self._page.locator(selector).click()
+
+    @contextmanager
+    def count(self, action: str) -> Iterator[None]:
+        yield
+        inputs = Counter(self._page.evaluate("inputs.splice(0)"))
+        assert list(inputs) == [self._event], action
+        assert inputs[self._event] <= MAX_INPUTS, action
+
+
+@pytest.fixture
+def queue(windows: Windows, staff: Staff) -> Iterator[list[Peer]]:
+    """Ada, Bea and Cem wait, in this order, and no other customer does."""
+    peers = [windows.peers.customer(staff.urls[0], name, "hi") for name in ("Ada", "Bea", "Cem")]
+    yield peers
+    for peer in peers:
+        staff.erase(peer.user)
+
+
+def open_desk(windows: Windows, staff: Staff, traffic: Traffic | None = None) -> DeskPage:
+    desk = staff.desk(windows, staff.hire("Anna"), prepare=traffic.prepare if traffic else None)
+    desk.open_tab("Waiting")
+    expect(desk.page.locator("#waiting-count")).to_have_text("3")
+    return desk
+
+
+def is_ready(desk: DeskPage, name: str) -> None:
+    expect(desk.selected).to_have_text(name)
+    expect(desk.box).to_be_focused()
+
+
+@pytest.mark.parametrize(("event", "colleague"), [("keydown", "Kenji"), ("pointerdown", "Paula")])
+def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event, colleague):
+    ada, _bea, cem = queue
+    peer = staff.peer(windows, staff.hire(colleague))
+    peer.request("/api/replies", {"name": "parcel", "texts": {"en": "It has shipped."}})
+    cem.say("my voucher has expired")
+    desk = open_desk(windows, staff)
+    page, hands, send = desk.page, Hands(desk.page, event), "#composer [type=submit]"
+    with hands.count("open who waits longest"):
+        hands.use("Alt+u", "#open-waiting")
+        is_ready(desk, "Ada")
+    with hands.count("mark as urgent"):
+        hands.use("Alt+x", "#case-urgent")
+        expect(page.locator("#case-urgent")).to_have_attribute("aria-pressed", "true")
+    with hands.count("saved reply"):
+        hands.use("/", "#replies-open")
+        expect(page.locator("#reply-0")).to_contain_text("shipped")
+        hands.use("Enter", "#reply-0")
+    with hands.count("answer"):
+        hands.type(" Enjoy!")
+        hands.use("Enter", send)
+        desk.sees("It has shipped. Enjoy!")
+    with hands.count("send a picture"):
+        with page.expect_file_chooser() as chooser:
+            page.evaluate("0")  # the browser now intercepts the dialog
+            hands.use("Alt+p", "#attach")
+        chooser.value.set_files(PICTURE)
+        expect(page.locator("#tray")).to_contain_text("shoe.png")
+        hands.use("Enter", send)
+        expect(page.locator(".message[data-state=stored]")).to_have_count(3)
+    with hands.count("note and back"):
+        hands.use("Alt+n", "#note-mode")
+        hands.type("a regular")
+        hands.use("Enter", "#note-add")
+        expect(desk.log).to_contain_text("a regular")
+        is_ready(desk, "Ada")
+    with hands.count("done and the next one"):
+        hands.use("Alt+c", "#case-done")
+        is_ready(desk, "Bea")
+    with hands.count("hand over"):
+        hands.use("Alt+o", "#case-give")
+        option = f"dialog [role=option]:has-text('{colleague}')"
+        expect(page.locator(option)).to_be_visible()
+        hands.type(colleague)
+        hands.use("Enter", option)
+        is_ready(desk, "Cem")
+    ada.say("and where is the invoice?")
+    expect(page.locator("#mine-waiting")).to_be_visible()
+    with hands.count("back to one of mine"):
+        hands.use("Alt+m", "#mine-tab", "#mine-panel .person")
+        is_ready(desk, "Ada")
+    with hands.count("find an old message"):
+        hands.use("Control+k", "#search-text")
+        hands.type("voucher")
+        hands.use("Enter", "#found [role=option]:has-text('voucher')")
+        is_ready(desk, "Cem")
+    assert "a regular" not in ada.texts()
+
+
+def test_colleague_answers_first(windows, staff, queue):
+    """The first attempt shows the answer, even that of a namesake; the second one sends."""
+    ada = queue[0]
+    colleague = staff.peer(windows, staff.hire("Anna"))
+    desk = open_desk(windows, staff)
+    desk.select("Ada")
+    notice = desk.page.locator("#answered-first")
+    for key in ("Enter", "Alt+Enter"):
+        desk.box.fill(f"mine by {key}")
+        colleague.say(f"faster than {key}", to=ada.user)
+        desk.sees(f"faster than {key}")
+        desk.box.press(key)
+        expect(notice).to_contain_text(f"Anna answered while you were typing:faster than {key}")
+        expect(desk.box).to_have_value(f"mine by {key}")
+        desk.box.press(key)
+        ada.sees(f"mine by {key}")
+        expect(notice).to_be_hidden()
+    is_ready(desk, "Bea")
+
+
+def test_send_and_done_snooze_and_undo(windows, staff, queue):
+    """A message that the agent has not seen keeps the conversation open."""
+    traffic = Traffic()
+    desk = open_desk(windows, staff, traffic)
+    page = desk.page
+    desk.select("Bea")
+    desk.box.fill("all set")
+    # The toast expires, so press its button as soon as it appears.
+    page.evaluate("""() => {
+        const undo = () => document.querySelector("#case-undo")?.click();
+        new MutationObserver(undo).observe(document.querySelector("#toasts"), { childList: true });
+    }""")
+    page.get_by_role("button", name="Send and done").click()
+    expect(desk.log).to_contain_text("reopened")
+    is_ready(desk, "Bea")
+    page.keyboard.press("Alt+z")
+    page.get_by_role("dialog").get_by_role("option").first.click()
+    expect(page.locator("#case-result")).to_have_text("Snoozed: Bea")
+    expect(desk.log).to_contain_text("ended the snooze")
+
+    desk.select("Ada")
+    desk.sees("hi")
+    traffic.lets_in = lambda _wire, event: event["key"] not in {MESSAGE, CASE, RESUME}
+    queue[0].say("and the pegs?")
+    desk.box.fill("goodbye")
+    desk.box.press("Alt+Enter")
+    expect(page.locator("#failure")).to_contain_text("not marked as done")
+    is_ready(desk, "Ada")
+    expect(page.locator("#case-done")).to_have_text("Done")
